@@ -211,8 +211,8 @@ struct Redis {
 }
 
 impl Redis {
-    /// Starts a server on a free port. It has ended its start when its log has a line with `ready`.
-    fn start(folder: &Path, ready: &str, options: &[&str]) -> Self {
+    /// Starts a server on a free port, and waits until it accepts connections.
+    fn start(folder: &Path, options: &[&str]) -> Self {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let mut command = Command::new("redis-server");
         command.current_dir(folder).args(["--save", "", "--port", &port.to_string()]).args(options);
@@ -220,7 +220,7 @@ impl Redis {
         let log = BufReader::new(process.stdout.take().unwrap());
         let mut server = Self { process, port, log };
         let mut line = String::new();
-        while !line.contains(ready) {
+        while !line.contains("Ready to accept connections") {
             line.clear();
             assert_ne!(server.log.read_line(&mut line).unwrap(), 0, "the server ended");
         }
@@ -246,7 +246,8 @@ fn python() -> Option<&'static str> {
     pythons.find(|python| runs(python, &["-c", "import redis"]) && runs("redis-server", &["--version"]))
 }
 
-/// The program in `docs/check.md` records what the page says: a server of Redis is linearizable, and its replica is not.
+/// The program in `docs/check.md` records what the page says: a server of Redis is linearizable, and a replica that lags
+/// is not.
 #[test]
 fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
     let Some(python) = python() else {
@@ -264,11 +265,11 @@ fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
         assert!(recorder.success());
         as_text(&seaworthy(folder.path(), &["check", "history.csv"]).output().unwrap())
     };
-    let alone = Redis::start(folder.path(), "Ready to accept connections", &[]);
+    let alone = Redis::start(folder.path(), &[]);
     assert_eq!(check(&alone, &alone), "exit 0\nok history.csv: 8,000 operations (register)\n");
-    let primary = Redis::start(folder.path(), "Ready to accept connections", &[]);
-    let replicated = format!("127.0.0.1 {}", primary.port);
-    let replica = Redis::start(folder.path(), "sync: Finished with success", &["--replicaof", &replicated]);
+    let primary = Redis::start(folder.path(), &[]);
+    // Whether a connected replica lags behind a read is a matter of timing. This one has no primary at its address.
+    let replica = Redis::start(folder.path(), &["--replicaof", "127.0.0.1 1"]);
     let text = check(&primary, &replica);
     assert!(text.starts_with("exit 1\nVIOLATION history.csv: not linearizable after "), "{text}");
 }
