@@ -5,8 +5,8 @@ use crate::model::Model;
 use crate::operation::Operation;
 use crate::part::Role;
 use crate::part_checker::PartChecker;
-use crate::parts::{InvalidHistory, Parts};
 use crate::search::Found;
+use crate::split_by_key::{InvalidHistory, Parts};
 
 /// How much work a check may do. It is counted, not timed, so that the verdict is the same on every machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use crate::model::{Key, Model};
 use crate::operation::{Operation, Outcome};
-use crate::parts::Parts;
+use crate::split_by_key::Parts;
 use rustc_hash::FxHashSet;
 
 /// An order of the operations that gives all answers, for each [part](Model::key) of the system.

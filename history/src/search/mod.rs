@@ -10,12 +10,15 @@
 //! - **A state is not left while answers still need it** and nothing can lead back to it: [`LookAhead`].
 //! - **A write whose value is never read comes before other writes**, which overwrite it without a trace.
 
-use crate::look_ahead::{LookAhead, need_and_result};
+mod look_ahead;
+mod visited;
+
 use crate::model::Model;
 use crate::operation::{Operation, Outcome};
 use crate::part::{Item, NumberedEffect, Part, StateNumber};
-use crate::visited::Visited;
+use look_ahead::{LookAhead, need_and_result};
 use std::cmp::Reverse;
+use visited::Visited;
 
 /// The result of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
