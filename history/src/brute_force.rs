@@ -5,28 +5,41 @@ use crate::{Key, Model, Operation, Outcome};
 /// Whether a history is linearizable. The time it takes grows exponentially with the number of operations: up to ten are
 /// fast.
 pub fn is_linearizable<M: Model>(model: &M, history: &[Operation<M::Command, M::Answer>]) -> bool {
+    has_order_from(model, history, &model.initial(), u64::MAX).expect("there is no limit")
+}
+
+/// The same for parts that begin in the state `start`. `None` if it takes more than this many steps.
+pub(crate) fn has_order_from<M: Model>(
+    model: &M,
+    history: &[Operation<M::Command, M::Answer>],
+    start: &M::State,
+    mut steps: u64,
+) -> Option<bool> {
     let mut open: Vec<&Operation<_, _>> =
         history.iter().filter(|operation| operation.outcome != Outcome::Failed).collect();
-    has_order(model, &mut open, &mut Vec::new())
+    let found = has_order((model, start), &mut open, &mut Vec::new(), &mut steps);
+    (found || 0 < steps).then_some(found)
 }
 
 /// Whether the operations in `open` have an order that starts with these states of the parts. Leaves both as they were.
 fn has_order<'a, M: Model>(
-    model: &M,
+    (model, start): (&M, &M::State),
     open: &mut Vec<&'a Operation<M::Command, M::Answer>>,
     states: &mut Vec<(Key<'a>, M::State)>,
+    steps: &mut u64,
 ) -> bool {
+    *steps = steps.saturating_sub((open.len() as u64).pow(2));
     if open.iter().all(|operation| operation.outcome == Outcome::Unknown) {
         return true;
     }
     (0..open.len()).any(|chosen| {
         let operation = open[chosen];
-        if open.iter().any(|other| happened_before(model, other, operation)) {
+        if *steps == 0 || open.iter().any(|other| happened_before(model, other, operation)) {
             return false;
         }
         let key = model.key(&operation.command);
         let part = states.iter().position(|(other, _)| *other == key).unwrap_or_else(|| {
-            states.push((key, model.initial()));
+            states.push((key, start.clone()));
             states.len() - 1
         });
         let (given, next) = model.step(&states[part].1, &operation.command);
@@ -37,7 +50,7 @@ fn has_order<'a, M: Model>(
         }
         let before = next.map(|next| std::mem::replace(&mut states[part].1, next));
         open.remove(chosen);
-        let found = has_order(model, open, states);
+        let found = has_order((model, start), open, states, steps);
         open.insert(chosen, operation);
         if let Some(before) = before {
             states[part].1 = before;

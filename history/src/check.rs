@@ -3,22 +3,33 @@
 use crate::linearization::Linearization;
 use crate::model::Model;
 use crate::operation::Operation;
-use crate::part::Role;
+use crate::part::{Role, Selection};
 use crate::part_checker::PartChecker;
 use crate::search::Found;
 use crate::split_by_key::{InvalidHistory, Parts};
+use std::collections::VecDeque;
 
 /// How much work a check may do. It is counted, not timed, so that the verdict is the same on every machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// The number of steps for each [part](Model::key) of the system. A step looks at one operation.
+    /// The number of steps for each [part](Model::key) of the system. A step looks at one operation, or stores one
+    /// byte. So it bounds both time and memory.
     pub steps: u64,
 }
 
 impl Default for Budget {
-    /// Enough for about ten seconds per part.
+    /// Enough for about ten seconds and a gigabyte per part.
     fn default() -> Self {
         Self { steps: 1_000_000_000 }
+    }
+}
+
+impl Budget {
+    /// The steps of the first, second, and further attempts for this number of operations. The last one has the whole
+    /// budget. Short attempts come first, so that a search that is hard does not hide the result of one that is easy.
+    pub(crate) fn attempt(self, number: u32, operations: usize) -> u64 {
+        let first = 1_000 * (20 + operations as u64);
+        first.saturating_mul(16_u64.saturating_pow(number)).min(self.steps)
     }
 }
 
@@ -33,11 +44,12 @@ pub enum Verdict {
     Undecided(Undecided),
 }
 
-/// Operations without an order that gives all answers.
+/// The finding that no order gives all answers. [`Violation::explain`] says why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The indices of all operations on the part of the system that shows the violation, sorted by call.
-    pub operations: Vec<usize>,
+    /// The number of a part without an order.
+    pub(crate) part: usize,
+    pub(crate) budget: Budget,
 }
 
 /// The parts for which the budget did not suffice.
@@ -46,10 +58,6 @@ pub struct Undecided {
     /// For each of these parts the index of its first operation.
     pub parts: Vec<usize>,
 }
-
-/// The steps of the first search in each part. Later ones have sixteen times as many as the one before, so that a part
-/// that is hard to decide does not hide a violation in another one.
-const FIRST_STEPS: u64 = 10_000;
 
 /// Decides whether a history is linearizable (Herlihy & Wing 1990): whether each operation can take effect at one moment
 /// between its call and its end, so that the model gives the same answers.
@@ -64,27 +72,18 @@ pub fn check<M: Model>(
     budget: Budget,
 ) -> Result<Verdict, InvalidHistory> {
     let mut parts = Parts::new(model, history)?;
-    let mut checker = PartChecker::new(model, history);
-    let mut undecided: Vec<usize> = (0..parts.len()).collect();
-    let mut steps_max = FIRST_STEPS;
-    while !undecided.is_empty() {
-        let mut next = Vec::new();
-        for number in undecided {
-            let steps = steps_max.min(budget.steps);
-            match checker.decide(parts.get(number), |_| Role::Recorded, steps) {
-                Found::Order => parts.set_order(number, checker.order()),
-                Found::NoOrder => {
-                    let operations = parts.get(number).iter().map(|index| *index as usize).collect();
-                    return Ok(Verdict::NotLinearizable(Violation { operations }));
-                }
-                Found::OutOfSteps => next.push(number),
-            }
+    let (mut checker, start) = (PartChecker::new(), &model.initial());
+    let mut attempts: VecDeque<(usize, u32)> = (0..parts.len()).map(|part| (part, 0)).collect();
+    let mut undecided = Vec::new();
+    while let Some((part, attempt)) = attempts.pop_front() {
+        let indices = parts.get(part);
+        let steps = budget.attempt(attempt, indices.len());
+        match checker.decide(&Selection { model, history, indices, start }, |_| Role::Recorded, steps) {
+            Found::Order => parts.set_order(part, checker.order()),
+            Found::NoOrder => return Ok(Verdict::NotLinearizable(Violation { part, budget })),
+            Found::Undecided if steps < budget.steps => attempts.push_back((part, attempt + 1)),
+            Found::Undecided => undecided.push(part),
         }
-        undecided = next;
-        if budget.steps <= steps_max {
-            break;
-        }
-        steps_max = steps_max.saturating_mul(16);
     }
     if undecided.is_empty() {
         return Ok(Verdict::Linearizable(Linearization::new(parts)));

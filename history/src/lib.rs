@@ -2,7 +2,8 @@
 //! concurrent clients got could come from a system that carries out one command after another.
 //!
 //! A history is a list of [operations](Operation), from any system. A [`Model`] says what the right answers are; there are
-//! [models] for common systems, and writing one takes a dozen lines. [`check`] returns the [`Verdict`].
+//! [models] for common systems, and writing one takes a dozen lines. [`check`] returns the [`Verdict`] about a
+//! recorded history, and an [`OnlineChecker`] checks one while it happens. [`formats`] reads histories from files.
 //!
 //! ```
 //! use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
@@ -20,8 +21,8 @@
 //!
 //! # Limits
 //! Deciding linearizability is NP-complete (Gibbons & Korach 1997). The checker gives up after a [`Budget`] of steps, and
-//! says so. This takes many operations on one key that are concurrent or have an unknown outcome. It is never needed if
-//! each value is written once, which makes checking fast too: let your test write unique values.
+//! says so. This takes many operations on one key that are concurrent or have an unknown outcome. Registers and
+//! queues in which each value is written once need no search: let your test write unique values.
 #![forbid(unsafe_code)]
 
 mod operation;
@@ -29,12 +30,15 @@ mod model;
 pub mod models;
 mod value;
 mod check;
+mod online;
 mod explanation;
 mod linearization;
 mod part_checker;
 mod split_by_key;
 mod part;
+mod fields;
 mod zones;
+mod overwritten_values;
 mod search;
 pub mod brute_force;
 pub mod formats;
@@ -43,7 +47,8 @@ pub mod report;
 pub use check::{Budget, Undecided, Verdict, Violation, check};
 pub use explanation::Explanation;
 pub use linearization::{InvalidOrder, Linearization};
-pub use model::{Effect, Key, Model, Name, Times};
+pub use model::{Decision, Effect, FieldEffect, Key, Model, Name, OperationView};
+pub use online::{OnlineChecker, OnlineViolation, OpenOperation};
 pub use operation::{EventError, Operation, Outcome, Recorder};
 pub use split_by_key::InvalidHistory;
 pub use value::Value;

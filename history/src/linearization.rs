@@ -75,13 +75,12 @@ impl Linearization {
                     return Err(InvalidOrder::Late(index));
                 }
                 last_position = position;
-                let (given, next) = model.step(&state, &operation.command);
+                let given = model.apply(&mut state, &operation.command);
                 if let Outcome::Ok(seen) = &operation.outcome
                     && !model.fits(seen, &given)
                 {
                     return Err(InvalidOrder::OtherAnswer(index));
                 }
-                state = next.unwrap_or(state);
             }
         }
         let is_missing = |(operation, is_done): (&Operation<_, _>, &bool)| {

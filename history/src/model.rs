@@ -1,13 +1,13 @@
 //! The specification of a system: the right answers if operations ran one after another.
 
-use crate::operation::Operation;
+use crate::Value;
 use std::fmt::Debug;
 use std::hash::Hash;
 
 /// A system as one client would see it if there were no other clients.
 ///
-/// Three methods are required. The others have defaults that are always correct. They make the checker faster, in the
-/// order in which they are listed: try [`key`](Model::key) first.
+/// Two methods are required. The others have defaults that are always correct. Most of them make the checker faster:
+/// try [`key`](Model::key) first.
 ///
 /// ```
 /// use seaworthy_history::Model;
@@ -15,7 +15,7 @@ use std::hash::Hash;
 /// /// A number that clients can read and increase. Both return it.
 /// struct Counter;
 ///
-/// #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+/// #[derive(Clone, Debug, PartialEq, Eq)]
 /// enum Command { Get, Add(i64) }
 ///
 /// impl Model for Counter {
@@ -39,9 +39,9 @@ pub trait Model {
     /// What the system stores. If histories are split by [`key`](Model::key), this is the state of one key.
     type State: Clone + Eq + Hash + Debug;
     /// What clients ask for.
-    type Command: Clone + Eq + Hash + Debug;
+    type Command: Clone + Eq + Debug;
     /// What the system returns.
-    type Answer: Clone + Eq + Hash + Debug;
+    type Answer: Clone + Eq + Debug;
 
     /// The state before the first operation.
     fn initial(&self) -> Self::State;
@@ -77,11 +77,45 @@ pub trait Model {
         true
     }
 
-    /// The times between which the operations at `indices` took effect, where the answers say more about them than the history.
-    /// `None` if they do not. All operations are on one part of the system.
-    fn narrow(&self, history: &[Operation<Self::Command, Self::Answer>], indices: &[u32]) -> Option<Times> {
-        let _ = (history, indices);
+    /// Whether two commands give the same answers and the same state in both orders, from every state. It may return false
+    /// if that is not known.
+    fn commute(&self, left: &Self::Command, right: &Self::Command) -> bool {
+        let _ = (left, right);
+        false
+    }
+
+    /// For a state that consists of many fields: what a command with this answer reads and writes. If all operations have
+    /// such a description, the checker uses it instead of [`step`](Model::step), and never copies a state.
+    fn field_effect<'a>(
+        &self,
+        command: &'a Self::Command,
+        answer: Option<&'a Self::Answer>,
+    ) -> Option<FieldEffect<'a>> {
+        let _ = (command, answer);
         None
+    }
+
+    /// Decides the operations on one part with an algorithm of this model. They are sorted by call, and the state before
+    /// them is `start`. `None` leaves them to the general search.
+    fn decide<'a>(
+        &self,
+        start: &'a Self::State,
+        operations: impl Iterator<Item = OperationView<'a, Self::Command, Self::Answer>>,
+    ) -> Option<Decision>
+    where
+        Self: 'a,
+    {
+        let _ = (start, operations);
+        None
+    }
+
+    /// Like [`step`](Model::step), but changes the state in place, which is faster for a large state.
+    fn apply(&self, state: &mut Self::State, command: &Self::Command) -> Self::Answer {
+        let (answer, next) = self.step(state, command);
+        if let Some(next) = next {
+            *state = next;
+        }
+        answer
     }
 
     /// A command and its answer for the reader of an explanation. `None` stands for an answer that is not known.
@@ -91,15 +125,6 @@ pub trait Model {
             None => format!("{command:?}"),
         }
     }
-}
-
-/// The times between which operations took effect: for each the earliest and the latest.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Times {
-    /// In every order that gives all answers, the operations take effect within these times.
-    pub certain: Vec<(u64, u64)>,
-    /// Times that are tried first. They may be wrong. Their unit may be another one.
-    pub guess: Vec<(u64, u64)>,
 }
 
 /// Names a part of the system.
@@ -133,6 +158,8 @@ pub enum Effect<S> {
     ReadAny,
     /// This answer is possible in every state, and the state after it is always this one.
     Write(S),
+    /// This answer is possible in some states, and the state after it is always this one.
+    ConditionalWrite(S),
     /// This answer is possible in the first state only, and the state after it is the second one. If the answer is not
     /// known: in all states except the first one, the command changes nothing.
     Replace(S, S),
@@ -140,4 +167,55 @@ pub enum Effect<S> {
     Update,
     /// Something else, or not known.
     Any,
+}
+
+impl<S: Eq> Effect<S> {
+    /// Whether the operation changes nothing.
+    pub(crate) fn is_read(&self) -> bool {
+        match self {
+            Self::Read(_) | Self::ReadOther(_) | Self::ReadAny => true,
+            Self::Replace(from, to) => from == to,
+            Self::Write(_) | Self::ConditionalWrite(_) | Self::Update | Self::Any => false,
+        }
+    }
+
+    /// Whether the state after the operation is the same in every order that gives its answer.
+    pub(crate) fn determines_state(&self) -> bool {
+        matches!(self, Self::Read(_) | Self::Write(_) | Self::ConditionalWrite(_) | Self::Replace(..))
+    }
+}
+
+/// The fields that an operation reads and writes, each with a value. `None` stands for the initial value of a field.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FieldEffect<'a> {
+    /// The answer is possible exactly if the fields have these values before the operation.
+    pub reads: Vec<(&'a Value, Option<&'a Value>)>,
+    /// Whether the answer also requires that all other fields have their initial value.
+    pub reads_all: bool,
+    /// The values after the operation, at most one per field. Other fields do not change.
+    pub writes: Vec<(&'a Value, Option<&'a Value>)>,
+}
+
+/// An operation as [`Model::decide`] sees it.
+#[derive(Debug)]
+pub struct OperationView<'a, C, A> {
+    /// What the client asked for.
+    pub command: &'a C,
+    /// The answer that it must give if it takes effect; `None` if that is not known.
+    pub answer: Option<&'a A>,
+    /// The earliest time at which it can take effect.
+    pub call: u64,
+    /// The latest time at which it can take effect; [`u64::MAX`] if there is none.
+    pub end: u64,
+    /// Whether an order must contain it.
+    pub is_required: bool,
+}
+
+/// The result of [`Model::decide`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Decision {
+    /// This order gives all answers. The operations are numbered from 0.
+    Order(Vec<u32>),
+    /// No order gives all answers.
+    NoOrder,
 }

@@ -1,5 +1,6 @@
 //! What clients saw: operations, when they began and ended, and their answers.
 
+use crate::Model;
 use rustc_hash::FxHashMap;
 use std::collections::hash_map::Entry;
 
@@ -39,7 +40,21 @@ pub enum Outcome<A> {
     Unknown,
 }
 
+impl<C, A> Operation<C, A> {
+    /// Whether it certainly took effect, and the state after it is the same in every order.
+    pub(crate) fn is_checkpoint(&self, model: &impl Model<Command = C, Answer = A>) -> bool {
+        self.outcome
+            .answer()
+            .is_some_and(|answer| model.effect(&self.command, Some(answer)).determines_state())
+    }
+}
+
 impl<A> Outcome<A> {
+    /// Whether the operation certainly took effect.
+    pub fn is_certain(&self) -> bool {
+        matches!(self, Self::Ok(_) | Self::Done)
+    }
+
     /// The answer, if the history contains it.
     pub fn answer(&self) -> Option<&A> {
         match self {
@@ -152,6 +167,29 @@ impl<C, A> Recorder<C, A> {
     /// The operations in the order of their calls. The outcome of those that have not ended is unknown.
     pub fn finish(self) -> Vec<Operation<C, A>> {
         self.operations
+    }
+
+    /// The operations so far, in the order of their calls.
+    pub(crate) fn operations(&self) -> &[Operation<C, A>] {
+        &self.operations
+    }
+
+    /// Removes the operations that ended up to this time, which is less than [`u64::MAX`]. Returns their number.
+    pub(crate) fn remove_ended(&mut self, until: u64) -> usize {
+        let (mut before, mut after) = (0, 0);
+        self.operations.retain(|operation| {
+            if operation.end == u64::MAX
+                && let Some(index) = self.open.get_mut(&operation.process)
+                && *index == before
+            {
+                *index = after;
+            }
+            before += 1;
+            after += usize::from(until < operation.end);
+            until < operation.end
+        });
+        self.operations.shrink_to(4 * after);
+        before - after
     }
 
     /// The time of the next event: its position, if the log does not contain it.

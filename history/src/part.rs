@@ -1,9 +1,39 @@
 //! One part of the system, with its operations in the form that the checker works on.
 
-use crate::model::{Effect, Model};
+use crate::fields::Fields;
+use crate::model::{Effect, Model, OperationView};
 use crate::operation::{Operation, Outcome};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
+
+/// Operations on one part of the system, and the state before them.
+pub(crate) struct Selection<'a, M: Model> {
+    pub(crate) model: &'a M,
+    pub(crate) history: &'a [Operation<M::Command, M::Answer>],
+    /// The indices of the operations in `history`, sorted by call.
+    pub(crate) indices: &'a [u32],
+    pub(crate) start: &'a M::State,
+}
+
+impl<'a, M: Model> Selection<'a, M> {
+    /// What an operation counts for if those that ended before the call of a checkpoint are left out.
+    ///
+    /// The state after a checkpoint is the same in every order. So whatever happened before it, the operations that were
+    /// called after its end need an order from this state. Those that are concurrent with it may take part or not.
+    pub(crate) fn role_since(&self, checkpoint: Option<u32>, index: u32) -> Role {
+        let is_concurrent = |checkpoint: u32| {
+            checkpoint != index && self.history[index as usize].call <= self.history[checkpoint as usize].end
+        };
+        if checkpoint.is_some_and(is_concurrent) { Role::Optional } else { Role::Recorded }
+    }
+
+    /// The operation of an item, with only what counts of it.
+    pub(crate) fn view(&self, item: &Item) -> OperationView<'a, M::Command, M::Answer> {
+        let Operation { command, outcome, .. } = &self.history[item.operation as usize];
+        let answer = outcome.answer().filter(|_| item.is_answered);
+        OperationView { command, answer, call: item.call, end: item.end, is_required: item.is_required }
+    }
+}
 
 /// The number of a state in [`Part::states`].
 pub(crate) type StateNumber = u32;
@@ -30,12 +60,34 @@ pub(crate) enum NumberedEffect {
     ReadOther(StateNumber),
     ReadAny,
     Write(StateNumber),
+    ConditionalWrite(StateNumber),
     Replace(StateNumber, StateNumber),
     Any,
 }
 
 impl NumberedEffect {
-    fn is_read(self) -> bool {
+    /// The only state in which the operation is possible, if there is one.
+    pub(crate) fn need(self) -> Option<StateNumber> {
+        match self {
+            Self::Read(state) | Self::Replace(state, _) => Some(state),
+            _ => None,
+        }
+    }
+
+    /// The only state to which it changes, if there is one.
+    pub(crate) fn result(self) -> Option<StateNumber> {
+        match self {
+            Self::Write(state) | Self::ConditionalWrite(state) | Self::Replace(_, state) => Some(state),
+            _ => None,
+        }
+    }
+
+    /// The only state after it, if there is one.
+    pub(crate) fn state_after(self) -> Option<StateNumber> {
+        self.result().or(self.need())
+    }
+
+    pub(crate) fn is_read(self) -> bool {
         matches!(self, Self::Read(_) | Self::ReadOther(_) | Self::ReadAny)
     }
 }
@@ -46,7 +98,7 @@ pub(crate) enum Role {
     /// For what the history says.
     Recorded,
     /// The same, but it may also be left out.
-    Free,
+    Optional,
     /// For one whose outcome is unknown.
     Open,
     /// For nothing.
@@ -56,19 +108,19 @@ pub(crate) enum Role {
 /// The operations of a part. The buffers are used again for the next part.
 ///
 /// - `items` are sorted by their call.
-/// - `states` starts with the initial state.
+/// - `states` starts with the state before the operations.
 #[derive(Debug)]
 pub(crate) struct Part<S> {
     pub(crate) items: Vec<Item>,
     pub(crate) states: IndexSet<S, FxBuildHasher>,
-    /// The items with the times that are tried first, see [`Times`](crate::Times). Empty if there are none.
-    pub(crate) guess: Vec<Item>,
+    /// What the items read and write, if the model describes that. Then the search does not use `states`.
+    pub(crate) fields: Option<Fields>,
     /// For each item the position that its operation had to take, see [`Operation::position`]. Empty if no operation
     /// has one.
     pub(crate) positions: Vec<Option<u64>>,
-    /// Whether the effect of some operation is [`NumberedEffect::Any`].
+    /// Whether the effect of some operation is [`NumberedEffect::Any`] or [`NumberedEffect::ConditionalWrite`].
     pub(crate) has_any: bool,
-    /// Whether [`Model::may_lead`] describes all operations with this effect.
+    /// Whether [`Model::may_lead`] describes all operations with the effect [`NumberedEffect::Any`].
     pub(crate) knows_any: bool,
     /// Whether some answer depends on the state, but does not determine it.
     pub(crate) has_vague_answers: bool,
@@ -78,7 +130,7 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
     pub(crate) fn new() -> Self {
         Self {
             items: Vec::new(),
-            guess: Vec::new(),
+            fields: None,
             states: IndexSet::default(),
             positions: Vec::new(),
             has_any: false,
@@ -87,21 +139,16 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
         }
     }
 
-    /// Replaces the operations by those at these indices, which are sorted by call.
-    pub(crate) fn load<M: Model<State = S>>(
-        &mut self,
-        model: &M,
-        history: &[Operation<M::Command, M::Answer>],
-        indices: &[u32],
-        role: impl Fn(u32) -> Role,
-    ) {
+    /// Replaces the operations by the selected ones.
+    pub(crate) fn load<M: Model<State = S>>(&mut self, selection: &Selection<M>, role: impl Fn(u32) -> Role) {
+        let Selection { model, history, indices, start } = *selection;
+        self.fields = None;
         self.items.clear();
         self.states.clear();
         self.positions.clear();
         (self.has_any, self.knows_any, self.has_vague_answers) = (false, true, false);
-        self.number(model.initial());
+        self.number(start.clone());
         let mut has_positions = false;
-        let mut is_recorded = true;
         for (number, index) in indices.iter().enumerate() {
             if number % READ_AHEAD == 0 {
                 let ahead = &indices[number..indices.len().min(number + READ_AHEAD)];
@@ -109,18 +156,18 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
             }
             let operation = &history[*index as usize];
             let role = role(*index);
-            is_recorded &= role == Role::Recorded;
             let outcome = match role {
                 Role::Absent => continue,
                 Role::Open => &Outcome::Unknown,
-                Role::Recorded | Role::Free => &operation.outcome,
+                Role::Recorded | Role::Optional => &operation.outcome,
             };
-            let Some(effect) = self.effect(model, &operation.command, outcome) else { continue };
-            if role == Role::Free && effect.is_read() {
+            let effect = model.effect(&operation.command, outcome.answer());
+            if role == Role::Optional && effect.is_read() {
                 continue;
             }
+            let Some(effect) = self.numbered(effect, outcome) else { continue };
             let end = if *outcome == Outcome::Unknown { u64::MAX } else { operation.end };
-            let is_required = *outcome != Outcome::Unknown && role != Role::Free;
+            let is_required = *outcome != Outcome::Unknown && role != Role::Optional;
             let is_answered = matches!(outcome, Outcome::Ok(_));
             let (call, operation_index) = (operation.call, *index);
             self.items.push(Item { call, end, effect, operation: operation_index, is_required, is_answered });
@@ -129,31 +176,31 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
                 self.positions.push(operation.position.filter(|_| is_required));
             }
         }
-        // What the answers say about times is only true if all operations count.
-        self.guess.clear();
-        if is_recorded
-            && self.positions.is_empty()
-            && let Some(times) = model.narrow(history, indices)
-        {
-            self.guess.clone_from(&self.items);
-            narrow(&mut self.guess, indices, &times.guess);
-            narrow(&mut self.items, indices, &times.certain);
+    }
+
+    /// Replaces a [checkpoint](Selection::role_since), and the items that ended before its call, by a write of its state that
+    /// comes before all other items.
+    pub(crate) fn start_at(&mut self, checkpoint: u32) {
+        let number = self.items.iter().position(|item| item.operation == checkpoint);
+        let first = self.items.remove(number.expect("a checkpoint is required"));
+        self.items.retain(|item| first.call <= item.end);
+        for item in &mut self.items {
+            (item.call, item.end) = (item.call.max(1), item.end.max(1));
         }
+        let effect =
+            NumberedEffect::Write(first.effect.state_after().expect("a checkpoint determines the state"));
+        self.items.insert(0, Item { call: 0, end: 0, effect, ..first });
+        self.positions.clear();
     }
 
     /// The effect of an operation; `None` if it does not matter whether it took effect.
-    fn effect<M: Model<State = S>>(
-        &mut self,
-        model: &M,
-        command: &M::Command,
-        outcome: &Outcome<M::Answer>,
-    ) -> Option<NumberedEffect> {
+    fn numbered<A: Eq>(&mut self, effect: Effect<S>, outcome: &Outcome<A>) -> Option<NumberedEffect> {
         let answer = match outcome {
             Outcome::Ok(answer) => Some(answer),
             Outcome::Done | Outcome::Unknown => None,
             Outcome::Failed => return None,
         };
-        Some(match model.effect(command, answer) {
+        Some(match effect {
             Effect::Read(_) | Effect::ReadOther(_) | Effect::ReadAny if answer.is_none() => {
                 return (*outcome == Outcome::Done).then_some(NumberedEffect::ReadAny);
             }
@@ -172,6 +219,10 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
                 NumberedEffect::ReadAny
             }
             Effect::Write(state) => NumberedEffect::Write(self.number(state)),
+            Effect::ConditionalWrite(state) => {
+                (self.has_any, self.has_vague_answers) = (true, true);
+                NumberedEffect::ConditionalWrite(self.number(state))
+            }
             // It took effect, but in another state it changed nothing.
             Effect::Replace(..) if *outcome == Outcome::Done => {
                 (self.has_any, self.knows_any) = (true, false);
@@ -194,17 +245,6 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
     pub(crate) fn number(&mut self, state: S) -> StateNumber {
         self.states.insert_full(state).0 as StateNumber
     }
-}
-
-/// Replaces the times of items, which are in the order of `indices`, and sorts them again.
-fn narrow(items: &mut [Item], indices: &[u32], times: &[(u64, u64)]) {
-    let mut times = indices.iter().zip(times);
-    for item in &mut *items {
-        let same = times.find(|(index, _)| **index == item.operation);
-        let (_, (call, end)) = same.expect("the items are in the order of the indices");
-        (item.call, item.end) = (*call, if item.is_required { *end } else { u64::MAX });
-    }
-    items.sort_by_key(|item| item.call);
 }
 
 /// The number of operations that are read from memory at once.

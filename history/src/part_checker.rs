@@ -1,68 +1,163 @@
-//! Decides one part of the system.
+//! Decides one part of the system: by an algorithm for special histories if one applies, and otherwise by the search.
+//!
+//! Every verdict of this crate comes from here, for a recorded history as for a running system.
 
-use crate::model::Model;
-use crate::operation::Operation;
-use crate::part::{Part, Role};
-use crate::search::{Found, Search};
+use crate::fields::Fields;
+use crate::model::{Decision, Model};
+use crate::part::{NumberedEffect, Part, Role, Selection};
+use crate::search::{Found, Limits, Search};
 use crate::zones::Zones;
+use std::hash::Hash;
 
 /// Checks parts one after another, and uses the same memory for all.
 #[derive(Debug)]
-pub(crate) struct PartChecker<'a, M: Model> {
-    model: &'a M,
-    history: &'a [Operation<M::Command, M::Answer>],
-    part: Part<M::State>,
+pub(crate) struct PartChecker<S> {
+    part: Part<S>,
     zones: Zones,
     search: Search,
-    /// Whether the last order was found by `zones`.
-    is_found_by_zones: bool,
+    /// The items in the order that was found last.
+    order: Vec<u32>,
+    /// The steps of all decisions so far.
+    pub(crate) steps: u64,
 }
 
-impl<'a, M: Model> PartChecker<'a, M> {
-    pub(crate) fn new(model: &'a M, history: &'a [Operation<M::Command, M::Answer>]) -> Self {
-        let (part, zones, search) = (Part::new(), Zones::default(), Search::default());
-        Self { model, history, part, zones, search, is_found_by_zones: false }
+/// What comes before the items of a part.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Start {
+    /// [`Selection::start`].
+    State,
+    /// Anything: see [`Part::start_at`].
+    Checkpoint,
+}
+
+/// The steps that it counts to prepare an operation.
+const LOAD_STEPS: u64 = 2;
+
+impl<S: Clone + Eq + Hash> PartChecker<S> {
+    pub(crate) fn new() -> Self {
+        Self {
+            part: Part::new(),
+            zones: Zones::default(),
+            search: Search::default(),
+            order: Vec::new(),
+            steps: 0,
+        }
     }
 
-    /// Searches for an order of the operations at these indices, which are sorted by call. They are on the same part. Gives up
-    /// after about `steps_max` steps.
-    pub(crate) fn decide(&mut self, indices: &[u32], role: impl Fn(u32) -> Role, steps_max: u64) -> Found {
-        self.part.load(self.model, self.history, indices, role);
-        if self.part.items.iter().any(|item| item.end < item.call) {
-            return Found::NoOrder;
+    /// Searches for an order of the selected operations. Gives up after about this many steps: with 0, if it takes a
+    /// search.
+    pub(crate) fn decide<M: Model<State = S>>(
+        &mut self,
+        selection: &Selection<M>,
+        role: impl Fn(u32) -> Role,
+        steps: u64,
+    ) -> Found {
+        self.part.load(selection, &role);
+        let found = self.decide_loaded(selection, Start::State, steps);
+        if found != Found::Undecided || steps == 0 {
+            return found;
         }
-        let has_order = self.zones.decide(&self.part);
-        self.is_found_by_zones = has_order.is_some();
-        match has_order {
-            Some(true) => Found::Order,
-            Some(false) => Found::NoOrder,
-            None if self.has_guessed_order() => Found::Order,
-            None => self.search.run(self.model, self.history, &mut self.part, steps_max),
-        }
+        // Before the search gives up at a violation, it tries every order of all earlier operations. From a checkpoint shortly
+        // before it, there are far fewer.
+        let checkpoints = selection.indices.iter().copied().rev().filter(|index| {
+            let operation = &selection.history[*index as usize];
+            operation.end < self.search.furthest_call
+                && role(*index) == Role::Recorded
+                && operation.is_checkpoint(selection.model)
+        });
+        let checkpoints: Vec<u32> = checkpoints.take(64).collect();
+        let mut tried = [0, 3, 15, 63].into_iter().filter_map(|number| checkpoints.get(number));
+        let has_no_order =
+            tried.any(|checkpoint| self.has_no_order_since(selection, &role, *checkpoint, steps / 8));
+        if has_no_order { Found::NoOrder } else { Found::Undecided }
     }
 
-    /// Searches for an order within the times that the model guesses. Leaves the part as it was if there is none.
-    fn has_guessed_order(&mut self) -> bool {
-        if self.part.guess.is_empty() {
-            return false;
-        }
-        std::mem::swap(&mut self.part.items, &mut self.part.guess);
-        // A good guess leads to an order without a detour.
-        let steps_max = 100 * self.part.items.len() as u64;
-        let found = self.search.run(self.model, self.history, &mut self.part, steps_max);
-        if found != Found::Order {
-            std::mem::swap(&mut self.part.items, &mut self.part.guess);
-        }
-        found == Found::Order
+    /// Whether the operations since a [checkpoint](Selection::role_since) are shown to have no order.
+    pub(crate) fn has_no_order_since<M: Model<State = S>>(
+        &mut self,
+        selection: &Selection<M>,
+        role: impl Fn(u32) -> Role,
+        checkpoint: u32,
+        steps: u64,
+    ) -> bool {
+        self.part.load(selection, |index| match role(index) {
+            Role::Recorded => selection.role_since(Some(checkpoint), index),
+            other => other,
+        });
+        self.part.start_at(checkpoint);
+        self.decide_loaded(selection, Start::Checkpoint, steps) == Found::NoOrder
     }
 
     /// The order that was found last, as indices in the history.
     pub(crate) fn order(&self) -> impl Iterator<Item = u32> {
-        let (zones, search) = match self.is_found_by_zones {
-            true => (Some(self.zones.order()), None),
-            false => (None, Some(self.search.order())),
-        };
-        let items = zones.into_iter().flatten().chain(search.into_iter().flatten());
-        items.map(|item| self.part.items[item as usize].operation)
+        self.order.iter().map(|item| self.part.items[*item as usize].operation)
+    }
+
+    fn decide_loaded<M: Model<State = S>>(
+        &mut self,
+        selection: &Selection<M>,
+        start: Start,
+        steps: u64,
+    ) -> Found {
+        self.steps += LOAD_STEPS * selection.indices.len() as u64;
+        match self.decide_without_search(selection, start) {
+            Some(Decision::NoOrder) => Found::NoOrder,
+            // Only the search respects positions.
+            Some(Decision::Order(order)) if self.part.positions.is_empty() => {
+                self.order = order;
+                Found::Order
+            }
+            Some(Decision::Order(_)) | None if steps == 0 => Found::Undecided,
+            Some(Decision::Order(_)) | None => self.search(selection, steps),
+        }
+    }
+
+    fn decide_without_search<M: Model<State = S>>(
+        &mut self,
+        selection: &Selection<M>,
+        start: Start,
+    ) -> Option<Decision> {
+        let (model, part) = (selection.model, &mut self.part);
+        if !part.has_any {
+            return self.zones.decide(&part.items, part.states.len());
+        }
+        if start == Start::State
+            && let Some(decision) =
+                model.decide(selection.start, part.items.iter().map(|item| selection.view(item)))
+        {
+            return Some(decision);
+        }
+        let fields = part.fields.insert(match start {
+            Start::Checkpoint => Fields::of(selection, &part.items)?.starting_at_checkpoint()?,
+            Start::State if *selection.start == model.initial() => Fields::of(selection, &part.items)?,
+            // A model does not say which fields a state has.
+            Start::State => return None,
+        });
+        for item in &mut part.items {
+            item.effect = if item.effect.is_read() { NumberedEffect::ReadAny } else { NumberedEffect::Any };
+        }
+        fields.has_field_without_order(&part.items, &mut self.zones).then_some(Decision::NoOrder)
+    }
+
+    fn search<M: Model<State = S>>(&mut self, selection: &Selection<M>, steps: u64) -> Found {
+        // Optional operations with any effect lead to a new state in each of their orders, and most answers need only a few
+        // of them. So orders with few are tried first.
+        let optional =
+            self.part.items.iter().filter(|item| !item.is_required && item.effect == NumberedEffect::Any);
+        let optional = optional.count();
+        let few = [1, 2, 4].into_iter().filter(|few| few + 2 < optional);
+        let short = few.map(|few| Limits { steps: steps / 8, optional_in_a_row: Some(few) });
+        let loaded_states = self.part.states.len();
+        for limits in short.chain([Limits { steps, optional_in_a_row: None }]) {
+            let found = self.search.run(selection, &mut self.part, limits);
+            self.steps += self.search.steps;
+            self.part.states.truncate(loaded_states);
+            if found != Found::Undecided {
+                self.order.clear();
+                self.order.extend(self.search.order());
+                return found;
+            }
+        }
+        Found::Undecided
     }
 }

@@ -28,7 +28,7 @@ pub(crate) struct Parts {
 }
 
 impl Parts {
-    /// Splits a history. The parts are in the order of their first operation in it. Failed operations are left out.
+    /// Splits a history. The parts are in the order of their first operation in it.
     pub(crate) fn new<M: Model>(
         model: &M,
         history: &[Operation<M::Command, M::Answer>],
@@ -41,15 +41,8 @@ impl Parts {
         let mut part_of = Vec::with_capacity(history.len());
         let (mut is_sorted, mut last_call) = (true, 0);
         for (index, operation) in history.iter().enumerate() {
-            match operation.outcome {
-                Outcome::Failed => {
-                    part_of.push(u32::MAX);
-                    continue;
-                }
-                Outcome::Ok(_) | Outcome::Done if operation.end < operation.call => {
-                    return Err(InvalidHistory::EndsBeforeCall(index));
-                }
-                _ => {}
+            if operation.outcome != Outcome::Unknown && operation.end < operation.call {
+                return Err(InvalidHistory::EndsBeforeCall(index));
             }
             is_sorted &= last_call <= operation.call;
             last_call = operation.call;
@@ -69,10 +62,9 @@ impl Parts {
         }
         let mut indices = vec![0; start as usize];
         for (index, part) in (0..).zip(part_of) {
-            if let Some(range) = ranges.get_mut(part as usize) {
-                indices[range.end as usize] = index;
-                range.end += 1;
-            }
+            let range = &mut ranges[part as usize];
+            indices[range.end as usize] = index;
+            range.end += 1;
         }
         let mut parts = Self { indices, ranges };
         if !is_sorted {

@@ -14,7 +14,9 @@
 //! *b* must come before *a*. That is, `first_end(a) + last_call(a) <= first_end(b) + last_call(b)` and
 //! `first_end(b) < last_call(a)`. Then `first_end(a) < last_call(b)`, so *a* must also come before *b*.
 
-use crate::part::{Item, NumberedEffect, Part, StateNumber};
+use crate::model::Decision;
+use crate::overwritten_values::is_overwritten_value_read;
+use crate::part::{Item, NumberedEffect, StateNumber};
 
 const NONE: u32 = u32::MAX;
 
@@ -56,27 +58,23 @@ struct Block {
 }
 
 impl Zones {
-    /// Whether there is an order. `None` if that takes a search.
+    /// Whether items that use this number of states have an order. `None` if that takes a search.
     ///
-    /// Positions, and answers that do not determine the state, are left out. If there is no order without them, there is
-    /// none with them.
-    pub(crate) fn decide<S>(&mut self, part: &Part<S>) -> Option<bool> {
-        if part.has_any {
-            return None;
+    /// Answers that do not determine the state are left out. If there is no order without them, there is none with them.
+    pub(crate) fn decide(&mut self, items: &[Item], states: usize) -> Option<Decision> {
+        let Some(is_complete) = self.find_clusters(items, states) else {
+            return is_overwritten_value_read(items).then_some(Decision::NoOrder);
+        };
+        let has_order = self.tie_clusters(items) && self.find_blocks(items) && self.sort(items);
+        if has_order {
+            is_complete.then(|| Decision::Order(self.order.clone()))
+        } else {
+            Some(Decision::NoOrder)
         }
-        let is_complete = self.find_clusters(&part.items, part.states.len())? && part.positions.is_empty();
-        let has_order =
-            self.tie_clusters(&part.items) && self.find_blocks(&part.items) && self.sort(&part.items);
-        if has_order && !is_complete { None } else { Some(has_order) }
     }
 
-    /// The order that was found.
-    pub(crate) fn order(&self) -> impl Iterator<Item = u32> {
-        self.order.iter().copied()
-    }
-
-    /// Finds the operations of each state. Returns whether these are all operations, or `None` if two of them lead to the
-    /// same state.
+    /// Finds the operations of each state. Returns whether these are all operations, or `None` if two of them lead to
+    /// the same state.
     fn find_clusters(&mut self, items: &[Item], states: usize) -> Option<bool> {
         let mut is_complete = true;
         let empty = Cluster {
@@ -103,7 +101,10 @@ impl Zones {
                     self.clusters[to as usize].writer = number;
                     to
                 }
-                NumberedEffect::ReadOther(_) | NumberedEffect::ReadAny | NumberedEffect::Any => {
+                NumberedEffect::ConditionalWrite(_) | NumberedEffect::Any => {
+                    unreachable!("such a part takes a search")
+                }
+                NumberedEffect::ReadOther(_) | NumberedEffect::ReadAny => {
                     is_complete = false;
                     continue;
                 }

@@ -2,8 +2,8 @@
 
 use seaworthy_history::formats::{Events, Format, History, ReadError, read_history};
 use seaworthy_history::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
-use seaworthy_history::report::{ReportedVerdict, StandardModel, check_events};
-use seaworthy_history::{Budget, Model, Outcome};
+use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
+use seaworthy_history::{Model, Outcome};
 
 type Operations = History<KeyedCommand<RegisterCommand>, RegisterAnswer>;
 
@@ -241,7 +241,7 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
     }
     insta::assert_snapshot!(text, @r#"
         this is not a history in a known format
-        1:32: unknown operation [these are known: read, write, cas, append, delete, acquire, release, add, remove, contains, enqueue, dequeue, txn]
+        1:32: unknown operation [these are known: read, write, cas, append, delete, acquire, release, add, remove, contains, hset, hget, hdel, hgetall, enqueue, dequeue, txn]
           {:process 0, :type :invoke, :f «:raed», :value nil}
         1:20: unknown type of an event [a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)]
           {:process 0, :type «:begin», :f :read}
@@ -312,7 +312,7 @@ fn revisions_restrict_the_order() {
     for (first, second, is_linearizable) in [("", "", true), ("1", "2", true), ("2", "1", false)] {
         let text = history(first, second);
         let mut events = Events::new(text.as_bytes(), None).unwrap();
-        let report = check_events(&mut events, StandardModel::Register, None, Budget::default()).unwrap();
+        let report = check_events(&mut events, StandardModel::Register, CheckOptions::default()).unwrap();
         let is_ok = matches!(report.verdict, ReportedVerdict::Linearizable);
         assert_eq!(is_ok, is_linearizable, "{text}");
     }

@@ -3,9 +3,8 @@
 //! The histories are test data of Porcupine and Knossos and not part of this repository. The tests look for them in
 //! `shared/data/histories` next to the folder of the repository. Without that folder they pass and check nothing.
 
-use seaworthy_history::Budget;
 use seaworthy_history::formats::Events;
-use seaworthy_history::report::{ReportedVerdict, StandardModel, check_events};
+use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
@@ -26,13 +25,15 @@ fn assert_verdicts(model: StandardModel, files: &[(PathBuf, bool)]) {
         let file = File::open(path).unwrap_or_else(|error| panic!("{name}: {error}"));
         let mut events = Events::new(file, None).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(StandardModel::recognise(&events), model, "{name}");
-        let report = check_events(&mut events, model, None, Budget::default());
+        let report = check_events(&mut events, model, CheckOptions::default());
         let report = report.unwrap_or_else(|error| panic!("{name}: {error}"));
         assert!(report.cut_off.is_none(), "{name} is complete");
         match report.verdict {
             ReportedVerdict::Linearizable => assert!(is_linearizable, "{name} is not linearizable"),
             ReportedVerdict::NotLinearizable(_) => assert!(!is_linearizable, "{name} is linearizable"),
-            ReportedVerdict::Undecided(_) => panic!("{name} is undecided"),
+            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => {
+                panic!("{name} is undecided")
+            }
         }
     }
 }

@@ -94,7 +94,7 @@ impl TableReader {
             }
         };
         let function = Function::parse(function, places.function)?;
-        if function == Function::CompareAndSet {
+        if matches!(function, Function::CompareAndSet | Function::HashSet) {
             value = value.map(pair);
         }
         let time = time.map(|time| self.times.read(&time, places.time)).transpose()?;

@@ -1,6 +1,6 @@
 //! Values as they are written in recorded histories.
 
-use crate::Value;
+use crate::value::{Value, integer};
 use std::borrow::Cow;
 
 /// A value of an event. It borrows from the file as far as possible.
@@ -31,6 +31,13 @@ impl Data<'_> {
         })
     }
 
+    /// The values of a list of two.
+    pub(super) fn to_pair(&self) -> Option<(Value, Value)> {
+        let Self::List(items) = self else { return None };
+        let [first, second] = items.as_slice() else { return None };
+        first.to_value().zip(second.to_value())
+    }
+
     /// Reads a word that is not in quotes: `nil`, a number, or a text.
     pub fn of_word(word: &str) -> Data<'_> {
         if let Some(number) = integer(word) {
@@ -43,29 +50,4 @@ impl Data<'_> {
             _ => Data::Text(Cow::Borrowed(word)),
         }
     }
-}
-
-/// Reads a whole number. A number with a zero before it, such as `007`, is a text: it differs from `7`.
-pub(super) fn integer(word: &str) -> Option<i64> {
-    let (is_negative, digits) = match word.as_bytes() {
-        [b'-', digits @ ..] => (true, digits),
-        digits => (false, digits),
-    };
-    let has_zeros = digits.first() == Some(&b'0') && 1 < word.len();
-    if digits.is_empty() || has_zeros {
-        return None;
-    }
-    if 18 < digits.len() {
-        // Rare, and may not fit.
-        return word.parse().ok();
-    }
-    let mut number = 0;
-    for digit in digits {
-        let digit = digit.wrapping_sub(b'0');
-        if 9 < digit {
-            return None;
-        }
-        number = number * 10 + i64::from(digit);
-    }
-    Some(if is_negative { -number } else { number })
 }

@@ -1,7 +1,8 @@
 //! What the readers of all formats return: the start or the end of an operation.
 
-use super::data::{Data, integer};
+use super::data::Data;
 use super::mistake::Mistake;
+use crate::value::integer;
 use std::borrow::Cow;
 
 /// The start or the end of an operation, as it is recorded.
@@ -133,6 +134,14 @@ functions! {
     Remove = "remove";
     /// Return whether a set has a member.
     Contains = "contains";
+    /// Give a field of a hash a value.
+    HashSet = "hset";
+    /// Return the value of a field.
+    HashGet = "hget";
+    /// Remove a field.
+    HashDelete = "hdel";
+    /// Return all fields with their values.
+    HashGetAll = "hgetall";
     /// Add an element to the end of a queue.
     Enqueue = "enqueue";
     /// Take the first element of a queue.

@@ -4,10 +4,11 @@
 //! They come from tests of etcd, in which a compare-and-set that failed found another value. With an error, such as
 //! `:timed-out`, it did not happen.
 
-use super::data::{Data, integer};
+use super::data::Data;
 use super::event::{Event, EventKind, Function, Places, Process, Visit};
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
+use crate::value::integer;
 use memchr::memchr_iter;
 
 /// Reads a line. It may describe something else than an operation of a client.

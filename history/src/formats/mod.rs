@@ -26,6 +26,7 @@ pub use data::Data;
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
 pub use model_commands::Recorded;
+pub(crate) use operations_from_events::read_history_in_batches;
 pub use operations_from_events::{History, read_history};
 
 use csv::TableReader;

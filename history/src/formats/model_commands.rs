@@ -4,9 +4,9 @@ use super::data::Data;
 use super::event::{Event, Function};
 use super::mistake::Mistake;
 use crate::models::{
-    Access, Keyed, KeyedCommand, Lock, LockAnswer, LockCommand, Queue, QueueAnswer, QueueCommand, Read,
-    Register, RegisterAnswer, RegisterCommand, Set, SetAnswer, SetCommand, Transaction, TransactionAnswer,
-    Transactions,
+    Access, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, Lock, LockAnswer, LockCommand, Queue,
+    QueueAnswer, QueueCommand, Register, RegisterAnswer, RegisterCommand, Set, SetAnswer, SetCommand,
+    Transaction, TransactionAnswer, Transactions,
 };
 use crate::{Model, Value};
 
@@ -40,23 +40,11 @@ impl Recorded for Register {
                 other => RegisterCommand::Append(other.to_string().into()),
             },
             Function::CompareAndSet => {
-                let values = match &event.value {
-                    Some(Data::List(values)) => values.as_slice(),
-                    _ => &[],
-                };
-                match values.iter().map(Data::to_value).collect::<Vec<_>>().as_slice() {
-                    [Some(expected), Some(new)] => {
-                        RegisterCommand::CompareAndSet(expected.clone(), new.clone())
-                    }
-                    _ => {
-                        let help = "write the expected value and the new one, such as [1 2]";
-                        return Err(Mistake::new(
-                            event.places.value,
-                            "a compare-and-set has two values",
-                            help,
-                        ));
-                    }
-                }
+                let (expected, new) = event.value.as_ref().and_then(Data::to_pair).ok_or_else(|| {
+                    let help = "write the expected value and the new one, such as [1 2]";
+                    Mistake::new(event.places.value, "a compare-and-set has two values", help)
+                })?;
+                RegisterCommand::CompareAndSet(expected, new)
             }
             _ => {
                 return Err(other_model(
@@ -146,6 +134,46 @@ impl Recorded for Set {
     }
 }
 
+impl Recorded for Hash {
+    fn command(event: &Event<'_>) -> Result<HashCommand, Mistake> {
+        Ok(match event.function {
+            Function::HashSet => {
+                let (field, value) = event.value.as_ref().and_then(Data::to_pair).ok_or_else(|| {
+                    Mistake::new(
+                        event.places.value,
+                        "`hset` has a field and a value",
+                        "write both, such as [f 1]",
+                    )
+                })?;
+                HashCommand::Set(field, value)
+            }
+            Function::HashDelete => HashCommand::Set(value(event)?, Value::Nil),
+            Function::HashGet => HashCommand::Get(value(event)?),
+            Function::HashGetAll => HashCommand::GetAll,
+            _ => return Err(other_model(event, "a hash has `hset`, `hget`, `hdel` and `hgetall`")),
+        })
+    }
+
+    fn answer(command: &HashCommand, event: &Event<'_>) -> Result<Option<HashAnswer>, Mistake> {
+        match (command, event.function, &event.value) {
+            (HashCommand::Set(..), Function::HashSet | Function::HashDelete, _) => Ok(Some(HashAnswer::Ok)),
+            (HashCommand::Get(_), Function::HashGet, None)
+            | (HashCommand::GetAll, Function::HashGetAll, None) => Ok(None),
+            (HashCommand::Get(_), Function::HashGet, Some(_)) => Ok(Some(HashAnswer::Value(value(event)?))),
+            (HashCommand::GetAll, Function::HashGetAll, Some(answer)) => {
+                let fields = match answer {
+                    Data::List(pairs) => pairs.iter().map(Data::to_pair).collect(),
+                    _ => None,
+                };
+                let help = "write a map, or a list of fields with their values, such as [[f 1] [g 2]]";
+                let wrong = || Mistake::new(event.places.value, "this is not a hash", help);
+                Ok(Some(HashAnswer::Fields(fields.ok_or_else(wrong)?)))
+            }
+            _ => Err(other_command(event)),
+        }
+    }
+}
+
 impl Recorded for Queue {
     fn command(event: &Event<'_>) -> Result<QueueCommand, Mistake> {
         match event.function {
@@ -193,11 +221,7 @@ impl Recorded for Transactions {
         }
         let reads = accesses.into_iter().filter(|(function, ..)| *function == Function::Read);
         // As for a single read, the answer nil is one that is not known.
-        Ok(Some(
-            reads
-                .map(|(.., value)| Some(value).filter(|value| *value != Value::Nil).map(Read::Value))
-                .collect(),
-        ))
+        Ok(Some(reads.map(|(.., value)| Some(value).filter(|value| *value != Value::Nil)).collect()))
     }
 }
 

@@ -56,6 +56,18 @@ impl<C, A> History<KeyedCommand<C>, A> {
 pub fn read_history<M: Recorded, R: Read>(
     events: &mut Events<R>,
 ) -> Result<History<M::Command, M::Answer>, ReadError> {
+    read_history_in_batches::<M, R>(events, usize::MAX, &mut |_| usize::MAX)
+}
+
+/// Removes operations from a recorder that has too many, and returns the number that it may have next.
+type TakeBatch<'a, C, A> = dyn FnMut(&mut Recorder<C, A>) -> usize + 'a;
+
+/// Like [`read_history`], but calls `take` if there are more than `limit` operations. Returns those that it has left.
+pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
+    events: &mut Events<R>,
+    mut limit: usize,
+    take: &mut TakeBatch<M::Command, M::Answer>,
+) -> Result<History<M::Command, M::Answer>, ReadError> {
     let mut recorder = Recorder::new();
     let mut names: IndexSet<String, FxBuildHasher> = IndexSet::default();
     let mut has_times = None;
@@ -73,13 +85,20 @@ pub fn read_history<M: Recorded, R: Read>(
                 None => FIRST_NAMED + names.insert_full(name.to_string()).0 as u64,
             },
         };
-        if event.kind == EventKind::Invoke && recorder.open(process).is_some() {
-            abandoned += 1;
-            recorder
-                .end_at(process, Outcome::Unknown, event.time)
-                .expect("the process has an open operation");
+        if event.kind != EventKind::Invoke {
+            return end::<M>(&mut recorder, process, event);
         }
-        record::<M>(&mut recorder, process, event)
+        let command = M::command(event)?;
+        if let Some(open) = recorder.open(process) {
+            abandoned += 1;
+            let time = event.time.map(|time| time.max(open.call));
+            recorder.end_at(process, Outcome::Unknown, time).expect("the process has an open operation");
+        }
+        if limit <= recorder.operations().len() {
+            limit = take(&mut recorder);
+        }
+        recorder.call_at(process, command, event.time).expect("the process has no open operation");
+        Ok(())
     })?;
     Ok(History {
         operations: recorder.finish(),
@@ -89,17 +108,12 @@ pub fn read_history<M: Recorded, R: Read>(
     })
 }
 
-/// Adds an event to the history. After a mistake, the history is as before.
-fn record<M: Recorded>(
+/// Ends the open operation of a process. After a mistake, the history is as before.
+fn end<M: Recorded>(
     recorder: &mut Recorder<M::Command, M::Answer>,
     process: u64,
     event: &Event<'_>,
 ) -> Result<(), Mistake> {
-    const OPEN: &str = "the process has an open operation exactly if it started one";
-    if event.kind == EventKind::Invoke {
-        recorder.call_at(process, M::command(event)?, event.time).expect(OPEN);
-        return Ok(());
-    }
     let Some(operation) = recorder.open(process) else {
         if event.kind == EventKind::Info {
             // A client that reports trouble outside of an operation.
@@ -117,8 +131,8 @@ fn record<M: Recorded>(
         EventKind::Fail => Outcome::Failed,
         EventKind::Info | EventKind::Invoke => Outcome::Unknown,
     };
-    let operation = recorder.end_at(process, outcome, event.time).expect(OPEN);
-    operation.position = event.position.or(operation.position);
+    let operation = recorder.end_at(process, outcome, event.time).expect("it is open");
+    operation.position = event.position;
     Ok(())
 }
 
@@ -129,8 +143,8 @@ impl Event<'_> {
         let [_, value] = items.as_slice() else { return };
         let is_list = matches!(value, Data::List(_));
         let has_key = match self.function {
-            Function::Transaction | Function::Command => false,
-            Function::CompareAndSet => is_list,
+            Function::Transaction | Function::Command | Function::HashGetAll => false,
+            Function::CompareAndSet | Function::HashSet => is_list,
             Function::Read if reads_lists => is_list || self.kind == EventKind::Invoke,
             _ => true,
         };

@@ -1,6 +1,6 @@
 //! Many objects of one kind, each with a name.
 
-use crate::{Effect, Key, Model, Value};
+use crate::{Decision, Effect, FieldEffect, Key, Model, OperationView, Value};
 
 /// A system with one object of the kind `M` per key: `Keyed<Register>` is a key-value store.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,6 +15,8 @@ pub struct KeyedCommand<C> {
     pub command: C,
 }
 
+// A method that is not passed on makes checking slow, and no verdict shows that.
+#[deny(clippy::missing_trait_methods)]
 impl<M: Model> Model for Keyed<M> {
     type State = M::State;
     type Command = KeyedCommand<M::Command>;
@@ -47,6 +49,42 @@ impl<M: Model> Model for Keyed<M> {
 
     fn may_lead(&self, from: &M::State, to: &M::State) -> bool {
         self.0.may_lead(from, to)
+    }
+
+    fn commute(&self, left: &Self::Command, right: &Self::Command) -> bool {
+        self.0.commute(&left.command, &right.command)
+    }
+
+    fn field_effect<'a>(
+        &self,
+        command: &'a Self::Command,
+        answer: Option<&'a M::Answer>,
+    ) -> Option<FieldEffect<'a>> {
+        self.0.field_effect(&command.command, answer)
+    }
+
+    fn decide<'a>(
+        &self,
+        start: &'a M::State,
+        operations: impl Iterator<Item = OperationView<'a, Self::Command, M::Answer>>,
+    ) -> Option<Decision>
+    where
+        Self: 'a,
+    {
+        self.0.decide(
+            start,
+            operations.map(|OperationView { command, answer, call, end, is_required }| OperationView {
+                command: &command.command,
+                answer,
+                call,
+                end,
+                is_required,
+            }),
+        )
+    }
+
+    fn apply(&self, state: &mut M::State, command: &Self::Command) -> M::Answer {
+        self.0.apply(state, &command.command)
     }
 
     fn describe(&self, command: &Self::Command, answer: Option<&M::Answer>) -> String {

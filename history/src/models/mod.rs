@@ -1,15 +1,30 @@
 //! Models of common systems.
 
 mod register;
+mod append_linearization;
 mod lock;
 mod set;
+mod hash;
 mod queue;
+mod queue_linearization;
 mod transactions;
 mod keyed;
 
+pub use hash::{Hash, HashAnswer, HashCommand};
 pub use keyed::{Keyed, KeyedCommand};
 pub use lock::{Lock, LockAnswer, LockCommand};
 pub use queue::{Queue, QueueAnswer, QueueCommand};
 pub use register::{Register, RegisterAnswer, RegisterCommand};
 pub use set::{Set, SetAnswer, SetCommand};
-pub use transactions::{Access, Read, Transaction, TransactionAnswer, Transactions};
+pub use transactions::{Access, Transaction, TransactionAnswer, Transactions};
+
+/// [`Model::step`](crate::Model::step) for a model that implements [`Model::apply`](crate::Model::apply).
+fn apply_to_copy<M: crate::Model>(
+    model: &M,
+    state: &M::State,
+    command: &M::Command,
+) -> (M::Answer, Option<M::State>) {
+    let mut next = state.clone();
+    let answer = model.apply(&mut next, command);
+    (answer, Some(next).filter(|next| next != state))
+}

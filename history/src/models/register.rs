@@ -1,6 +1,7 @@
 //! A register: one value.
 
-use crate::{Effect, Model, Value};
+use super::append_linearization;
+use crate::{Decision, Effect, Model, OperationView, Value};
 use smol_str::SmolStr;
 
 /// A register that clients can read, write, compare and set, and append to.
@@ -59,12 +60,7 @@ impl Model for Register {
             }
             RegisterCommand::CompareAndSet(_, new) => (RegisterAnswer::Ok, Some(new.clone())),
             RegisterCommand::Append(text) => {
-                let long = match state {
-                    Value::Nil => text.clone(),
-                    Value::Integer(number) => format!("{number}{text}").into(),
-                    Value::Text(start) => [start.as_str(), text].concat().into(),
-                };
-                (RegisterAnswer::Ok, Some(Value::Text(long)))
+                (RegisterAnswer::Ok, Some(Value::from(&*[&*state.text(), text].concat())))
             }
         }
     }
@@ -86,11 +82,15 @@ impl Model for Register {
     }
 
     fn may_lead(&self, from: &Value, to: &Value) -> bool {
-        match (from, to) {
-            (Value::Text(start), Value::Text(long)) => long.starts_with(start.as_str()),
-            (_, Value::Text(_)) => true,
-            (_, Value::Nil | Value::Integer(_)) => false,
-        }
+        *to != Value::Nil && to.text().starts_with(&*from.text())
+    }
+
+    fn decide<'a>(
+        &self,
+        start: &'a Value,
+        operations: impl Iterator<Item = OperationView<'a, RegisterCommand, RegisterAnswer>>,
+    ) -> Option<Decision> {
+        append_linearization::decide(start, operations)
     }
 
     fn describe(&self, command: &RegisterCommand, answer: Option<&RegisterAnswer>) -> String {

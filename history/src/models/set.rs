@@ -1,6 +1,7 @@
 //! A set of values.
 
-use crate::{Effect, Key, Model, Operation, Value};
+use super::apply_to_copy;
+use crate::{Effect, FieldEffect, Key, Model, Operation, Value};
 use std::collections::BTreeSet;
 
 /// A set, which is empty at the start.
@@ -32,6 +33,16 @@ pub enum SetAnswer {
     Values(BTreeSet<Value>),
 }
 
+impl SetCommand {
+    /// The member that the command uses; `None` if it uses all.
+    fn member(&self) -> Option<&Value> {
+        match self {
+            Self::Add(member) | Self::Remove(member) | Self::Contains(member) => Some(member),
+            Self::Read => None,
+        }
+    }
+}
+
 impl Set {
     /// The model for this history. Without [`SetCommand::Read`] in it, each value is checked on its own, which is much
     /// faster.
@@ -50,28 +61,49 @@ impl Model for Set {
     }
 
     fn step(&self, state: &BTreeSet<Value>, command: &SetCommand) -> (SetAnswer, Option<BTreeSet<Value>>) {
-        let changed = |change: &dyn Fn(&mut BTreeSet<Value>) -> bool| {
-            let mut next = state.clone();
-            let has_changed = change(&mut next);
-            (SetAnswer::Bool(has_changed), has_changed.then_some(next))
-        };
+        apply_to_copy(self, state, command)
+    }
+
+    fn apply(&self, state: &mut BTreeSet<Value>, command: &SetCommand) -> SetAnswer {
         match command {
-            SetCommand::Add(value) => changed(&|next| next.insert(value.clone())),
-            SetCommand::Remove(value) => changed(&|next| next.remove(value)),
-            SetCommand::Contains(value) => (SetAnswer::Bool(state.contains(value)), None),
-            SetCommand::Read => (SetAnswer::Values(state.clone()), None),
+            SetCommand::Add(value) => SetAnswer::Bool(state.insert(value.clone())),
+            SetCommand::Remove(value) => SetAnswer::Bool(state.remove(value)),
+            SetCommand::Contains(value) => SetAnswer::Bool(state.contains(value)),
+            SetCommand::Read => SetAnswer::Values(state.clone()),
         }
     }
 
     fn key<'a>(&self, command: &'a SetCommand) -> Key<'a> {
-        match command {
-            SetCommand::Add(value) | SetCommand::Remove(value) | SetCommand::Contains(value)
-                if self.is_split =>
-            {
-                Key::Part(value.as_name())
+        command.member().filter(|_| self.is_split).map_or(Key::Whole, |member| Key::Part(member.as_name()))
+    }
+
+    fn commute(&self, left: &SetCommand, right: &SetCommand) -> bool {
+        left.member().zip(right.member()).is_some_and(|(left, right)| left != right)
+    }
+
+    /// Each member is a field, whose value is the member itself while it is in the set.
+    fn field_effect<'a>(
+        &self,
+        command: &'a SetCommand,
+        answer: Option<&'a SetAnswer>,
+    ) -> Option<FieldEffect<'a>> {
+        let field = |member: &'a Value, is_in: bool| (member, is_in.then_some(member));
+        let reads = match (command, answer) {
+            (_, None) => Vec::new(),
+            (SetCommand::Add(member), Some(SetAnswer::Bool(is_new))) => vec![field(member, !is_new)],
+            (_, Some(SetAnswer::Bool(is_in))) => vec![field(command.member()?, *is_in)],
+            (SetCommand::Read, Some(SetAnswer::Values(members))) => {
+                members.iter().map(|member| field(member, true)).collect()
             }
-            _ => Key::Whole,
-        }
+            (_, Some(SetAnswer::Values(_))) => return None,
+        };
+        let writes = match command {
+            _ if answer == Some(&SetAnswer::Bool(false)) => Vec::new(),
+            SetCommand::Add(member) => vec![field(member, true)],
+            SetCommand::Remove(member) => vec![field(member, false)],
+            SetCommand::Contains(_) | SetCommand::Read => Vec::new(),
+        };
+        Some(FieldEffect { reads, reads_all: matches!(answer, Some(SetAnswer::Values(_))), writes })
     }
 
     fn effect(&self, command: &SetCommand, answer: Option<&SetAnswer>) -> Effect<BTreeSet<Value>> {
@@ -84,7 +116,7 @@ impl Model for Set {
         };
         if !self.is_split {
             return match (is_read, answer) {
-                (true, _) => Effect::ReadAny,
+                (true, _) | (false, Some(SetAnswer::Bool(false))) => Effect::ReadAny,
                 (false, None) => Effect::Update,
                 (false, Some(_)) => Effect::Any,
             };

@@ -1,11 +1,10 @@
 //! Registers that are read and written together.
 
-use crate::{Effect, Key, Model, Name, Operation, Value};
+use super::apply_to_copy;
+use crate::{Effect, FieldEffect, Key, Model, Name, Operation, Value};
 use std::collections::BTreeMap;
 
 /// Many registers with names. A transaction reads and writes some of them at one moment.
-///
-/// The fields of a hash are registers too: [`Access::ReadAll`] returns all of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transactions {
     initial: Value,
@@ -17,7 +16,7 @@ pub struct Transactions {
 pub type Transaction = Vec<Access>;
 
 /// What a transaction returns: one item per access that reads, and `None` for those that the history does not contain.
-pub type TransactionAnswer = Vec<Option<Read>>;
+pub type TransactionAnswer = Vec<Option<Value>>;
 
 /// A part of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -26,17 +25,6 @@ pub enum Access {
     Read(Value),
     /// Replace the value of the first register by the second value.
     Write(Value, Value),
-    /// Return all registers that do not have the initial value.
-    ReadAll,
-}
-
-/// The result of an access that reads.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Read {
-    /// The value of one register.
-    Value(Value),
-    /// The values of all registers that do not have the initial value.
-    All(BTreeMap<Value, Value>),
 }
 
 impl Transactions {
@@ -50,15 +38,12 @@ impl Transactions {
     pub fn of(initial: Value, history: &[Operation<Transaction, TransactionAnswer>]) -> Self {
         let mut groups = BTreeMap::new();
         for operation in history {
-            if operation.command.contains(&Access::ReadAll) {
-                return Self::new(initial);
-            }
             for access in &operation.command {
                 let next = groups.len() as u64;
                 groups.entry(access.register().clone()).or_insert(next);
             }
         }
-        // Repeated until nothing changes: each round joins the groups of all registers of a transaction.
+        // Union-find: joins the groups of all registers of a transaction.
         let mut parents: Vec<u64> = (0..groups.len() as u64).collect();
         for operation in history {
             let mut members = operation.command.iter().map(|access| groups[access.register()]);
@@ -89,7 +74,6 @@ impl Access {
     fn register(&self) -> &Value {
         match self {
             Self::Read(register) | Self::Write(register, _) => register,
-            Self::ReadAll => &Value::Nil,
         }
     }
 }
@@ -105,24 +89,21 @@ impl Model for Transactions {
     }
 
     fn step(&self, state: &Self::State, command: &Transaction) -> (TransactionAnswer, Option<Self::State>) {
-        let mut next = state.clone();
+        apply_to_copy(self, state, command)
+    }
+
+    fn apply(&self, state: &mut Self::State, command: &Transaction) -> TransactionAnswer {
         let mut answer = Vec::new();
         for access in command {
             match access {
                 Access::Read(register) => {
-                    answer.push(Some(Read::Value(next.get(register).unwrap_or(&self.initial).clone())));
+                    answer.push(Some(state.get(register).unwrap_or(&self.initial).clone()))
                 }
-                Access::Write(register, value) if *value == self.initial => {
-                    next.remove(register);
-                }
-                Access::Write(register, value) => {
-                    next.insert(register.clone(), value.clone());
-                }
-                Access::ReadAll => answer.push(Some(Read::All(next.clone()))),
+                Access::Write(register, value) if *value == self.initial => drop(state.remove(register)),
+                Access::Write(register, value) => drop(state.insert(register.clone(), value.clone())),
             }
         }
-        let has_changed = next != *state;
-        (answer, has_changed.then_some(next))
+        answer
     }
 
     fn fits(&self, seen: &TransactionAnswer, given: &TransactionAnswer) -> bool {
@@ -145,21 +126,49 @@ impl Model for Transactions {
         }
     }
 
+    fn commute(&self, left: &Transaction, right: &Transaction) -> bool {
+        let commute = |left: &Access, right: &Access| {
+            matches!((left, right), (Access::Read(_), Access::Read(_))) || left.register() != right.register()
+        };
+        left.iter().all(|left| right.iter().all(|right| commute(left, right)))
+    }
+
+    fn field_effect<'a>(
+        &self,
+        command: &'a Transaction,
+        answer: Option<&'a TransactionAnswer>,
+    ) -> Option<FieldEffect<'a>> {
+        let field =
+            |register: &'a Value, value: &'a Value| (register, (*value != self.initial).then_some(value));
+        let mut answers = answer.map(|answer| answer.iter());
+        let mut effect = FieldEffect::default();
+        for access in command {
+            let written = effect.writes.iter_mut().find(|(register, _)| *register == access.register());
+            match (access, written) {
+                (Access::Write(register, value), Some(written)) => *written = field(register, value),
+                (Access::Write(register, value), None) => effect.writes.push(field(register, value)),
+                (Access::Read(register), written) => {
+                    let Some(answers) = &mut answers else { continue };
+                    let Some(value) = answers.next()? else { continue };
+                    match (field(register, value), written) {
+                        (read, None) => effect.reads.push(read),
+                        (read, Some(written)) if read == *written => {}
+                        // It missed its own write. That is impossible, as are two values in one register.
+                        (read, Some(written)) => effect.reads.extend([read, *written]),
+                    }
+                }
+            }
+        }
+        answers.is_none_or(|rest| rest.len() == 0).then_some(effect)
+    }
+
     fn describe(&self, command: &Transaction, answer: Option<&TransactionAnswer>) -> String {
         let mut reads = answer.into_iter().flatten();
         let accesses = command.iter().map(|access| match access {
             Access::Write(register, value) => format!("write {register} {value}"),
             Access::Read(register) => match reads.next() {
-                Some(Some(Read::Value(value))) => format!("read {register} {value}"),
+                Some(Some(value)) => format!("read {register} {value}"),
                 _ => format!("read {register}"),
-            },
-            Access::ReadAll => match reads.next() {
-                Some(Some(Read::All(all))) => {
-                    let all: Vec<String> =
-                        all.iter().map(|(name, value)| format!("{name}: {value}")).collect();
-                    format!("read all {{{}}}", all.join(", "))
-                }
-                _ => "read all".to_owned(),
             },
         });
         accesses.collect::<Vec<_>>().join(", ")

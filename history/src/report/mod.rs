@@ -1,13 +1,15 @@
 //! Checks a recorded history, and shows the result to people.
 
 mod standard_model;
+mod long_history;
 mod timeline;
 
-pub use standard_model::{StandardModel, check_events};
-pub use timeline::timeline;
+pub use long_history::check_while_reading;
+pub use standard_model::{CheckOptions, StandardModel, check_events};
+pub use timeline::{shortened, timeline};
 
 use crate::formats::{Events, FormatError, History, ReadError, Recorded, read_history};
-use crate::{Budget, InvalidHistory, Model, Operation, Outcome, Verdict, Violation, check};
+use crate::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
 use std::io::Read;
 
 /// The result for one history. It does not depend on the model.
@@ -32,6 +34,9 @@ pub enum ReportedVerdict {
     NotLinearizable(Counterexample),
     /// The budget did not suffice for this number of keys. No violation was found on the others.
     Undecided(usize),
+    /// [`check_while_reading`] could not decide: the file is not in the order of time, or its recent operations did not
+    /// suffice. [`check_with`] may be able to.
+    NeedsWholeHistory,
 }
 
 /// Operations that cannot be ordered.
@@ -49,6 +54,9 @@ pub struct Counterexample {
 /// The most operations of a [`Counterexample`].
 pub const SHOWN_MAX: usize = 2_000;
 
+/// The most characters of an operation in [`Counterexample::reason`].
+const TEXT_MAX: usize = 100;
+
 /// An operation as text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShownOperation {
@@ -62,6 +70,13 @@ pub struct ShownOperation {
     pub end: Option<u64>,
     /// Whether it is one of those that cannot be ordered.
     pub is_involved: bool,
+}
+
+impl Report {
+    fn new<C, A>(history: &History<C, A>, verdict: ReportedVerdict) -> Self {
+        let (abandoned, cut_off) = (history.abandoned, history.cut_off.as_deref().cloned());
+        Self { operations: history.operations.len(), abandoned, cut_off, verdict }
+    }
 }
 
 impl Counterexample {
@@ -98,53 +113,54 @@ fn report<M: Model>(
         }
         Verdict::Undecided(undecided) => ReportedVerdict::Undecided(undecided.parts.len()),
         Verdict::NotLinearizable(violation) => {
-            ReportedVerdict::NotLinearizable(counterexample(model, history, &violation))
+            let explanation = violation.explain(model, operations);
+            let started =
+                operations.iter().filter(|operation| operation.call <= explanation.prefix_end).count();
+            ReportedVerdict::NotLinearizable(counterexample(
+                model,
+                history,
+                operations,
+                &explanation,
+                started,
+            ))
         }
     };
-    let (abandoned, cut_off) = (history.abandoned, history.cut_off.as_deref().cloned());
-    Ok(Report { operations: operations.len(), abandoned, cut_off, verdict })
+    Ok(Report::new(history, verdict))
 }
 
+/// The text for an explanation of `operations`. `history` has the names of their processes.
 fn counterexample<M: Model>(
     model: &M,
     history: &History<M::Command, M::Answer>,
-    violation: &Violation,
+    operations: &[Operation<M::Command, M::Answer>],
+    explanation: &Explanation,
+    started: usize,
 ) -> Counterexample {
-    let operations = &history.operations;
-    let explanation = violation.explain(model, operations);
-    let end = operations[explanation.last].end;
-    let has_started = |operation: &Operation<_, _>| operation.call <= end;
-    let on_key = violation.operations.iter().copied();
-    let until_end: Vec<usize> = on_key.filter(|index| has_started(&operations[*index])).collect();
-    let (early, late) = until_end.split_at(until_end.len().saturating_sub(SHOWN_MAX));
-    let is_involved = |index: &usize| explanation.operations.contains(index);
-    let mut reason = explanation.reason;
-    for index in &explanation.operations {
-        // The number that stands for the name of a process has 19 digits, and occurs nowhere else.
-        let process = operations[*index].process;
-        reason = reason
-            .replace(&format!("process {process}"), &format!("process {}", history.process_name(process)));
-    }
-    let shown = early.iter().filter(|index| is_involved(index)).chain(late);
-    Counterexample {
-        started: operations.iter().filter(|operation| has_started(operation)).count(),
-        operations: shown.map(|index| shown_operation(model, history, *index, is_involved(index))).collect(),
-        reason,
-    }
-}
-
-fn shown_operation<M: Model>(
-    model: &M,
-    history: &History<M::Command, M::Answer>,
-    index: usize,
-    is_involved: bool,
-) -> ShownOperation {
-    let operation = &history.operations[index];
-    ShownOperation {
+    let shown = |operation: &Operation<_, _>, is_involved| ShownOperation {
         process: history.process_name(operation.process),
         text: model.describe(&operation.command, operation.outcome.answer()),
         start: operation.call,
         end: (operation.outcome != Outcome::Unknown).then_some(operation.end),
         is_involved,
-    }
+    };
+    let reason = explanation.reason(operations, |operation| {
+        let ShownOperation { process, text, .. } = shown(operation, true);
+        format!("{} of process {process}", shortened(&text, TEXT_MAX))
+    });
+    let last = &operations[explanation.last];
+    let is_context = |operation: &Operation<_, _>| {
+        operation.call <= last.end
+            && operation.outcome != Outcome::Failed
+            && model.key(&operation.command) == model.key(&last.command)
+    };
+    let mut context: Vec<usize> =
+        (0..operations.len()).filter(|index| is_context(&operations[*index])).collect();
+    context.sort_by_key(|index| operations[*index].call);
+    let first_recent = context.len().saturating_sub(SHOWN_MAX);
+    let mut involved = explanation.operations.iter().peekable();
+    let operations = context.iter().enumerate().filter_map(|(number, index)| {
+        let is_involved = involved.next_if_eq(&index).is_some();
+        (is_involved || first_recent <= number).then(|| shown(&operations[*index], is_involved))
+    });
+    Counterexample { reason, started, operations: operations.collect() }
 }

@@ -1,8 +1,8 @@
 //! Chooses a model for a file.
 
-use super::{Report, check_with, report};
+use super::{Report, check_while_reading, check_with, report};
 use crate::formats::{Event, Events, Format, Function, ReadError, read_history};
-use crate::models::{Keyed, Lock, Queue, Register, Set, Transactions};
+use crate::models::{Hash, Keyed, Lock, Queue, Register, Set, Transactions};
 use crate::{Budget, Value};
 use std::io::Read;
 
@@ -15,6 +15,8 @@ pub enum StandardModel {
     Lock,
     /// [`Set`].
     Set,
+    /// [`Hash`](struct@Hash).
+    Hash,
     /// [`Queue`].
     Queue,
     /// [`Transactions`] on several registers.
@@ -28,6 +30,7 @@ impl StandardModel {
             Self::Register => "register",
             Self::Lock => "lock",
             Self::Set => "set",
+            Self::Hash => "hash",
             Self::Queue => "queue",
             Self::Transactions => "transactions",
         }
@@ -42,6 +45,9 @@ impl StandardModel {
             }
             Function::Acquire | Function::Release => Some(Self::Lock),
             Function::Add | Function::Remove | Function::Contains => Some(Self::Set),
+            Function::HashSet | Function::HashGet | Function::HashDelete | Function::HashGetAll => {
+                Some(Self::Hash)
+            }
             Function::Enqueue | Function::Dequeue => Some(Self::Queue),
             Function::Transaction => Some(Self::Transactions),
         };
@@ -49,25 +55,46 @@ impl StandardModel {
     }
 }
 
-/// Reads a history and checks it. Registers start with the value `initial`. If it is not given, it is the one that the
-/// tests use from which a format comes: 0 in EDN, the empty text in EDN with the field `:key`, and otherwise nil.
+/// How [`check_events`] checks a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckOptions {
+    /// The value with which registers start. `None` stands for the one that the tests use from which a format comes: 0 in
+    /// EDN, the empty text in EDN with the field `:key`, and otherwise nil.
+    pub initial: Option<Value>,
+    /// The work that a search may do.
+    pub budget: Budget,
+    /// Histories of registers and locks with more operations are [checked while they are read](check_while_reading).
+    pub in_memory_max: usize,
+}
+
+impl Default for CheckOptions {
+    /// Keeps about a million operations in memory.
+    fn default() -> Self {
+        Self { initial: None, budget: Budget::default(), in_memory_max: 1 << 20 }
+    }
+}
+
+/// Reads a history and checks it.
 ///
 /// # Errors
 /// If the file cannot be read, or an event is wrong.
 pub fn check_events<R: Read>(
     events: &mut Events<R>,
     model: StandardModel,
-    initial: Option<Value>,
-    budget: Budget,
+    options: CheckOptions,
 ) -> Result<Report, ReadError> {
+    let CheckOptions { initial, budget, in_memory_max } = options;
     let initial = initial.unwrap_or_else(|| match events.format() {
         Format::Edn if events.find(|event| Some(event.key.is_some())) == Some(true) => "".into(),
         Format::Edn => 0.into(),
         _ => Value::Nil,
     });
     Ok(match model {
-        StandardModel::Register => check_with(&Keyed(Register::new(initial)), events, budget)?,
-        StandardModel::Lock => check_with(&Keyed(Lock), events, budget)?,
+        StandardModel::Register => {
+            check_while_reading(&Keyed(Register::new(initial)), events, budget, in_memory_max)?
+        }
+        StandardModel::Lock => check_while_reading(&Keyed(Lock), events, budget, in_memory_max)?,
+        StandardModel::Hash => check_with(&Keyed(Hash), events, budget)?,
         StandardModel::Queue => check_with(&Keyed(Queue), events, budget)?,
         // These models are made for their history, which makes checking faster.
         StandardModel::Set => match read_history::<Keyed<Set>, R>(events)?.without_keys() {

@@ -45,7 +45,7 @@ pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
 }
 
 /// The text, without its middle if it is longer than this.
-fn shortened(text: &str, length: usize) -> String {
+pub fn shortened(text: &str, length: usize) -> String {
     let count = text.chars().count();
     if count <= length {
         return text.to_owned();

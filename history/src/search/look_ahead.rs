@@ -21,8 +21,8 @@ pub(crate) struct LookAhead {
     optional: Vec<Replacement>,
     /// Whether no operation can tell that the system was in this state.
     is_unread: Vec<bool>,
-    /// The states that some required operation needs.
-    needed: Vec<StateNumber>,
+    /// The required items that need a state, with this state.
+    needed: Vec<(u32, StateNumber)>,
     way: Way,
     /// With [`Way::Long`]: the states for which an operation that leads to a state is a source. Those of state `s` are
     /// `targets[target_starts[s]..target_starts[s + 1]]`.
@@ -32,6 +32,13 @@ pub(crate) struct LookAhead {
 
 /// How many operations with an unknown outcome [`LookAhead::may_lose`] follows one after another.
 const DEPTH: u32 = 16;
+
+/// With [`Way::Long`], how many needs before and after an operation are compared with the state to which it leads. Without
+/// a limit, the time would grow with the square of the length of the history.
+const NEARBY_NEEDS: usize = 64;
+
+/// The most pairs of a source and a need. It bounds the memory.
+const PAIRS_MAX: usize = 1 << 24;
 
 /// An operation with the effect [`NumberedEffect::Replace`].
 #[derive(Clone, Copy, Debug)]
@@ -68,11 +75,14 @@ impl LookAhead {
         }
         self.is_unread.clear();
         self.is_unread.resize(states, !part.has_vague_answers && self.way != Way::Unknown);
-        for item in &part.items {
-            let (need, _) = need_and_result(item);
-            let Some(need) = need.map(|need| need as usize) else { continue };
-            self.is_unread[need] = false;
-            self.needs[need] += u32::from(item.is_required);
+        self.needed.clear();
+        for (number, item) in (0..).zip(&part.items) {
+            let Some(need) = item.effect.need() else { continue };
+            self.is_unread[need as usize] = false;
+            if item.is_required {
+                self.needs[need as usize] += 1;
+                self.needed.push((number, need));
+            }
         }
         self.optional.clear();
         for (item, entry) in (0..).zip(&part.items) {
@@ -83,41 +93,53 @@ impl LookAhead {
             }
         }
         self.optional.sort_unstable_by_key(|replacement| (replacement.from, replacement.item));
-        self.needed.clear();
-        self.needed.extend((0..states as u32).filter(|state| self.needs[*state as usize] > 0));
         if self.way == Way::Long {
             self.find_targets(model, part);
         }
         for item in &part.items {
-            if let (_, Some(result)) = need_and_result(item) {
+            if let Some(result) = item.effect.result() {
                 self.count_sources(result, |count| count + 1);
             }
         }
     }
 
+    /// Finds for each result the needs that it can be the source of: those of operations that can take effect after it, and
+    /// before the state is certainly replaced again.
     fn find_targets<M: Model>(&mut self, model: &M, part: &Part<M::State>) {
-        let mut is_result = vec![false; part.states.len()];
-        for item in &part.items {
-            if let (_, Some(result)) = need_and_result(item) {
-                is_result[result as usize] = true;
+        let mut pairs: Vec<(StateNumber, StateNumber)> = Vec::new();
+        let mut earlier: Vec<&Item> = Vec::new();
+        for (number, item) in part.items.iter().enumerate() {
+            let (need, result) = (item.effect.need(), item.effect.result());
+            if let Some(result) = result {
+                earlier.retain(|other| item.call <= other.end);
+                let mut replaced_at = u64::MAX;
+                let later = part.items[number + 1..].iter().take_while(|other| {
+                    if other.is_required && item.end < other.call && other.effect.result().is_some() {
+                        replaced_at = replaced_at.min(other.end);
+                    }
+                    other.call <= replaced_at
+                });
+                let needs = earlier.iter().copied().chain(later).filter_map(|other| other.effect.need());
+                let targets = needs.filter(|need| self.is_on_way(model, part, result, *need));
+                pairs.extend(targets.map(|need| (result, need)));
             }
+            if PAIRS_MAX < pairs.len() {
+                self.way = Way::Unknown;
+                self.is_unread.fill(false);
+                return;
+            }
+            earlier.extend(need.map(|_| item));
         }
-        let read: Vec<StateNumber> =
-            (0..part.states.len() as u32).filter(|state| !self.is_unread[*state as usize]).collect();
+        pairs.sort_unstable();
+        pairs.dedup();
         self.targets.clear();
         self.target_starts.clear();
-        for (number, state) in part.states.iter().enumerate() {
-            self.target_starts.push(self.targets.len() as u32);
-            if !is_result[number] {
-                continue;
-            }
-            let leads = |to: &StateNumber| {
-                *to as usize == number || model.may_lead(state, &part.states[*to as usize])
-            };
-            self.targets.extend(read.iter().copied().filter(leads));
-            self.is_unread[number] &= self.targets.len() == self.target_starts[number] as usize;
+        for (result, need) in pairs {
+            self.is_unread[result as usize] = false;
+            self.target_starts.resize(result as usize + 1, self.targets.len() as u32);
+            self.targets.push(need);
         }
-        self.target_starts.push(self.targets.len() as u32);
+        self.target_starts.resize(part.states.len() + 1, self.targets.len() as u32);
     }
 
     /// Whether no operation can tell that the system was in this state.
@@ -134,12 +156,12 @@ impl LookAhead {
     ) -> bool {
         self.needed
             .iter()
-            .all(|need| self.sources[*need as usize] > 0 || self.is_on_way(model, part, initial, *need))
+            .all(|(_, need)| self.sources[*need as usize] > 0 || self.is_on_way(model, part, initial, *need))
     }
 
     /// An operation has taken effect, or is taken back: `change` counts down or up.
     pub(crate) fn count(&mut self, item: &Item, change: impl Fn(u32) -> u32) {
-        let (need, result) = need_and_result(item);
+        let (need, result) = (item.effect.need(), item.effect.result());
         if let Some(need) = need
             && item.is_required
         {
@@ -162,14 +184,14 @@ impl LookAhead {
         }
     }
 
-    /// Whether all answers remain possible when an operation, which is already counted, leads from one state to another.
+    /// Whether all answers remain possible when an item, which is already counted, leads from one state to another.
     /// `is_left` tells whether an item has not taken effect.
     pub(crate) fn may_move<M: Model>(
         &self,
         model: &M,
         part: &Part<M::State>,
-        from: StateNumber,
-        to: StateNumber,
+        item: u32,
+        (from, to): (StateNumber, StateNumber),
         is_left: impl Fn(u32) -> bool,
     ) -> bool {
         let is_lost = |state: StateNumber| {
@@ -181,7 +203,11 @@ impl LookAhead {
             Way::Direct => {
                 from == to || self.sources[from as usize] > 0 || self.may_lose(from, to, &is_left, DEPTH)
             }
-            Way::Long => !self.needed.iter().any(|need| is_lost(*need)),
+            Way::Long => {
+                let first =
+                    self.needed.partition_point(|(other, _)| *other < item).saturating_sub(NEARBY_NEEDS);
+                !self.needed[first..].iter().take(2 * NEARBY_NEEDS).any(|(_, need)| is_lost(*need))
+            }
             Way::Unknown => true,
         }
     }
@@ -220,15 +246,5 @@ impl LookAhead {
                 Way::Long => model.may_lead(&part.states[from as usize], &part.states[to as usize]),
                 Way::Unknown => true,
             }
-    }
-}
-
-/// The only state in which an operation is possible, and the only state to which it leads, if there are such.
-pub(crate) fn need_and_result(item: &Item) -> (Option<StateNumber>, Option<StateNumber>) {
-    match item.effect {
-        NumberedEffect::Read(state) => (Some(state), None),
-        NumberedEffect::Write(state) => (None, Some(state)),
-        NumberedEffect::Replace(from, to) => (Some(from), Some(to)),
-        NumberedEffect::ReadOther(_) | NumberedEffect::ReadAny | NumberedEffect::Any => (None, None),
     }
 }

@@ -9,15 +9,18 @@
 //!   places.
 //! - **A state is not left while answers still need it** and nothing can lead back to it: [`LookAhead`].
 //! - **A write whose value is never read comes before other writes**, which overwrite it without a trace.
+//! - **Operations wait unless they can influence the one that ends first**: [`Model::commute`].
 
+mod candidates;
 mod look_ahead;
+mod field_values;
 mod visited;
+mod state_size;
 
 use crate::model::Model;
-use crate::operation::{Operation, Outcome};
-use crate::part::{Item, NumberedEffect, Part, StateNumber};
-use look_ahead::{LookAhead, need_and_result};
-use std::cmp::Reverse;
+use crate::part::{Item, NumberedEffect, Part, Selection, StateNumber};
+use field_values::FieldValues;
+use look_ahead::LookAhead;
 use visited::Visited;
 
 /// The result of a search.
@@ -25,12 +28,24 @@ use visited::Visited;
 pub(crate) enum Found {
     Order,
     NoOrder,
-    /// The search needed more steps than it was allowed.
-    OutOfSteps,
+    /// The search reached one of its [`Limits`].
+    Undecided,
+}
+
+/// What a search may try.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Limits {
+    /// See [`Budget::steps`](crate::Budget::steps).
+    pub(crate) steps: u64,
+    /// The most optional items that take effect directly after each other; `None` for any number.
+    pub(crate) optional_in_a_row: Option<usize>,
 }
 
 /// Marks an item in [`Search::order`] that was left out, because its time was over.
 const LEFT_OUT: u32 = 1 << 31;
+
+/// The steps that a call of [`Model::step`] counts for.
+const MODEL_STEPS: u64 = 8;
 
 /// The buffers of a search, which are used again for the next one.
 #[derive(Debug, Default)]
@@ -41,11 +56,16 @@ pub(crate) struct Search {
     /// the position after the last item.
     links: Vec<Link>,
     look_ahead: LookAhead,
+    /// The state, if the part has fields.
+    field_values: FieldValues,
     /// For each item the number of items with a smaller position. Empty if there are no positions.
     predecessors: Vec<u32>,
     /// The number of items with a position that have taken effect.
     positioned: u32,
-    steps: u64,
+    /// The steps of the last search.
+    pub(crate) steps: u64,
+    /// The items that time allows to be next, also those whose answer does not fit now.
+    concurrent: Vec<u32>,
     /// Of the required items that can be next and have not taken effect, the one that ended first.
     urgent: Option<u32>,
     /// The earliest end of the optional items that can be next. An item that was called later is not moved before them.
@@ -55,6 +75,8 @@ pub(crate) struct Search {
     state: StateNumber,
     /// The latest call of the items that have taken effect.
     last_call: u64,
+    /// The highest value of `last_call` in the last search. If that found no order, the reason is often close to this time.
+    pub(crate) furthest_call: u64,
     /// Identifies the set of items that have taken effect, except for those in `used`.
     fingerprint: u128,
     /// A bit for each of the optional items that have taken effect. Only the first 128 have one.
@@ -93,35 +115,40 @@ struct Frame {
 }
 
 impl Search {
-    /// Searches for an order of the items of `part`. Gives up after about `steps_max` steps.
+    /// Searches for an order of the items of `part`.
     pub(crate) fn run<M: Model>(
         &mut self,
-        model: &M,
-        history: &[Operation<M::Command, M::Answer>],
+        selection: &Selection<M>,
         part: &mut Part<M::State>,
-        steps_max: u64,
+        limits: Limits,
     ) -> Found {
-        self.start(model, part);
-        if !self.look_ahead.is_possible(model, part, self.state) {
+        self.start(selection.model, part);
+        if !self.look_ahead.is_possible(selection.model, part, self.state) {
             return Found::NoOrder;
         }
+        let mut if_exhausted = Found::NoOrder;
         let mut before = self.moment();
         loop {
             let candidates = self.candidates.len();
-            self.scan(model, history, part);
+            self.scan(selection, part);
+            self.furthest_call = self.furthest_call.max(self.last_call);
             if self.required == 0 {
                 return Found::Order;
             }
-            if steps_max < self.steps {
-                return Found::OutOfSteps;
+            if limits.steps < self.steps {
+                return Found::Undecided;
             }
-            self.choose::<M>(history, part, candidates);
-            if self.candidates.len() - candidates > 1 && !self.visited.insert(self.point(), self.used) {
+            // A single candidate is tried again faster than it is remembered.
+            let is_new = self.candidates.len() - candidates < 2
+                || self.visited.insert(self.point(), self.used, &mut self.steps);
+            if is_new {
+                self.choose(selection, part, candidates);
+            } else {
                 self.candidates.truncate(candidates);
             }
             self.frames.push(Frame { before, candidates });
             loop {
-                let Some(frame) = self.frames.last() else { return Found::NoOrder };
+                let Some(frame) = self.frames.last() else { return if_exhausted };
                 if self.candidates.len() == frame.candidates {
                     let before = frame.before;
                     self.frames.pop();
@@ -129,9 +156,13 @@ impl Search {
                     continue;
                 }
                 let candidate = self.candidates.pop().expect("the frame has candidates");
+                if limits.optional_in_a_row.is_some_and(|max| self.exceeds_optional(part, candidate, max)) {
+                    if_exhausted = Found::Undecided;
+                    continue;
+                }
                 before = self.moment();
                 self.steps += 1;
-                if self.take(model, history, part, candidate) {
+                if self.take(selection, part, candidate) {
                     break;
                 }
                 self.undo(part, before);
@@ -140,8 +171,14 @@ impl Search {
     }
 
     /// The order that was found.
-    pub(crate) fn order(&self) -> impl Iterator<Item = u32> {
+    pub(crate) fn order(&self) -> impl DoubleEndedIterator<Item = u32> {
         self.order.iter().copied().filter(|item| item & LEFT_OUT == 0)
+    }
+
+    /// Whether more than `max` optional items would have taken effect directly after each other with this one.
+    fn exceeds_optional<S>(&self, part: &Part<S>, candidate: u32, max: usize) -> bool {
+        let last = self.order().chain([candidate]).rev();
+        last.take_while(|item| !part.items[*item as usize].is_required).nth(max).is_some()
     }
 
     fn moment(&self) -> Moment {
@@ -163,7 +200,7 @@ impl Search {
             let smaller = |position: u64| sorted.partition_point(|other| *other < position) as u32;
             self.predecessors.extend(part.positions.iter().map(|position| position.map_or(0, smaller)));
         }
-        (self.positioned, self.steps) = (0, 0);
+        (self.positioned, self.steps, self.furthest_call) = (0, 0, 0);
         self.required = part.items.iter().filter(|item| item.is_required).count();
         (self.state, self.last_call, self.fingerprint, self.used) = (0, 0, 0, 0);
         self.optional_before.clear();
@@ -177,13 +214,17 @@ impl Search {
         self.candidates.clear();
         self.frames.clear();
         self.look_ahead.start(model, part);
+        self.field_values.start(part.fields.as_ref(), &part.items);
         // An operation that may never take effect is left out if no client can have seen that it did.
-        for (item, entry) in (0..).zip(&part.items) {
-            let leads_to = match entry.effect {
-                NumberedEffect::Write(to) | NumberedEffect::Replace(_, to) => to,
-                _ => continue,
+        for (item, _) in (0..).zip(&part.items).filter(|(_, entry)| !entry.is_required) {
+            let is_unread = match (&part.fields, part.items[item as usize].effect) {
+                (Some(fields), _) => fields.writes(item).iter().all(|value| fields.is_unread(*value)),
+                (None, NumberedEffect::Write(to) | NumberedEffect::Replace(_, to)) => {
+                    self.look_ahead.is_unread(to)
+                }
+                (None, _) => false,
             };
-            if !entry.is_required && self.look_ahead.is_unread(leads_to) {
+            if is_unread {
                 self.unlink(item);
             }
         }
@@ -191,16 +232,12 @@ impl Search {
 
     /// Lets the reads take effect that fit the current state, and lists the other operations that can be next. An
     /// operation can be next if no other one ended before its call.
-    fn scan<M: Model>(
-        &mut self,
-        model: &M,
-        history: &[Operation<M::Command, M::Answer>],
-        part: &Part<M::State>,
-    ) {
+    fn scan<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>) {
         let (start, end) = (self.candidates.len(), part.items.len() as u32);
         loop {
             let mut first_end = u64::MAX;
             (self.urgent, self.first_limit) = (None, u64::MAX);
+            self.concurrent.clear();
             let mut reads = 0;
             let mut next = self.links[end as usize].next;
             while next != end && part.items[next as usize].call <= first_end {
@@ -222,10 +259,8 @@ impl Search {
                 let fits = match item.effect {
                     NumberedEffect::Read(state) => state == self.state,
                     NumberedEffect::ReadOther(state) => state != self.state,
-                    NumberedEffect::ReadAny => {
-                        let state = &part.states[self.state as usize];
-                        step(model, history, item, state).is_some()
-                    }
+                    NumberedEffect::ReadAny => self.step(selection, part, current).is_some(),
+                    NumberedEffect::Replace(from, _) if from != self.state => false,
                     _ => {
                         self.candidates.push(current);
                         false
@@ -238,7 +273,10 @@ impl Search {
                 if is_eager {
                     self.remove(part, current);
                     reads += 1;
-                } else if item.is_required && item.end < first_end {
+                    continue;
+                }
+                self.concurrent.push(current);
+                if item.is_required && item.end < first_end {
                     first_end = item.end;
                     self.urgent = Some(current);
                 }
@@ -256,59 +294,11 @@ impl Search {
         self.predecessors.get(item as usize).is_none_or(|smaller| *smaller <= self.positioned)
     }
 
-    /// Removes the candidates from `start` on that need not be tried, and sorts the others: the last one is tried first.
-    fn choose<M: Model>(
-        &mut self,
-        history: &[Operation<M::Command, M::Answer>],
-        part: &Part<M::State>,
-        start: usize,
-    ) {
-        let items = &part.items;
-        let mut candidates = self.candidates.split_off(start);
-        candidates.retain(|candidate| match items[*candidate as usize].effect {
-            NumberedEffect::Replace(from, _) => from == self.state,
-            _ => true,
-        });
-        let is_unread = |candidate: &u32| match items[*candidate as usize] {
-            Item { effect: NumberedEffect::Write(to), call, .. } => {
-                call <= self.first_limit && self.look_ahead.is_unread(to)
-            }
-            _ => false,
-        };
-        if let Some(unread) = candidates.iter().copied().find(is_unread) {
-            candidates.retain(|candidate| match items[*candidate as usize].effect {
-                NumberedEffect::Write(to) => to == self.state || *candidate == unread,
-                _ => true,
-            });
-        }
-        // The state that the operation needs which must come next.
-        let need = self.urgent.and_then(|item| need_and_result(&items[item as usize]).0);
-        candidates.sort_unstable_by_key(|candidate| {
-            let item = &items[*candidate as usize];
-            let is_needed = need.is_some() && need_and_result(item).1 == need;
-            // A replacement is possible now and perhaps never again. A write is possible at any time.
-            let is_replacement = matches!(item.effect, NumberedEffect::Replace(..));
-            Reverse((!item.is_required, !is_replacement, !is_needed, item.end, *candidate))
-        });
-        for (position, candidate) in candidates.iter().enumerate() {
-            // See `first_limit`.
-            let latest_call = self.first_limit.max(items[*candidate as usize].call);
-            let is_like = |other: &u32| {
-                items[*other as usize].call <= latest_call
-                    && are_interchangeable(history, part, *candidate, *other)
-            };
-            if !candidates[position + 1..].iter().any(is_like) {
-                self.candidates.push(*candidate);
-            }
-        }
-    }
-
     /// Lets an operation take effect. Returns whether its answer fits and all other answers remain possible. If not, the
     /// caller must undo it.
     fn take<M: Model>(
         &mut self,
-        model: &M,
-        history: &[Operation<M::Command, M::Answer>],
+        selection: &Selection<M>,
         part: &mut Part<M::State>,
         candidate: u32,
     ) -> bool {
@@ -318,20 +308,44 @@ impl Search {
         }
         let to = match item.effect {
             NumberedEffect::Write(to) | NumberedEffect::Replace(_, to) => to,
-            _ => {
-                let state = &part.states[self.state as usize];
-                match step(model, history, &item, state) {
-                    None => return false,
-                    Some(None) => self.state,
-                    Some(Some(next)) => part.number(next),
+            _ => match self.step(selection, part, candidate) {
+                None => return false,
+                Some(None) => self.state,
+                Some(Some(next)) => {
+                    self.steps += state_size::bytes(&next);
+                    part.number(next)
                 }
-            }
+            },
         };
+        let point = self.point();
         self.remove(part, candidate);
         let from = std::mem::replace(&mut self.state, to);
+        if self.point() == point {
+            // An optional item that changes nothing is of no use here.
+            return false;
+        }
+        if let Some(fields) = &part.fields {
+            return self.field_values.keeps_needed_values(fields, candidate);
+        }
         let links = &self.links;
         let is_left = |item: u32| links[links[item as usize].previous as usize].next == item;
-        self.look_ahead.may_move(model, part, from, to, is_left)
+        self.look_ahead.may_move(selection.model, part, candidate, (from, to), is_left)
+    }
+
+    /// The state after an item: `None` if its answer does not fit, and `Some(None)` if [`Search::state`] stays the same.
+    fn step<M: Model>(
+        &mut self,
+        selection: &Selection<M>,
+        part: &Part<M::State>,
+        item: u32,
+    ) -> Option<Option<M::State>> {
+        if let Some(fields) = &part.fields {
+            return self.field_values.fits(fields, item, &mut self.steps).then_some(None);
+        }
+        self.steps += MODEL_STEPS;
+        let operation = selection.view(&part.items[item as usize]);
+        let (given, next) = selection.model.step(&part.states[self.state as usize], operation.command);
+        operation.answer.is_none_or(|seen| selection.model.fits(seen, &given)).then_some(next)
     }
 
     /// Removes an item from those that have not taken effect.
@@ -376,7 +390,7 @@ impl Search {
         let item = &part.items[number as usize];
         match self.optional_bit(item, number) {
             Some(bit) => self.used ^= bit,
-            None => self.fingerprint ^= scatter(u64::from(number) << 1),
+            None => self.fingerprint ^= scatter(Numbered::Item, number),
         }
         let change = |count: u32| if is_done { count - 1 } else { count + 1 };
         self.required = match (item.is_required, is_done) {
@@ -385,6 +399,11 @@ impl Search {
             (true, false) => self.required + 1,
         };
         self.look_ahead.count(item, change);
+        match &part.fields {
+            Some(fields) if is_done => self.field_values.apply(fields, number, item.is_required),
+            Some(fields) => self.field_values.undo(fields, number, item.is_required),
+            None => {}
+        }
         if part.positions.get(number as usize).is_some_and(Option::is_some) {
             self.positioned = if is_done { self.positioned + 1 } else { self.positioned - 1 };
         }
@@ -397,36 +416,21 @@ impl Search {
 
     /// Identifies the state and the required items that have taken effect.
     fn point(&self) -> u128 {
-        self.fingerprint ^ scatter(u64::from(self.state) << 1 | 1)
+        self.fingerprint ^ scatter(Numbered::State, self.state) ^ self.field_values.fingerprint
     }
 }
 
-/// Whether two operations have the same effect and can change places in every order in which both could be next.
-fn are_interchangeable<C: Eq, A: Eq, S>(
-    history: &[Operation<C, A>],
-    part: &Part<S>,
-    left: u32,
-    right: u32,
-) -> bool {
-    let (left, right) = (left as usize, right as usize);
-    let (left_item, right_item) = (&part.items[left], &part.items[right]);
-    // An optional operation whose time is limited cannot always take the place of a required one.
-    let optional_end = if left_item.is_required { right_item.end } else { left_item.end };
-    if left_item.effect != right_item.effect
-        || left_item.is_answered != right_item.is_answered
-        || (left_item.is_required != right_item.is_required && optional_end != u64::MAX)
-        || part.positions.get(left) != part.positions.get(right)
-    {
-        return false;
-    }
-    let operation = |item: usize| &history[part.items[item].operation as usize];
-    part.items[left].effect != NumberedEffect::Any
-        || (operation(left).command == operation(right).command
-            && operation(left).outcome == operation(right).outcome)
+/// What a number stands for. Equal numbers of different kinds must not cancel each other in a fingerprint.
+#[derive(Clone, Copy)]
+enum Numbered {
+    Item,
+    State,
+    FieldValue,
 }
 
 /// Scatters a number over 128 bits: two rounds of SplitMix64 with different constants.
-fn scatter(number: u64) -> u128 {
+fn scatter(kind: Numbered, number: u32) -> u128 {
+    let number = u64::from(number) << 2 | kind as u64;
     let mix = |seed: u64| {
         let mut mixed = number.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ seed;
         mixed = (mixed ^ mixed >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -434,20 +438,4 @@ fn scatter(number: u64) -> u128 {
         mixed ^ mixed >> 31
     };
     u128::from(mix(0x243f_6a88_85a3_08d3)) << 64 | u128::from(mix(0x1319_8a2e_0370_7344))
-}
-
-/// Lets an operation take effect in a state: `None` if its answer does not fit, otherwise the state after it, or
-/// `Some(None)` if that is the same.
-fn step<M: Model>(
-    model: &M,
-    history: &[Operation<M::Command, M::Answer>],
-    item: &Item,
-    state: &M::State,
-) -> Option<Option<M::State>> {
-    let operation = &history[item.operation as usize];
-    let (given, next) = model.step(state, &operation.command);
-    match &operation.outcome {
-        Outcome::Ok(seen) if item.is_answered && !model.fits(seen, &given) => None,
-        _ => Some(next),
-    }
 }

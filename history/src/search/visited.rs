@@ -25,19 +25,23 @@ struct Entry {
 impl Visited {
     pub(crate) fn clear(&mut self) {
         self.last.clear();
+        // Clearing takes as long as the table is large, and most searches are small.
+        self.last.shrink_to(4_096);
         self.entries.clear();
     }
 
-    /// Adds a combination. Returns false if it was included already.
-    pub(crate) fn insert(&mut self, point: u128, used: u128) -> bool {
+    /// Adds a combination. Returns false if it was included already. Counts its work and memory in `steps`.
+    pub(crate) fn insert(&mut self, point: u128, used: u128, steps: &mut u64) -> bool {
         let last = self.last.entry(point).or_insert(u32::MAX);
         let mut number = *last;
         while let Some(entry) = self.entries.get(number as usize) {
+            *steps += 1;
             if entry.used & !used == 0 {
                 return false;
             }
             number = entry.previous;
         }
+        *steps += (size_of::<Entry>() + size_of::<(u128, u32)>()) as u64;
         self.entries.push(Entry { used, previous: *last });
         *last = self.entries.len() as u32 - 1;
         true

@@ -1,35 +1,15 @@
 //! Explanations are true: compared with a checker that tries every order.
 
-use crate::generator::History;
-use seaworthy_history::{Budget, Explanation, Model, Outcome, Verdict, brute_force, check};
+use crate::generator::{History, prefix};
+use seaworthy_history::{Budget, Explanation, Model, Verdict, brute_force, check};
 
 /// Checks what the explanation of a history without an order says.
 pub(crate) fn check_explanation<M: Model>(model: &M, history: &History<M>) {
     let verdict = check(model, history, Budget::default()).expect("a valid history");
     let Verdict::NotLinearizable(violation) = verdict else { panic!("{verdict:?}") };
-    let Explanation { last, operations, reason } = violation.explain(model, history);
-    assert!(operations.contains(&last) && !reason.is_empty());
-
-    // The shortest part of the history without an order ends with `last`.
-    let end = history[last].end;
-    let until_end = |include_last: bool| -> History<M> {
-        let mut seen = history.clone();
-        seen.retain(|operation| {
-            operation.call <= end && violation.operations.iter().any(|index| history[*index] == *operation)
-        });
-        for operation in &mut seen {
-            let is_open = end < operation.end || (!include_last && *operation == history[last]);
-            if is_open && operation.outcome != Outcome::Failed {
-                operation.outcome = Outcome::Unknown;
-            }
-        }
-        seen
-    };
-    assert!(!brute_force::is_linearizable(model, &until_end(true)), "{last}, {reason}: {history:#?}");
-    let ends_alone = history.iter().filter(|operation| operation.end == end).count() == 1;
-    if ends_alone {
-        assert!(brute_force::is_linearizable(model, &until_end(false)), "{last}, {reason}: {history:#?}");
-    }
+    let Explanation { prefix_end, last, operations, .. } = violation.explain(model, history);
+    assert!(operations.contains(&last) && history[last].end <= prefix_end);
+    assert_is_shortest_prefix(model, history, prefix_end);
 
     // Whichever of the other operations are left out, there is no order.
     let others: Vec<usize> = (0..history.len()).filter(|index| !operations.contains(index)).collect();
@@ -38,17 +18,18 @@ pub(crate) fn check_explanation<M: Model>(model: &M, history: &History<M>) {
             let position = others.iter().position(|other| *other == index);
             position.is_some_and(|position| chosen >> position & 1 == 0)
         };
-        let mut some = Vec::new();
-        for (index, operation) in history.iter().enumerate() {
-            if is_left_out(index) || end < operation.call {
-                continue;
-            }
-            let mut operation = operation.clone();
-            if end < operation.end && operation.outcome != Outcome::Failed {
-                operation.outcome = Outcome::Unknown;
-            }
-            some.push(operation);
-        }
-        assert!(!brute_force::is_linearizable(model, &some), "{operations:?}, {reason}: {history:#?}");
+        let some: History<M> = (0..history.len())
+            .filter(|index| !is_left_out(*index))
+            .map(|index| history[index].clone())
+            .collect();
+        assert!(!brute_force::is_linearizable(model, &some), "{operations:?}: {history:#?}");
+    }
+}
+
+/// Asserts that the history has no order up to this time, and has one before it.
+pub(crate) fn assert_is_shortest_prefix<M: Model>(model: &M, history: &History<M>, end: u64) {
+    assert!(!brute_force::is_linearizable(model, &prefix(history, end)), "{end}: {history:#?}");
+    if let Some(before) = end.checked_sub(1) {
+        assert!(brute_force::is_linearizable(model, &prefix(history, before)), "{end}: {history:#?}");
     }
 }

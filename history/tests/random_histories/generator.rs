@@ -15,6 +15,16 @@ impl Random {
 
 pub(crate) type History<M> = Vec<Operation<<M as Model>::Command, <M as Model>::Answer>>;
 
+/// The history as it was recorded up to this time.
+pub(crate) fn prefix<C: Clone, A: Clone>(history: &[Operation<C, A>], end: u64) -> Vec<Operation<C, A>> {
+    let mut called: Vec<_> = history.iter().filter(|operation| operation.call <= end).cloned().collect();
+    called
+        .iter_mut()
+        .filter(|operation| end < operation.end)
+        .for_each(|open| open.outcome = Outcome::Unknown);
+    called
+}
+
 /// What the clients of a history do.
 pub(crate) struct Workload<'a, C> {
     pub(crate) processes: usize,

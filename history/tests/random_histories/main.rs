@@ -5,6 +5,7 @@
 mod explanation;
 mod generator;
 mod metamorphic;
+mod online;
 mod random;
 mod wrong_effects;
 
@@ -40,7 +41,7 @@ fn agree<M: Model + Clone>(model: &M, command: &dyn Fn(&mut Random, usize, usize
 }
 
 /// Like [`agree`] for a model that is split in another way for each history.
-fn agree_if_split<M: Model>(
+fn agree_if_split<M: Model + Clone>(
     whole: &M,
     split: impl Fn(&History<M>) -> M,
     command: &dyn Fn(&mut Random, usize, usize) -> M::Command,
@@ -56,6 +57,7 @@ fn agree_if_split<M: Model>(
         let has_positions = history.iter().any(|operation| operation.position.is_some());
         let expected = brute_force::is_linearizable(if has_positions { &model } else { whole }, &history);
         assert_eq!(is_linearizable(&model, &history), expected, "seed {seed}: {history:#?}");
+        online::check_online(&model, &history, expected);
         refused += usize::from(!expected);
         if !expected && refused.is_multiple_of(4) {
             explanation::check_explanation(&model, &history);
@@ -102,6 +104,16 @@ fn texts_with_appends() {
         4 => RegisterCommand::Append(random.pick(&["a", "b", "ab"]).to_string().into()),
         5 => RegisterCommand::Append(format!("{operation} ").into()),
         _ => RegisterCommand::CompareAndSet("a".into(), "b".into()),
+    });
+}
+
+#[test]
+fn texts_with_appends_that_are_mostly_unique() {
+    agree(&Register::default(), &|random, _, operation| match random.below(12) {
+        0..5 => RegisterCommand::Read,
+        5 => RegisterCommand::Write(random.pick(&[Value::Nil, "".into(), 1.into(), "a".into()]).clone()),
+        6 => RegisterCommand::Append(random.pick(&["1", "12", "é"]).to_string().into()),
+        _ => RegisterCommand::Append(operation.to_string().into()),
     });
 }
 
@@ -165,15 +177,24 @@ fn queues() {
 }
 
 #[test]
+fn hashes() {
+    agree(&Hash, &|random, _, _| match random.below(8) {
+        0 | 1 => HashCommand::GetAll,
+        2 | 3 => HashCommand::Get(value(random)),
+        4 => HashCommand::Set(value(random), Value::Nil),
+        _ => HashCommand::Set(value(random), value(random)),
+    });
+}
+
+#[test]
 fn transactions() {
     agree_if_split(
         &Transactions::new(0.into()),
         |history| Transactions::of(0.into(), history),
         &|random, _, _| {
-            let count = 1 + random.below(2);
+            let count = 1 + random.below(3);
             let access = |random: &mut Random| match random.below(20) {
-                0..9 => Access::Read(value(random)),
-                9 => Access::ReadAll,
+                0..10 => Access::Read(value(random)),
                 _ => Access::Write(value(random), value(random)),
             };
             (0..count).map(|_| access(random)).collect()

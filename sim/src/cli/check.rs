@@ -6,7 +6,9 @@ use super::recorded_files::{RecordedFile, find_files};
 use super::{Error, Exit, Output, json_output, output};
 use seaworthy_history::Budget;
 use seaworthy_history::formats::{Data, Events, Function, ReadError};
-use seaworthy_history::report::{ReportedVerdict, StandardModel, check_events, check_with};
+use seaworthy_history::report::{
+    CheckOptions, ReportedVerdict, StandardModel, check_events, check_while_reading,
+};
 use seaworthy_sim::linearizability::Store;
 use seaworthy_sim::scenario::Diagnostics;
 use seaworthy_sim::viewer;
@@ -59,18 +61,36 @@ pub(super) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<E
 
 /// Checks a file; `None` if it is in a folder and no history.
 fn check_file(arguments: &CheckArguments, file: &RecordedFile) -> Result<Option<CheckedHistory>, ReadError> {
+    let history = read_and_check(arguments, file, arguments.in_memory)?;
+    let verdict = history.as_ref().map(|history| &history.report.verdict);
+    if matches!(verdict, Some(ReportedVerdict::NeedsWholeHistory)) && file.can_be_read_again() {
+        anstream::eprintln!(
+            "{} cannot be checked while it is read: reading all of it into memory",
+            file.name()
+        );
+        return read_and_check(arguments, file, true);
+    }
+    Ok(history)
+}
+
+fn read_and_check(
+    arguments: &CheckArguments,
+    file: &RecordedFile,
+    in_memory: bool,
+) -> Result<Option<CheckedHistory>, ReadError> {
     let mut events = match Events::new(file.open()?, arguments.input.map(Into::into)) {
         Err(ReadError::UnknownFormat) if file.is_in_folder => return Ok(None),
         events => events?,
     };
     let budget = Budget { steps: arguments.steps.get() };
+    let in_memory_max = if in_memory { usize::MAX } else { CheckOptions::default().in_memory_max };
     let is_own = events.find(|event| Some(event.function == Function::Command)) == Some(true);
     let (model, report) = if is_own && arguments.model.is_none() {
-        ("store", check_with(&Store, &mut events, budget)?)
+        ("store", check_while_reading(&Store, &mut events, budget, in_memory_max)?)
     } else {
         let model = arguments.model.map_or_else(|| StandardModel::recognise(&events), Into::into);
         let initial = arguments.initial.as_deref().and_then(|value| Data::of_word(value).to_value());
-        (model.name(), check_events(&mut events, model, initial, budget)?)
+        (model.name(), check_events(&mut events, model, CheckOptions { initial, budget, in_memory_max })?)
     };
     Ok(Some(CheckedHistory { file: file.name(), format: events.format().name(), model, report }))
 }

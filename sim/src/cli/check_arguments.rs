@@ -46,6 +46,9 @@ pub(super) struct CheckArguments {
     /// Maximum number of steps for each key, before the result is "undecided"
     #[arg(long, value_name = "N", default_value = "1000000000", value_parser = positive::<NonZeroU64>)]
     pub(super) steps: NonZeroU64,
+    /// Keep all operations in memory, also if there are more than a million
+    #[arg(long)]
+    pub(super) in_memory: bool,
     /// Write an interactive timeline of the violation to this HTML file
     #[arg(long, value_name = "FILE")]
     pub(super) html: Option<PathBuf>,
@@ -85,5 +88,5 @@ names! {
 
 names! {
     /// The values of `--model`.
-    ModelName for StandardModel: Register, Lock, Set, Queue, Transactions
+    ModelName for StandardModel: Register, Lock, Set, Hash, Queue, Transactions
 }

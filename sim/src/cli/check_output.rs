@@ -39,7 +39,7 @@ impl CheckedHistory {
             _ if self.report.operations == 0 => HistoryVerdict::Empty,
             ReportedVerdict::Linearizable => HistoryVerdict::Ok,
             ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
-            ReportedVerdict::Undecided(_) => HistoryVerdict::Undecided,
+            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
         }
     }
 }
@@ -62,6 +62,9 @@ pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
                 "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; {keys} would need more --steps"
             ))
         }
+        ReportedVerdict::NeedsWholeHistory => output.line(format_args!(
+            "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; it would need --in-memory"
+        )),
         ReportedVerdict::NotLinearizable(counterexample) => {
             output.line(format_args!(
                 "{BAD}VIOLATION{BAD:#} {file}: not linearizable after {} of {operations} {FAINT}({model}){FAINT:#}",

@@ -53,6 +53,11 @@ impl RecordedFile {
         self.path.as_ref().map_or_else(|| "standard input".to_owned(), |path| path.display().to_string())
     }
 
+    /// Whether it is a regular file, and not the standard input or another pipe.
+    pub(super) fn can_be_read_again(&self) -> bool {
+        self.path.as_deref().is_some_and(Path::is_file)
+    }
+
     /// Opens the file. If it is compressed with gzip or zstd, the reader returns the original bytes.
     pub(super) fn open(&self) -> io::Result<Box<dyn Read>> {
         let file: Box<dyn Read> = match &self.path {

@@ -1,0 +1,114 @@
+//! Why a history is not linearizable.
+
+mod shortest_prefix;
+mod reduction;
+
+pub(crate) use shortest_prefix::Suspect;
+
+use crate::check::{Budget, Violation};
+use crate::model::Model;
+use crate::operation::{Operation, Outcome};
+use crate::part::Selection;
+use crate::part_checker::PartChecker;
+use crate::split_by_key::Parts;
+use shortest_prefix::UnderWay;
+
+/// A few operations that show why a history is not linearizable. They are named by their indices in the history.
+///
+/// The searches for it have a small budget. Where that does not suffice, it is still true, but longer than necessary.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Explanation {
+    /// The time at which the shortest prefix of the history ends that is not linearizable.
+    pub prefix_end: u64,
+    /// The first operation whose answer is impossible. It ends before `prefix_end` if that became clear only with the
+    /// outcome of another operation that was under way.
+    pub last: usize,
+    /// Operations that have no order, sorted by call. `last` is one of them. Each other operation of the history could be
+    /// added, or left out, and there would still be no order.
+    pub operations: Vec<usize>,
+    /// The operations that contradict `last`.
+    contradicting: Vec<usize>,
+    /// The operations after which `last` would be possible otherwise, such as the write of the value that it read.
+    origin: Vec<usize>,
+}
+
+/// The most operations that a sentence lists.
+const NAMES_MAX: usize = 5;
+
+impl Violation {
+    /// Explains the earliest violation in `history`.
+    ///
+    /// # Panics
+    /// May panic if the model or the history are not those that were checked.
+    pub fn explain<M: Model>(&self, model: &M, history: &[Operation<M::Command, M::Answer>]) -> Explanation {
+        let parts = Parts::new(model, history).expect("the history was checked");
+        let start = &model.initial();
+        let others = (0..parts.len()).filter(|part| *part != self.part);
+        let suspects = [self.part].into_iter().chain(others).map(|part| Suspect {
+            selection: Selection { model, history, indices: parts.get(part), start },
+            checkpoint: None,
+        });
+        explain_earliest(suspects, self.budget).1
+    }
+}
+
+/// Finds the part with the earliest violation, and explains that. The first part must be one without an order.
+pub(crate) fn explain_earliest<'a, M: Model>(
+    mut suspects: impl Iterator<Item = Suspect<'a, M>>,
+    budget: Budget,
+) -> (Suspect<'a, M>, Explanation) {
+    let checker = &mut PartChecker::new();
+    let mut earliest = suspects.next().expect("some part has no order");
+    let mut end = earliest.shortest_prefix((u64::MAX, u32::MAX), UnderWay::Unknown, checker, budget);
+    for suspect in suspects {
+        if suspect.has_no_order_until(end, UnderWay::Unknown, checker, budget) {
+            end = suspect.shortest_prefix(end, UnderWay::Unknown, checker, budget);
+            earliest = suspect;
+        }
+    }
+    let last = earliest.shortest_prefix(end, UnderWay::AsRecorded, checker, budget);
+    let explanation = reduction::reduce(&earliest, end.0, last, checker, budget);
+    (earliest, explanation)
+}
+
+impl Explanation {
+    /// One sentence that says what contradicts what. `name` returns the words for an operation, such as those of
+    /// [`Model::describe`].
+    pub fn reason<C, A>(
+        &self,
+        history: &[Operation<C, A>],
+        name: impl Fn(&Operation<C, A>) -> String,
+    ) -> String {
+        let name = |index: usize| name(&history[index]);
+        let names = |indices: &[usize]| match indices.split_last() {
+            None => String::new(),
+            Some((index, [])) => name(*index),
+            // Such as all operations that took a lock which was released less often.
+            Some(_) if NAMES_MAX < indices.len() => {
+                format!("{} and {} other operations", name(indices[0]), indices.len() - 1)
+            }
+            Some((index, rest)) => {
+                let rest: Vec<String> = rest.iter().map(|index| name(*index)).collect();
+                format!("{} and {}", rest.join(", "), name(*index))
+            }
+        };
+        let ends_before = |indices: &[usize], later: usize| {
+            let mut operations = indices.iter().map(|index| &history[*index]);
+            operations.all(|one| !matches!(one.outcome, Outcome::Unknown) && one.end < history[later].call)
+        };
+        let answer = format!("{} is impossible", name(self.last));
+        let Some(first) = self.contradicting.first() else {
+            return format!("{answer}: no operation that began before its end leads to this answer");
+        };
+        let others = names(&self.contradicting);
+        if !ends_before(&self.contradicting, self.last) {
+            return format!("{answer}: no order of the operations gives this answer and those of {others}");
+        }
+        let events = if !self.origin.is_empty() && ends_before(&self.origin, *first) {
+            format!("{} came first, then {others}", names(&self.origin))
+        } else {
+            format!("{others} ended before it began")
+        };
+        format!("{answer}: {events}, and nothing since then leads to this answer")
+    }
+}

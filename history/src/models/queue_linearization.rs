@@ -1,0 +1,167 @@
+//! Decides the history of a queue in which every value is added once, without a search.
+//!
+//! Such a history is linearizable unless one of these happens (Henzinger, Sezgin & Vafeiadis 2013, "Aspect-oriented
+//! linearizability proofs"):
+//! 1. A value is removed before it is added, or twice.
+//! 2. The queue is found empty, although it certainly has some value at each moment of that operation.
+//! 3. A value is added after another one, and removed before it.
+
+use super::queue::{QueueAnswer, QueueCommand};
+use crate::{Decision, OperationView, Value};
+use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+/// The times between which an operation takes effect.
+#[derive(Clone, Copy, Debug)]
+struct Interval {
+    call: u64,
+    end: u64,
+    /// `None` for [`NEVER`].
+    operation: Option<u32>,
+    is_required: bool,
+}
+
+/// The removal of a value that stays in the queue.
+const NEVER: Interval = Interval { call: u64::MAX, end: u64::MAX, operation: None, is_required: false };
+
+/// A value that was in the queue.
+#[derive(Clone, Copy, Debug)]
+struct Element {
+    enqueue: Interval,
+    dequeue: Interval,
+}
+
+/// The operations that name one value.
+#[derive(Default)]
+struct Uses {
+    enqueue: Option<Interval>,
+    /// Required operations that returned it.
+    dequeues: Vec<Interval>,
+    has_optional_dequeue: bool,
+}
+
+/// See [`Model::decide`](crate::Model::decide).
+pub(super) fn decide<'a>(
+    operations: impl Iterator<Item = OperationView<'a, QueueCommand, QueueAnswer>>,
+) -> Option<Decision> {
+    let mut values: IndexMap<&Value, Uses, FxBuildHasher> = IndexMap::default();
+    let (mut empty, mut unanswered) = (Vec::new(), Vec::new());
+    // Whether no requirement was left out. Otherwise only the lack of an order proves something.
+    let mut is_exact = true;
+    for (number, OperationView { command, answer, call, end, is_required }) in (0..).zip(operations) {
+        let interval = Interval { call, end, operation: Some(number), is_required };
+        match (command, answer) {
+            _ if call == NEVER.call => return None,
+            (QueueCommand::Enqueue(value), Some(QueueAnswer::Ok) | None) => {
+                if values.entry(value).or_default().enqueue.replace(interval).is_some() {
+                    return None;
+                }
+            }
+            (QueueCommand::Dequeue, Some(QueueAnswer::Value(value))) => {
+                let uses = values.entry(value).or_default();
+                if is_required { uses.dequeues.push(interval) } else { uses.has_optional_dequeue = true }
+            }
+            (QueueCommand::Dequeue, Some(QueueAnswer::Empty)) => {
+                empty.extend(is_required.then_some(interval))
+            }
+            (QueueCommand::Dequeue, None) => {
+                is_exact &= !is_required && end == u64::MAX;
+                unanswered.push(Interval { end: u64::MAX, ..interval });
+            }
+            (_, Some(_)) => return None,
+        }
+    }
+    let (mut elements, mut never_returned) = (Vec::new(), Vec::new());
+    for uses in values.into_values() {
+        match (uses.enqueue, &*uses.dequeues) {
+            (Some(enqueue), [dequeue]) if enqueue.call <= dequeue.end => {
+                elements.push(Element::new(enqueue, *dequeue))
+            }
+            (_, [_, ..]) => return Some(Decision::NoOrder),
+            (None | Some(Interval { is_required: false, .. }), []) => {}
+            (Some(_), []) if uses.has_optional_dequeue => is_exact = false,
+            (Some(enqueue), []) => never_returned.push(enqueue),
+        }
+    }
+    // Operations without an answer may have removed these values. The value that is in the way first gets the first one.
+    never_returned.sort_by_key(|enqueue| enqueue.end);
+    let dequeues = unanswered.into_iter().chain(std::iter::repeat(NEVER));
+    elements.extend(
+        never_returned.into_iter().zip(dequeues).map(|(enqueue, dequeue)| Element::new(enqueue, dequeue)),
+    );
+    match order(elements, empty) {
+        Some(order) => is_exact.then_some(Decision::Order(order)),
+        None => Some(Decision::NoOrder),
+    }
+}
+
+impl Element {
+    /// Narrows the times, since a value is added before it is removed.
+    fn new(enqueue: Interval, dequeue: Interval) -> Self {
+        Self {
+            enqueue: Interval { end: enqueue.end.min(dequeue.end), ..enqueue },
+            dequeue: Interval { call: dequeue.call.max(enqueue.call), ..dequeue },
+        }
+    }
+}
+
+/// An order of all operations, if there is one. Those that found the queue `empty` are sorted by call.
+fn order(mut elements: Vec<Element>, mut empty: Vec<Interval>) -> Option<Vec<u32>> {
+    // A value is certainly in the queue from the end of its enqueue to the call of its dequeue. Each empty answer gets the
+    // earliest moment outside of these times.
+    elements.sort_by_key(|element| element.enqueue.end);
+    let (mut added, mut moment) = (elements.iter().peekable(), 0);
+    for interval in &mut empty {
+        moment = moment.max(interval.call);
+        while let Some(element) = added.next_if(|element| element.enqueue.end < moment) {
+            moment = moment.max(element.dequeue.call);
+        }
+        if interval.end < moment || moment == NEVER.call {
+            return None;
+        }
+        interval.call = moment;
+    }
+    // All values that can be removed before such a moment are. The others can be added after it.
+    elements.sort_by_key(|element| element.dequeue.call);
+    let (mut order, mut rest) = (Vec::new(), &*elements);
+    for interval in empty {
+        let before;
+        (before, rest) = rest.split_at(rest.partition_point(|element| element.dequeue.call <= interval.call));
+        order.extend(first_in_first_out(before)?.chain(interval.operation));
+    }
+    order.extend(first_in_first_out(rest)?);
+    Some(order)
+}
+
+/// An order of the operations of these elements, if there is one. They are sorted by the call of their dequeue.
+fn first_in_first_out(elements: &[Element]) -> Option<impl Iterator<Item = u32>> {
+    let sorted = |time: fn(&Interval) -> u64| {
+        let mut numbers: Vec<usize> = (0..elements.len()).collect();
+        numbers.sort_by_key(|number| time(&elements[*number].enqueue));
+        numbers.into_iter()
+    };
+    let mut by_call = sorted(|enqueue| enqueue.call).peekable();
+    let (mut may_be_next, mut is_added) = (BinaryHeap::new(), vec![false; elements.len()]);
+    let (mut added_at, mut removed_at, mut moments) = (0, 0, Vec::new());
+    for urgent in sorted(|enqueue| enqueue.end) {
+        let end = elements[urgent].enqueue.end;
+        while let Some(number) = by_call.next_if(|number| elements[*number].enqueue.call <= end) {
+            may_be_next.push(Reverse(number));
+        }
+        // Of the values that can be added next, the one that can be removed first delays the others least.
+        while !is_added[urgent] {
+            let Reverse(next) = may_be_next.pop().expect("the urgent value can be next");
+            let Element { enqueue, dequeue } = elements[next];
+            is_added[next] = true;
+            (added_at, removed_at) = (enqueue.call.max(added_at), dequeue.call.max(removed_at));
+            if dequeue.end < removed_at || (dequeue.is_required && removed_at == NEVER.call) {
+                return None;
+            }
+            moments.extend([(added_at, enqueue.operation), (removed_at, dequeue.operation)]);
+        }
+    }
+    moments.sort_by_key(|(moment, _)| *moment);
+    Some(moments.into_iter().filter_map(|(_, operation)| operation))
+}

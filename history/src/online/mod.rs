@@ -1,0 +1,262 @@
+//! Checks a history while it happens.
+
+mod window;
+mod owned_key;
+
+use crate::check::Budget;
+use crate::explanation::{Explanation, explain_earliest};
+use crate::model::{Key, Model};
+use crate::operation::{Operation, Outcome};
+use crate::part_checker::PartChecker;
+use crate::search::Found;
+use indexmap::IndexMap;
+use owned_key::OwnedKey;
+use rustc_hash::FxBuildHasher;
+use window::{Status, Window};
+
+/// Checks a history while it happens, with the same search as [`check`](crate::check).
+///
+/// Report each [`call`](Self::call) and [`end`](Self::end) in the order of time. [`check`](Self::check) after each of them
+/// finds the first impossible answer at once. Checking less often is faster.
+///
+/// For each [part](Model::key) it keeps one order that gives all answers so far. Most answers fit at its end. Otherwise the
+/// search orders the last few operations again, then more, and at last all of them.
+///
+/// ```
+/// use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
+/// use seaworthy_history::{Budget, OnlineChecker, Outcome};
+///
+/// let mut checker = OnlineChecker::new(Register::new(0.into()), Budget::default());
+/// let write = checker.call(1, RegisterCommand::Write(7.into()), 10);
+/// checker.end(write, Outcome::Ok(RegisterAnswer::Ok), 20);
+/// assert!(checker.check().is_ok());
+///
+/// let read = checker.call(2, RegisterCommand::Read, 30);
+/// checker.end(read, Outcome::Ok(RegisterAnswer::Value(0.into())), 40);
+/// assert!(checker.check().is_err());
+/// ```
+///
+/// # Memory
+/// Old operations are forgotten up to a *checkpoint*: an operation whose [effect](Model::effect) determines the state, such
+/// as a write. Writes with an unknown outcome are kept, and so is everything since the call of an open operation. A verdict
+/// that depends on forgotten operations is never guessed: the part becomes [undecided](Self::undecided).
+#[derive(Debug)]
+pub struct OnlineChecker<M: Model> {
+    model: M,
+    budget: Budget,
+    checker: PartChecker<M::State>,
+    /// The position of each part in `windows`.
+    slots: IndexMap<OwnedKey, usize, FxBuildHasher>,
+    windows: Vec<Window<M>>,
+    /// Positions in `windows` that are free for another part.
+    vacant: Vec<usize>,
+    /// The positions of the windows that are [`Status::Unchecked`].
+    unchecked: Vec<usize>,
+    undecided: usize,
+    calls: u64,
+    /// The time of the last event, and whether that was an end.
+    now: (u64, bool),
+    /// The number of operations in all windows.
+    operations: usize,
+    /// The number of operations that were left when old ones were last forgotten.
+    operations_left: usize,
+    /// See [`OnlineChecker::keeping`].
+    keep: usize,
+}
+
+/// An operation that was called and has not ended.
+#[derive(Debug)]
+#[must_use = "an operation that never ends keeps all later ones of its part in memory"]
+pub struct OpenOperation {
+    slot: usize,
+    number: u64,
+}
+
+/// The finding of an [`OnlineChecker`] that no order gives all answers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OnlineViolation<C, A> {
+    /// The operations of the part that are not forgotten, sorted by call.
+    pub history: Vec<Operation<C, A>>,
+    /// The ones among them that contradict each other.
+    pub explanation: Box<Explanation>,
+}
+
+/// The number of recent operations that a part keeps, however many parts there are.
+const KEPT_PER_PART_MIN: usize = 8;
+
+impl<M: Model> OnlineChecker<M> {
+    /// A checker without operations. The budget applies to each search.
+    pub fn new(model: M, budget: Budget) -> Self {
+        Self {
+            model,
+            budget,
+            checker: PartChecker::new(),
+            slots: IndexMap::default(),
+            windows: Vec::new(),
+            vacant: Vec::new(),
+            unchecked: Vec::new(),
+            undecided: 0,
+            calls: 0,
+            now: (0, false),
+            operations: 0,
+            operations_left: 0,
+            keep: 10_000,
+        }
+    }
+
+    /// Keeps about this many recent operations of all parts together, instead of 10,000. Older ones are forgotten whenever
+    /// their number has doubled.
+    #[must_use]
+    pub fn keeping(self, operations: usize) -> Self {
+        Self { keep: operations, ..self }
+    }
+
+    /// A process calls an operation.
+    ///
+    /// # Panics
+    /// If the time is before that of the last event. At the same time, calls must come before ends.
+    pub fn call(&mut self, process: u64, command: M::Command, time: u64) -> OpenOperation {
+        self.advance((time, false));
+        let open = OpenOperation { slot: self.slot(self.model.key(&command)), number: self.calls };
+        self.calls += 1;
+        let window = &mut self.windows[open.slot];
+        self.operations += usize::from(window.status != Status::Abandoned);
+        let operation = Operation {
+            process,
+            command,
+            outcome: Outcome::Unknown,
+            call: time,
+            end: u64::MAX,
+            position: None,
+        };
+        window.call(open.number, operation);
+        open
+    }
+
+    /// An operation ends.
+    ///
+    /// # Panics
+    /// If the time is before that of the last event.
+    pub fn end(&mut self, operation: OpenOperation, outcome: Outcome<M::Answer>, time: u64) {
+        self.end_with_position(operation, outcome, time, None);
+    }
+
+    /// Like [`end`](Self::end), for an operation that may have a [position](Operation::position).
+    pub fn end_with_position(
+        &mut self,
+        operation: OpenOperation,
+        outcome: Outcome<M::Answer>,
+        time: u64,
+        position: Option<u64>,
+    ) {
+        self.advance((time, true));
+        let window = &mut self.windows[operation.slot];
+        let status = window.status;
+        window.end(&self.model, operation.number, outcome, time, position);
+        if window.status != status {
+            self.unchecked.push(operation.slot);
+        }
+    }
+
+    /// Checks the history so far. Open operations may or may not have taken effect.
+    ///
+    /// # Errors
+    /// The earliest violation since the last check. Parts with a violation are no longer checked.
+    pub fn check(&mut self) -> Result<(), OnlineViolation<M::Command, M::Answer>> {
+        let mut violated = Vec::new();
+        while let Some(slot) = self.unchecked.pop() {
+            match self.windows[slot].decide(&self.model, &mut self.checker, self.budget) {
+                Found::Order => {}
+                Found::NoOrder => violated.push((slot, self.windows[slot].indices())),
+                Found::Undecided => {
+                    self.undecided += 1;
+                    self.abandon(slot);
+                }
+            }
+        }
+        if violated.is_empty() {
+            self.forget_old_operations();
+            return Ok(());
+        }
+        let suspects =
+            violated.iter().map(|(slot, indices)| self.windows[*slot].suspect(&self.model, indices));
+        let (earliest, explanation) = explain_earliest(suspects, self.budget);
+        let history = earliest.selection.history.to_vec();
+        violated.into_iter().for_each(|(slot, _)| self.abandon(slot));
+        Err(OnlineViolation { history, explanation: Box::new(explanation) })
+    }
+
+    /// The number of parts that are no longer checked, because the budget did not suffice or a forgotten operation was needed.
+    /// The history is only proven linearizable if this is 0.
+    pub fn undecided(&self) -> usize {
+        self.undecided
+    }
+
+    /// Whether a read could have given this answer at some moment up to now, as a stale read may. Also true if that is not
+    /// known, because the budget does not suffice or operations are forgotten.
+    pub fn could_have_answered(&mut self, read: &M::Command, answer: &M::Answer) -> bool {
+        match self.slots.get(&self.model.key(read)) {
+            Some(slot) => self.windows[*slot].could_have_answered(
+                &self.model,
+                (read, answer),
+                &mut self.checker,
+                self.budget,
+            ),
+            None => self.model.fits(answer, &self.model.step(&self.model.initial(), read).0),
+        }
+    }
+
+    /// Forgets a part that no later operation uses: for such an operation, it would be in the initial state again.
+    ///
+    /// # Panics
+    /// If an operation on it is open, or has ended and was not checked.
+    pub fn retire(&mut self, key: Key) {
+        let Some(slot) = self.slots.swap_remove(&key) else { return };
+        assert!(!self.windows[slot].has_open_operations(), "a retired key has no open operations");
+        assert!(self.windows[slot].status != Status::Unchecked, "a retired key is checked");
+        self.operations -= self.windows[slot].len();
+        self.windows[slot].reset(&self.model, Status::Ordered);
+        self.vacant.push(slot);
+    }
+
+    /// The number of operations in memory.
+    pub fn operations(&self) -> usize {
+        self.operations
+    }
+
+    fn advance(&mut self, event: (u64, bool)) {
+        assert!(
+            self.now <= event,
+            "events are in the order of time, and calls come before ends at the same time"
+        );
+        self.now = event;
+    }
+
+    /// The position of a part in `windows`. It is added if it is new.
+    fn slot(&mut self, key: Key) -> usize {
+        if let Some(slot) = self.slots.get(&key) {
+            return *slot;
+        }
+        let slot = self.vacant.pop().unwrap_or_else(|| {
+            self.windows.push(Window::new(&self.model));
+            self.windows.len() - 1
+        });
+        self.slots.insert(key.into(), slot);
+        slot
+    }
+
+    fn abandon(&mut self, slot: usize) {
+        self.operations -= self.windows[slot].len();
+        self.windows[slot].reset(&self.model, Status::Abandoned);
+    }
+
+    fn forget_old_operations(&mut self) {
+        if self.operations / 2 <= self.keep.max(self.operations_left) {
+            return;
+        }
+        let keep = (self.keep / self.slots.len()).max(KEPT_PER_PART_MIN.min(self.keep));
+        self.windows.iter_mut().for_each(|window| window.forget(&self.model, keep));
+        self.operations = self.windows.iter().map(Window::len).sum();
+        self.operations_left = self.operations;
+    }
+}

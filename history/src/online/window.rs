@@ -1,0 +1,307 @@
+//! The recent operations of one part, with an order that gives their answers.
+//!
+//! Forgetting fixes the order of old operations, although another one might be needed later. So the two verdicts rest on
+//! different searches. An order that continues the fixed one proves that the history is linearizable. A violation is only
+//! reported if there is no order since the checkpoint, whatever happened before it: [`Selection::role_since`].
+
+use crate::check::Budget;
+use crate::explanation::Suspect;
+use crate::model::Model;
+use crate::operation::{Operation, Outcome};
+use crate::part::{Role, Selection};
+use crate::part_checker::PartChecker;
+use crate::search::Found;
+
+/// The recent operations of one part. All numbers are indices in `operations`.
+///
+/// - `order` respects time and positions, and gives the answers of its operations.
+/// - An operation that is in neither `order` nor `pending` has no effect, or took effect before `start`.
+#[derive(Debug)]
+pub(super) struct Window<M: Model> {
+    pub(super) status: Status,
+    /// Sorted by call.
+    operations: Vec<Operation<M::Command, M::Answer>>,
+    /// The operations that have not ended, each after the number of its call, in ascending order.
+    open: Vec<(u64, u32)>,
+    /// The result of the forgotten operations.
+    start: Moment<M::State>,
+    /// The operation that came directly after the forgotten ones; `None` if there are none.
+    checkpoint: Option<u32>,
+    /// Operations that have taken effect, each with the moment after it.
+    order: Vec<(u32, Moment<M::State>)>,
+    /// Operations that may or must take effect after these.
+    pending: Vec<u32>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Status {
+    /// The order contains all operations that certainly took effect.
+    Ordered,
+    /// A search is needed for that.
+    Unchecked,
+    /// The part is no longer checked, and keeps no operations.
+    Abandoned,
+}
+
+/// A place in the order.
+#[derive(Clone, Debug)]
+struct Moment<S> {
+    state: S,
+    /// The latest call of the operations before it.
+    last_call: u64,
+    /// Their highest [position](Operation::position).
+    position: Option<u64>,
+}
+
+impl<M: Model> Window<M> {
+    pub(super) fn new(model: &M) -> Self {
+        Self {
+            status: Status::Ordered,
+            operations: Vec::new(),
+            open: Vec::new(),
+            start: Moment { state: model.initial(), last_call: 0, position: None },
+            checkpoint: None,
+            order: Vec::new(),
+            pending: Vec::new(),
+        }
+    }
+
+    /// Removes all operations. Open ones can still end.
+    pub(super) fn reset(&mut self, model: &M, status: Status) {
+        *self = Self { status, open: std::mem::take(&mut self.open), ..Self::new(model) };
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.operations.len()
+    }
+
+    pub(super) fn has_open_operations(&self) -> bool {
+        !self.open.is_empty()
+    }
+
+    pub(super) fn call(&mut self, number: u64, operation: Operation<M::Command, M::Answer>) {
+        let index = self.operations.len() as u32;
+        self.open.push((number, index));
+        if self.status != Status::Abandoned {
+            self.operations.push(operation);
+            self.pending.push(index);
+        }
+    }
+
+    /// Ends an operation, and adds it to the order if that takes no search.
+    pub(super) fn end(
+        &mut self,
+        model: &M,
+        number: u64,
+        outcome: Outcome<M::Answer>,
+        time: u64,
+        position: Option<u64>,
+    ) {
+        let open = self.open.binary_search_by_key(&number, |(number, _)| *number);
+        let (_, index) =
+            self.open.remove(open.expect("an operation ends in the checker in which it was called"));
+        if self.status == Status::Abandoned {
+            return;
+        }
+        let is_certain = outcome.is_certain();
+        let operation = &mut self.operations[index as usize];
+        (operation.outcome, operation.end, operation.position) =
+            (outcome, time, position.filter(|_| is_certain));
+        if let position @ Some(_) = operation.position {
+            self.take_back(self.order.partition_point(|(_, after)| after.position <= position));
+        }
+        let Some(pending) = self.pending.iter().rposition(|other| *other == index) else {
+            // Another answer needed it while it was open.
+            let place = self.order.iter().rposition(|(other, _)| *other == index).expect("it is not pending");
+            if position.is_some() || self.after(model, self.moment(place), index).is_none() {
+                self.take_back(place);
+            }
+            return;
+        };
+        if !self.matters(model, index)
+            || (is_certain && self.status == Status::Ordered && self.append(model, index))
+        {
+            self.pending.remove(pending);
+        } else if is_certain {
+            self.status = Status::Unchecked;
+        }
+    }
+
+    /// Searches for an order. It keeps the present one except for the last 4, 16, 64, ... operations.
+    pub(super) fn decide(&mut self, model: &M, checker: &mut PartChecker<M::State>, budget: Budget) -> Found {
+        // The lengths of the prefixes that are still worth keeping, longest first.
+        let changed = std::iter::successors(Some(4), |changed| Some(4 * changed));
+        let changed = changed.take_while(|changed| *changed < self.order.len());
+        let mut prefixes: Vec<usize> = changed.map(|changed| self.order.len() - changed).chain([0]).collect();
+        for attempt in 0.. {
+            let mut refuted = 0;
+            for (number, prefix) in prefixes.iter().enumerate() {
+                match self.reorder(model, *prefix, checker, |operations| budget.attempt(attempt, operations))
+                {
+                    Found::Order => return Found::Order,
+                    Found::NoOrder => refuted = number + 1,
+                    Found::Undecided => {}
+                }
+            }
+            prefixes.drain(..refuted);
+            if prefixes.is_empty() || budget.attempt(attempt, self.len()) == budget.steps {
+                break;
+            }
+        }
+        let is_violated = match self.checkpoint {
+            None => prefixes.is_empty(),
+            Some(_) => {
+                let indices = self.indices();
+                let Suspect { selection, checkpoint } = self.suspect(model, &indices);
+                checker.decide(&selection, |index| selection.role_since(checkpoint, index), budget.steps)
+                    == Found::NoOrder
+            }
+        };
+        if is_violated { Found::NoOrder } else { Found::Undecided }
+    }
+
+    /// Searches for an order that starts with the first `prefix` operations of the present one, and adopts it.
+    fn reorder(
+        &mut self,
+        model: &M,
+        prefix: usize,
+        checker: &mut PartChecker<M::State>,
+        steps: impl Fn(usize) -> u64,
+    ) -> Found {
+        let mut indices: Vec<u32> = self.order[prefix..].iter().map(|(index, _)| *index).collect();
+        indices.extend(&self.pending);
+        indices.sort_unstable();
+        let start = self.moment(prefix);
+        if start.position.is_some() && indices.iter().any(|index| self.is_too_late(start, *index)) {
+            return Found::NoOrder;
+        }
+        let selection =
+            Selection { model, history: &self.operations, indices: &indices, start: &start.state };
+        let found = checker.decide(&selection, |_| Role::Recorded, steps(indices.len()));
+        if found == Found::Order {
+            self.order.truncate(prefix);
+            let mut optional = Vec::new();
+            for index in checker.order() {
+                assert!(self.append(model, index), "the order that the search found gives all answers");
+                optional.extend(Some(index).filter(|index| self.is_optional(*index)));
+            }
+            optional.sort_unstable();
+            indices.retain(|index| self.is_optional(*index) && optional.binary_search(index).is_err());
+            (self.pending, self.status) = (indices, Status::Ordered);
+        }
+        found
+    }
+
+    /// Forgets the operations before the latest checkpoint that leaves at least `keep` in the order.
+    pub(super) fn forget(&mut self, model: &M, keep: usize) {
+        let first_open = self.open.first().and_then(|(_, index)| self.operations.get(*index as usize));
+        let is_checkpoint = |(index, _): &(u32, _)| {
+            let operation = &self.operations[*index as usize];
+            operation.is_checkpoint(model) && first_open.is_none_or(|open| operation.end < open.call)
+        };
+        let old = &self.order[..self.order.len().saturating_sub(keep)];
+        let Some(place @ 1..) = old.iter().rposition(is_checkpoint) else { return };
+        self.start = self.moment(place).clone();
+        self.order.drain(..place);
+        let since = self.operations[self.order[0].0 as usize].call;
+        // In another order, these could take effect after the checkpoint.
+        let is_kept = |index: u32| {
+            since <= self.operations[index as usize].end
+                || (self.is_optional(index) && self.matters(model, index))
+        };
+        let kept: Vec<u32> = (0..self.len() as u32).filter(|index| is_kept(*index)).collect();
+        let renumber = |index: &mut u32| kept.binary_search(index).map(|new| *index = new as u32).is_ok();
+        self.order.retain_mut(|(index, _)| renumber(index));
+        self.open.retain_mut(|(_, index)| renumber(index));
+        self.pending.retain_mut(renumber);
+        self.checkpoint = Some(self.order[0].0);
+        self.operations = kept.iter().map(|index| self.operations[*index as usize].clone()).collect();
+        self.order.shrink_to_fit();
+        self.pending.shrink_to_fit();
+    }
+
+    /// See [`OnlineChecker::could_have_answered`](super::OnlineChecker::could_have_answered).
+    pub(super) fn could_have_answered(
+        &self,
+        model: &M,
+        (read, answer): (&M::Command, &M::Answer),
+        checker: &mut PartChecker<M::State>,
+        budget: Budget,
+    ) -> bool {
+        let fits = |place| model.fits(answer, &model.step(&self.moment(place).state, read).0);
+        if self.status == Status::Abandoned
+            || self.checkpoint.is_some()
+            || (0..=self.order.len()).rev().any(fits)
+        {
+            return true;
+        }
+        // A read that was under way all the time can take effect at any moment.
+        let (command, outcome) = (read.clone(), Outcome::Ok(answer.clone()));
+        let mut history =
+            vec![Operation { process: 0, command, outcome, call: 0, end: u64::MAX - 1, position: None }];
+        history.extend_from_slice(&self.operations);
+        let indices: Vec<u32> = (0..history.len() as u32).collect();
+        let selection = Selection { model, history: &history, indices: &indices, start: &self.start.state };
+        checker.decide(&selection, |_| Role::Recorded, budget.attempt(1, history.len())) != Found::NoOrder
+    }
+
+    /// The indices of all operations.
+    pub(super) fn indices(&self) -> Vec<u32> {
+        (0..self.len() as u32).collect()
+    }
+
+    pub(super) fn suspect<'a>(&'a self, model: &'a M, indices: &'a [u32]) -> Suspect<'a, M> {
+        let selection = Selection { model, history: &self.operations, indices, start: &self.start.state };
+        Suspect { selection, checkpoint: self.checkpoint }
+    }
+
+    /// The moment after this many operations of the order.
+    fn moment(&self, place: usize) -> &Moment<M::State> {
+        place.checked_sub(1).map_or(&self.start, |last| &self.order[last].1)
+    }
+
+    /// The moment after an operation; `None` if it cannot take effect at the one `before`.
+    fn after(&self, model: &M, before: &Moment<M::State>, index: u32) -> Option<Moment<M::State>> {
+        let Operation { command, outcome, call, position, .. } = &self.operations[index as usize];
+        let (given, next) = model.step(&before.state, command);
+        let fits =
+            *outcome != Outcome::Failed && outcome.answer().is_none_or(|seen| model.fits(seen, &given));
+        (fits && !self.is_too_late(before, index)).then(|| Moment {
+            state: next.unwrap_or_else(|| before.state.clone()),
+            last_call: before.last_call.max(*call),
+            position: before.position.max(*position),
+        })
+    }
+
+    /// Whether the time or the position of an operation puts it before this moment.
+    fn is_too_late(&self, moment: &Moment<M::State>, index: u32) -> bool {
+        let Operation { outcome, end, position, .. } = &self.operations[index as usize];
+        outcome.is_certain()
+            && (*end < moment.last_call || (position.is_some() && *position < moment.position))
+    }
+
+    /// Adds an operation to the end of the order. Returns false if it does not fit there.
+    fn append(&mut self, model: &M, index: u32) -> bool {
+        let Some(after) = self.after(model, self.moment(self.order.len()), index) else { return false };
+        self.order.push((index, after));
+        true
+    }
+
+    /// Makes the operations from this place of the order on pending again.
+    fn take_back(&mut self, place: usize) {
+        if place < self.order.len() {
+            self.pending.extend(self.order.drain(place..).map(|(index, _)| index));
+            self.status = Status::Unchecked;
+        }
+    }
+
+    fn is_optional(&self, index: u32) -> bool {
+        self.operations[index as usize].outcome == Outcome::Unknown
+    }
+
+    /// Whether an operation that has ended can change the state or restrict the order.
+    fn matters(&self, model: &M, index: u32) -> bool {
+        let Operation { command, outcome, .. } = &self.operations[index as usize];
+        outcome.is_certain() || (self.is_optional(index) && !model.effect(command, None).is_read())
+    }
+}

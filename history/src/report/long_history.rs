@@ -1,0 +1,151 @@
+//! Checks a history that is too long for memory while it is read.
+
+use super::{Report, ReportedVerdict, counterexample, report};
+use crate::formats::{Events, ReadError, Recorded, read_history_in_batches};
+use crate::{Budget, Model, OnlineChecker, OnlineViolation, OpenOperation, Operation, Outcome, Recorder};
+use std::io::Read;
+
+/// Like [`check_with`](super::check_with), but keeps only recent operations once there are more than `in_memory_max`. Then
+/// the verdict can be [`ReportedVerdict::NeedsWholeHistory`].
+///
+/// # Errors
+/// If the file cannot be read, or an event is wrong.
+pub fn check_while_reading<M: Recorded + Clone, R: Read>(
+    model: &M,
+    events: &mut Events<R>,
+    budget: Budget,
+    in_memory_max: usize,
+) -> Result<Report, ReadError> {
+    let batch = (in_memory_max / 16).max(1);
+    let mut feeder = Feeder {
+        checker: OnlineChecker::new(model.clone(), budget).keeping(batch),
+        batch,
+        open: Vec::new(),
+        passed_until: None,
+        calls: 0,
+        result: Ok(()),
+    };
+    let mut removed = 0;
+    let history = read_history_in_batches::<M, R>(events, in_memory_max, &mut |recorder| {
+        removed += feeder.take_old_operations(recorder);
+        recorder.operations().len() + batch.max(recorder.operations().len())
+    })?;
+    if feeder.passed_until.is_none() {
+        return Ok(report(model, &history, budget)?);
+    }
+    feeder.pass(&history.operations, u64::MAX);
+    let verdict = match feeder.result {
+        Ok(()) => ReportedVerdict::Linearizable,
+        Err(Stopped::Undecided) => ReportedVerdict::NeedsWholeHistory,
+        Err(Stopped::Violated { violation, started }) => {
+            let OnlineViolation { history: operations, explanation } = violation;
+            ReportedVerdict::NotLinearizable(counterexample(
+                model,
+                &history,
+                &operations,
+                &explanation,
+                started,
+            ))
+        }
+    };
+    Ok(Report { operations: removed + history.operations.len(), ..Report::new(&history, verdict) })
+}
+
+/// Passes events to a checker in the order of time, which need not be exactly that of the file.
+struct Feeder<M: Model> {
+    checker: OnlineChecker<M>,
+    /// The number of recent operations that wait for earlier events in later lines, and of operations between two checks.
+    batch: usize,
+    /// For each operation in the recorder its handle, if the checker has its call.
+    open: Vec<Option<OpenOperation>>,
+    /// The time up to which events were passed on.
+    passed_until: Option<u64>,
+    /// The number of calls among them.
+    calls: usize,
+    result: Result<(), Stopped<M>>,
+}
+
+/// Why no more events are checked.
+enum Stopped<M: Model> {
+    /// `started` is the number of operations in the shortest prefix without an order.
+    Violated {
+        violation: OnlineViolation<M::Command, M::Answer>,
+        started: usize,
+    },
+    Undecided,
+}
+
+/// An event: its time, whether it is an end, and the index of its operation.
+type Event = (u64, bool, u32);
+
+impl<M: Model> Feeder<M> {
+    /// Passes on all but the most recent events, and removes the operations that have ended. Returns their number.
+    fn take_old_operations(&mut self, recorder: &mut Recorder<M::Command, M::Answer>) -> usize {
+        let operations = recorder.operations();
+        let recent = &operations[operations.len().saturating_sub(self.batch)..];
+        let first_recent = recent.iter().map(|operation| operation.call).min();
+        let Some(until) = first_recent.and_then(|call| call.checked_sub(1)) else { return 0 };
+        self.pass(operations, until);
+        let mut ends = operations.iter().map(|operation| operation.end);
+        self.open.retain(|_| ends.next().is_some_and(|end| until < end));
+        recorder.remove_ended(until)
+    }
+
+    /// Checks the events up to this time.
+    fn pass(&mut self, operations: &[Operation<M::Command, M::Answer>], until: u64) {
+        let known = self.open.len();
+        self.open.resize_with(operations.len(), || None);
+        let mut events: Vec<Event> = Vec::new();
+        for (index, operation) in operations.iter().enumerate() {
+            let is_called = index < known && Some(operation.call) <= self.passed_until;
+            events.extend((!is_called && operation.call <= until).then_some((
+                operation.call,
+                false,
+                index as u32,
+            )));
+            let has_ended = operation.end != u64::MAX || operation.outcome != Outcome::Unknown;
+            events.extend((has_ended && operation.end <= until).then_some((
+                operation.end,
+                true,
+                index as u32,
+            )));
+        }
+        events.sort_unstable();
+        // An event that comes too late also voids a violation: it may be the write of a value that was read.
+        if events.first().is_some_and(|(time, ..)| Some(*time) <= self.passed_until) {
+            self.result = Err(Stopped::Undecided);
+        }
+        self.passed_until = self.passed_until.max(Some(until));
+        if self.result.is_ok() {
+            self.result = events.chunks(2 * self.batch).try_for_each(|events| self.check(operations, events));
+        }
+    }
+
+    fn check(
+        &mut self,
+        operations: &[Operation<M::Command, M::Answer>],
+        events: &[Event],
+    ) -> Result<(), Stopped<M>> {
+        for (time, is_end, index) in events {
+            let Operation { process, command, outcome, position, .. } = &operations[*index as usize];
+            let open = &mut self.open[*index as usize];
+            if *is_end {
+                let open = open.take().expect("an operation ends after its call");
+                self.checker.end_with_position(open, outcome.clone(), *time, *position);
+            } else {
+                *open = Some(self.checker.call(*process, command.clone(), *time));
+                self.calls += 1;
+            }
+        }
+        match self.checker.check() {
+            Ok(()) if self.checker.undecided() == 0 => Ok(()),
+            Ok(()) => Err(Stopped::Undecided),
+            Err(violation) => {
+                let later = events
+                    .iter()
+                    .filter(|(time, is_end, _)| !is_end && violation.explanation.prefix_end < *time);
+                Err(Stopped::Violated { started: self.calls - later.count(), violation })
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Chooses the operations that the search tries next, and their order.
+
+use super::Search;
+use crate::model::Model;
+use crate::operation::Operation;
+use crate::part::{Item, NumberedEffect, Part, Selection};
+use std::cmp::Reverse;
+
+impl Search {
+    /// Removes the candidates from `start` on that need not be tried, and sorts the others: the last one is tried first.
+    pub(super) fn choose<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>, start: usize) {
+        if self.candidates.len() - start < 2 {
+            return;
+        }
+        let items = &part.items;
+        let mut candidates = self.candidates.split_off(start);
+        if part.has_any && part.positions.is_empty() {
+            let independent = self.independent(selection, items);
+            candidates.retain(|candidate| independent.binary_search(candidate).is_err());
+        }
+        let is_unread = |candidate: &u32| match items[*candidate as usize] {
+            Item { effect: NumberedEffect::Write(to), call, .. } => {
+                call <= self.first_limit && self.look_ahead.is_unread(to)
+            }
+            _ => false,
+        };
+        if let Some(unread) = candidates.iter().copied().find(is_unread) {
+            candidates.retain(|candidate| match items[*candidate as usize].effect {
+                NumberedEffect::Write(to) => to == self.state || *candidate == unread,
+                _ => true,
+            });
+        }
+        // The state that the operation needs which must come next.
+        let need = self.urgent.and_then(|item| items[item as usize].effect.need());
+        candidates.sort_unstable_by_key(|candidate| {
+            let item = &items[*candidate as usize];
+            let is_needed = need.is_some() && item.effect.result() == need;
+            // A replacement is possible now and perhaps never again. A write is possible at any time.
+            let is_replacement = matches!(item.effect, NumberedEffect::Replace(..));
+            Reverse((!item.is_required, !is_replacement, !is_needed, item.end, *candidate))
+        });
+        for (position, candidate) in candidates.iter().enumerate() {
+            // See `first_limit`.
+            let latest_call = self.first_limit.max(items[*candidate as usize].call);
+            let is_like = |other: &u32| {
+                self.steps += 1;
+                items[*other as usize].call <= latest_call
+                    && are_interchangeable(selection.history, part, *candidate, *other)
+            };
+            if !candidates[position + 1..].iter().any(is_like) {
+                self.candidates.push(*candidate);
+            }
+        }
+    }
+
+    /// The concurrent items that can wait until the urgent one has taken effect, in ascending order.
+    ///
+    /// An item cannot wait if it ends no later than the urgent one, or does not commute with one that cannot wait. In any
+    /// order, the others can be moved behind the urgent item without a change of an answer.
+    fn independent<M: Model>(&mut self, selection: &Selection<M>, items: &[Item]) -> &[u32] {
+        let Some(urgent) = self.urgent else { return &[] };
+        let command = |item: u32| selection.view(&items[item as usize]).command;
+        let ends_first = |item: &mut u32| items[*item as usize].end <= items[urgent as usize].end;
+        let mut dependent: Vec<u32> = self.concurrent.extract_if(.., ends_first).collect();
+        while let Some(item) = dependent.pop() {
+            self.steps += self.concurrent.len() as u64;
+            let depends = |other: &mut u32| !selection.model.commute(command(item), command(*other));
+            dependent.extend(self.concurrent.extract_if(.., depends));
+        }
+        &self.concurrent
+    }
+}
+
+/// Whether two operations have the same effect and can change places in every order in which both could be next.
+fn are_interchangeable<C: Eq, A: Eq, S>(
+    history: &[Operation<C, A>],
+    part: &Part<S>,
+    left: u32,
+    right: u32,
+) -> bool {
+    let (left, right) = (left as usize, right as usize);
+    let (left_item, right_item) = (&part.items[left], &part.items[right]);
+    // An optional operation whose time is limited cannot always take the place of a required one.
+    let optional_end = if left_item.is_required { right_item.end } else { left_item.end };
+    if left_item.effect != right_item.effect
+        || left_item.is_answered != right_item.is_answered
+        || (left_item.is_required != right_item.is_required && optional_end != u64::MAX)
+        || part.positions.get(left) != part.positions.get(right)
+    {
+        return false;
+    }
+    let operation = |item: usize| &history[part.items[item].operation as usize];
+    matches!(left_item.effect, NumberedEffect::Write(_) | NumberedEffect::Replace(..))
+        || (operation(left).command == operation(right).command
+            && operation(left).outcome == operation(right).outcome)
+}
