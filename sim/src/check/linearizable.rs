@@ -5,7 +5,7 @@
 //! the first answer that no order of the operations gives.
 
 use crate::history::HistoryEvent;
-use crate::linearizability::{Budget, Checker};
+use crate::linearizability::Checker;
 use crate::property::{Property, Violation};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
@@ -16,7 +16,7 @@ pub(super) struct Linearizable(Checker);
 
 impl Linearizable {
     pub(super) fn new() -> Self {
-        Self(Checker::new(Budget::default()))
+        Self(Checker::default())
     }
 
     /// Also keeps the past states of each key, for [`Linearizable::could_have_answered`].

@@ -3,28 +3,29 @@
 //! So a key that is listed wrongly, or missing, is noticed. An answer whose keys come from several moments is not, if each
 //! of them could be right: the checker judges every key on its own.
 
-use super::pending_operations::OpenOperation;
-use super::{Checker, End, KnownAnswer, NotLinearizable, explanation};
-use crate::history::{ClientId, Completion, OperationId};
-use crate::time::Time;
+use super::{Checker, NotLinearizable, Store};
+use crate::history::{ClientId, OperationId};
 use seaworthy_core::kv::{Answer, Command, KEYS_MAX};
 use seaworthy_core::types::Bytes;
-use std::collections::BTreeSet;
+use seaworthy_history::{OnlineChecker, OpenOperation, Outcome};
+use std::collections::BTreeMap;
 
 /// A listing that has not ended.
 #[derive(Debug)]
 pub(super) struct Listing {
-    pub(super) client: ClientId,
-    pub(super) range: Range,
-    pub(super) invoked: Time,
-    /// The positions of the keys in the range that the checker knows. On each of them, an EXISTS is open.
-    slots: BTreeSet<usize>,
+    client: ClientId,
+    range: Range,
+    /// An EXISTS for each key in the range that the checker knows.
+    exists: BTreeMap<Bytes, OpenOperation>,
 }
 
 impl Listing {
-    /// The key at `slot` is no longer checked.
-    pub(super) fn forget(&mut self, slot: usize) {
-        self.slots.remove(&slot);
+    /// Calls an EXISTS for a key if it is in the range.
+    fn add(&mut self, key: &Bytes, checker: &mut OnlineChecker<Store>, time: u64) {
+        if self.range.contains(key) {
+            let exists = Command::Exists { key: key.clone() };
+            self.exists.insert(key.clone(), checker.call(self.client.0.into(), exists, time));
+        }
     }
 }
 
@@ -66,38 +67,21 @@ fn says(keys: &[Bytes], key: &Bytes) -> Option<bool> {
 }
 
 impl Checker {
-    pub(super) fn begin_listing(
-        &mut self,
-        operation: OperationId,
-        client: ClientId,
-        range: Range,
-        invoked: Time,
-    ) -> Result<(), NotLinearizable> {
-        let listing = Listing { client, range, invoked, slots: BTreeSet::new() };
-        if self.listings.insert(operation, listing).is_some() {
-            return Err(explanation::not_in_order(operation, "is invoked while it is open"));
-        }
-        let known: Vec<usize> = self.slots.values().copied().collect();
-        known.into_iter().for_each(|slot| self.add_to_listings(slot, Some(operation)));
-        Ok(())
+    pub(super) fn begin_listing(&mut self, operation: OperationId, client: ClientId, range: Range) {
+        let mut listing = Listing { client, range, exists: BTreeMap::new() };
+        self.keys.iter().for_each(|key| listing.add(key, &mut self.checker, self.events));
+        self.listings.insert(operation, listing);
     }
 
-    /// Opens an EXISTS on a key for each open listing whose range contains it, or only for one of them.
-    pub(super) fn add_to_listings(&mut self, slot: usize, only: Option<OperationId>) {
-        let key = &mut self.keys[slot];
-        for (operation, listing) in &mut self.listings {
-            if only.is_none_or(|only| only == *operation)
-                && listing.range.contains(&key.key)
-                && let Some(possible_states) = &mut key.possible_states
-            {
-                listing.slots.insert(slot);
-                possible_states.invoke(OpenOperation {
-                    operation: *operation,
-                    client: listing.client,
-                    command: Command::Exists { key: key.key.clone() },
-                    invoked: listing.invoked,
-                });
-            }
+    /// A key is used for the first time. Until now it was missing.
+    pub(super) fn add_to_listings(&mut self, key: &Bytes) {
+        self.listings.values_mut().for_each(|listing| listing.add(key, &mut self.checker, self.events));
+    }
+
+    /// A key is no longer checked.
+    pub(super) fn remove_from_listings(&mut self, key: &Bytes) {
+        for exists in self.listings.values_mut().filter_map(|listing| listing.exists.remove(key)) {
+            self.checker.end(exists, Outcome::Failed, self.events);
         }
     }
 
@@ -105,14 +89,11 @@ impl Checker {
         &mut self,
         operation: OperationId,
         listing: Listing,
-        completion: &Completion,
+        answer: Option<&Answer>,
     ) -> Result<(), NotLinearizable> {
-        let keys = match completion {
-            Completion::Ok(answer) => Some(listing.range.listed(answer).ok_or_else(|| {
-                explanation::not_in_order(operation, "lists keys that are not in its range or not in order")
-            })?),
-            Completion::Failed | Completion::Unknown => None,
-        };
+        let malformed =
+            || NotLinearizable::impossible(operation, "lists keys that are not in its range or not in order");
+        let keys = answer.map(|answer| listing.range.listed(answer).ok_or_else(malformed)).transpose()?;
         if let Some(key) = keys.and_then(|keys| keys.iter().find(|key| !self.may_exist(key))) {
             let explanation = format!(
                 "operation {} of client {}: a KEYS lists {}, but no order of the operations leaves this key there",
@@ -120,23 +101,23 @@ impl Checker {
                 listing.client.0,
                 Answer::Value(key.clone())
             );
-            return Err(NotLinearizable { operation, key: key.clone(), explanation });
+            return Err(NotLinearizable { operation, explanation });
         }
-        for slot in listing.slots {
-            let exists = keys.and_then(|keys| says(keys, &self.keys[slot].key)).map(Answer::Boolean);
-            let end = exists.as_ref().map_or(End::Failed, |answer| End::Ok(KnownAnswer::Answer(answer)));
-            self.end_on(slot, operation, end).map_err(|violation| NotLinearizable {
-                explanation: format!("a KEYS counts as one EXISTS for each key: {violation}"),
-                ..violation
-            })?;
+        for (key, open) in listing.exists {
+            let exists = keys.and_then(|keys| says(keys, &key)).map(Answer::Boolean);
+            self.end_on_key(operation, open, exists.map_or(Outcome::Failed, Outcome::Ok)).map_err(
+                |violation| NotLinearizable {
+                    explanation: format!("a KEYS counts as one EXISTS for each key: {violation}"),
+                    ..violation
+                },
+            )?;
         }
         Ok(())
     }
 
-    /// Whether a listed key can be there at all. The checker forgets a key that is certainly missing, but not while a
-    /// listing is open whose range contains it.
+    /// Whether a listed key can be there at all.
     fn may_exist(&self, key: &Bytes) -> bool {
-        self.slots.contains_key(key) || self.retired.contains(key)
+        self.keys.contains(key) || self.retired.contains(key)
     }
 
     /// Whether each key could have been, at some moment up to now, as a stale listing shows it.
@@ -145,7 +126,7 @@ impl Checker {
         if !keys.iter().all(|key| self.may_exist(key)) {
             return false;
         }
-        let known: Vec<Bytes> = self.slots.keys().filter(|key| range.contains(key)).cloned().collect();
+        let known: Vec<Bytes> = self.keys.iter().filter(|key| range.contains(key)).cloned().collect();
         known.into_iter().all(|key| {
             says(keys, &key).is_none_or(|exists| {
                 self.could_have_answered(&Command::Exists { key }, &Answer::Boolean(exists))

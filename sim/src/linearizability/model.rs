@@ -10,11 +10,15 @@ use std::sync::Arc;
 
 /// The value of a key. Cheap to clone. A hash without fields and a set without members do not exist: the key is
 /// missing.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum State {
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum State {
+    /// The key does not exist.
     Missing,
+    /// The bytes of a STRING.
     String(Bytes),
+    /// The fields of a HASH, with their values.
     Hash(Arc<BTreeMap<Bytes, Bytes>>),
+    /// The members of a SET.
     Set(Arc<BTreeSet<Bytes>>),
 }
 

@@ -1,86 +1,89 @@
-//! The model of the key-value store, for histories in files.
+//! The key-value store as a model for the checker, with the facts about its commands that keep the search small.
 
-use super::model::{State, Step};
+use super::model::{State, Step, depend, never_changes};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
-use seaworthy_history::formats::{Data, Event, Function, Mistake, Recorded};
 use seaworthy_history::{Effect, Key, Model, Name};
+use std::sync::Arc;
 
-/// The store whose commands are [`Command`]s. Answers are compared as they are printed.
+/// The store whose commands are [`Command`]s, except for KEYS.
 #[derive(Clone, Copy, Debug)]
 pub struct Store;
 
-/// The value of one key.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct StoredValue(State);
-
 impl Model for Store {
-    type State = StoredValue;
+    type State = State;
     type Command = Command;
-    type Answer = String;
+    type Answer = Answer;
 
-    fn initial(&self) -> StoredValue {
-        StoredValue(State::Missing)
+    fn initial(&self) -> State {
+        State::Missing
     }
 
-    fn step(&self, state: &StoredValue, command: &Command) -> (String, Option<StoredValue>) {
-        let Step { answer, next } = state.0.apply(command);
-        (answer.to_string(), next.map(StoredValue))
+    fn step(&self, state: &State, command: &Command) -> (Answer, Option<State>) {
+        let Step { answer, next } = state.apply(command);
+        (answer, next)
     }
 
     fn key<'a>(&self, command: &'a Command) -> Key<'a> {
         Key::Part(Name::Bytes(command.key()))
     }
 
-    fn effect(&self, command: &Command, answer: Option<&String>) -> Effect<StoredValue> {
-        let string = |value: &Bytes| StoredValue(State::String(value.clone()));
-        match (command, answer.map(String::as_str)) {
-            (Command::Set { value, .. }, Some("OK") | None) => Effect::Write(string(value)),
-            (Command::Get { .. }, None) => Effect::ReadAny,
-            (Command::Get { .. }, Some(answer)) if answer == Answer::Nil.to_string() => {
-                Effect::Read(StoredValue(State::Missing))
+    fn effect(&self, command: &Command, answer: Option<&Answer>) -> Effect<State> {
+        use Command::{Cas, Del, Exists, Get, HDel, HGetAll, SDel, SMembers, SSet, Set, Type};
+        let string = |value: &Bytes| State::String(value.clone());
+        // The only state that can give the answer. A malformed answer, such as a list that is not sorted, fits none.
+        let read = |state: State| match Some(&state.apply(command).answer) == answer {
+            true => Effect::Read(state),
+            false => Effect::ReadAny,
+        };
+        match (command, answer) {
+            (Set { value, .. }, Some(Answer::Ok) | None) => Effect::Write(string(value)),
+            (Cas { expected, new, .. }, Some(Answer::Ok) | None) => {
+                Effect::Replace(expected.as_ref().map_or(State::Missing, string), string(new))
             }
-            (Command::Get { .. }, Some(answer)) if answer.starts_with('"') => {
-                // Values are quoted in answers as in commands.
-                match Command::parse(&format!("GET {answer}")) {
-                    Ok(Command::Get { key: value }) => Effect::Read(string(&value)),
-                    _ => Effect::Any,
-                }
+            (Del { .. }, None) => Effect::Write(State::Missing),
+            (Del { .. }, Some(Answer::Integer(1))) => Effect::ConditionalWrite(State::Missing),
+            (Get { .. } | Cas { .. }, Some(Answer::Value(value))) => read(string(value)),
+            (HGetAll { .. }, Some(Answer::Pairs(pairs))) if !pairs.is_empty() => {
+                read(State::Hash(Arc::new(pairs.iter().cloned().collect())))
             }
+            (SMembers { .. }, Some(Answer::Members(members))) if !members.is_empty() => {
+                read(State::Set(Arc::new(members.iter().cloned().collect())))
+            }
+            // Each of them has an answer that it gives for a missing key only.
+            (
+                Get { .. }
+                | Cas { .. }
+                | Del { .. }
+                | Exists { .. }
+                | Type { .. }
+                | HGetAll { .. }
+                | SMembers { .. },
+                Some(_),
+            ) => read(State::Missing),
+            (HDel { .. } | SSet { .. } | SDel { .. }, Some(Answer::Integer(0)))
+            | (_, Some(Answer::WrongType { .. } | Answer::TooLarge)) => Effect::ReadAny,
+            _ if never_changes(command) => Effect::ReadAny,
             _ => Effect::Any,
         }
     }
 
-    fn describe(&self, command: &Command, answer: Option<&String>) -> String {
+    /// Of the commands in question, only APPEND changes a STRING.
+    fn may_lead(&self, from: &State, to: &State) -> bool {
+        match from {
+            State::String(start) => matches!(to, State::String(long) if long.starts_with(start)),
+            State::Missing | State::Hash(_) | State::Set(_) => true,
+        }
+    }
+
+    fn commute(&self, left: &Command, right: &Command) -> bool {
+        !depend(left, right)
+    }
+
+    fn describe(&self, command: &Command, answer: Option<&Answer>) -> String {
         match answer {
             Some(answer) => format!("{command} ⇨ {answer}"),
             None => command.to_string(),
-        }
-    }
-}
-
-impl Recorded for Store {
-    fn command(event: &Event<'_>) -> Result<Command, Mistake> {
-        let wrong = |message: String| {
-            Mistake::new(event.places.value, message, "write it as at the prompt, such as `SET a 1`")
-        };
-        match (event.function, &event.value) {
-            (Function::Command, Some(Data::Text(command))) => match Command::parse(command) {
-                Ok(Command::Keys { .. }) => Err(Mistake::new(
-                    event.places.value,
-                    "a KEYS reads many keys, and each key is checked on its own",
-                    "leave it out, or write an EXISTS for each key",
-                )),
-                parsed => parsed.map_err(|error| wrong(error.to_string())),
-            },
-            _ => Err(wrong("this is not a command of the store".to_owned())),
-        }
-    }
-
-    fn answer(_: &Command, event: &Event<'_>) -> Result<Option<String>, Mistake> {
-        match &event.value {
-            Some(Data::Text(answer)) => Ok(Some(answer.to_string())),
-            _ => Ok(None),
         }
     }
 }

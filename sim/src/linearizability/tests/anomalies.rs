@@ -43,7 +43,6 @@ fn ending(text: &str) -> Ending {
     Ending::Ok(match text {
         "failed" => return Ending::Failed,
         "unknown" => return Ending::Unknown,
-        "refused" => return Ending::NotOk,
         "OK" => Answer::Ok,
         "nil" => Answer::Nil,
         "true" | "false" => Answer::Boolean(text == "true"),
@@ -242,14 +241,6 @@ anomalies! {
          1 > CAS k nil b
          1 ! OK";
 
-    a_refused_compare_and_set_found_another_value_even_if_that_is_not_recorded:
-        "1 > SET k a
-         1 < OK
-         1 > CAS k b c
-         1 < refused
-         1 > CAS k a c
-         1 ! refused";
-
     the_fields_of_a_hash_are_one_object:
         "1 > HSET h f:1
          1 < 1
@@ -394,7 +385,7 @@ anomalies! {
 }
 
 #[test]
-fn the_text_contains_the_operation_the_concurrent_ones_and_the_possible_answers() {
+fn the_text_contains_the_answer_and_only_the_operations_that_contradict_it() {
     let violation = check(
         "1 > SET k a
          1 < OK
@@ -411,18 +402,11 @@ fn the_text_contains_the_operation_the_concurrent_ones_and_the_possible_answers(
          3 > GET k
          3 < =d
          3 > GET k
-         3 ! =aecc",
+         3 ! =aeecc",
     );
     insta::assert_snapshot!(violation.expect("the last response is refused").explanation, @r#"
-    operation 14 of client 3: GET k answered "aecc", but no order of the operations gives this answer
-    concurrent operations:
-      operation 10 of client 1 since +10ns: APPEND k ee
-      operation 11 of client 2 since +11ns: SET k f
-    operations with unknown outcome, which may take effect at any time or never:
-      SET k b
-      APPEND k c, 2 times
-    what the key could have held, before further operations took effect:
-      STRING "d": the answer would have been "d"
+    operation 14 of client 3: GET k answered "aeecc", but no order of the operations gives this answer
+    GET k ⇨ "aeecc" of client 3 is impossible: GET k ⇨ "d" of client 3 ended before it began, and nothing since then leads to this answer
     "#);
 }
 

@@ -3,7 +3,7 @@
 use super::super::model::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused};
-use seaworthy_core::kv::{Answer, Command};
+use seaworthy_core::kv::Command;
 use seaworthy_core::types::Bytes;
 use std::collections::BTreeMap;
 
@@ -59,7 +59,6 @@ fn has_order(operations: &[Operation], done: &mut Vec<bool>, store: &BTreeMap<By
         let fits = match &operation.completed {
             None | Some((_, Ending::AnswerNotRecorded)) => true,
             Some((_, Ending::Ok(answer))) => step.answer == *answer,
-            Some((_, Ending::NotOk)) => step.answer != Answer::Ok,
             Some((_, Ending::Failed | Ending::Unknown)) => unreachable!("these have no answer"),
         };
         if !fits {

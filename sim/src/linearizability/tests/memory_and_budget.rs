@@ -4,11 +4,12 @@ use super::super::model::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, observe_event};
 use crate::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::linearizability::{Budget, Checker, Verdict, check};
+use crate::linearizability::{Checker, Verdict, check};
 use crate::time::Time;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
+use seaworthy_history::Budget;
 
 const CLIENTS: u64 = 5;
 const KEYS: u64 = 3;
@@ -107,39 +108,46 @@ impl Workload {
 #[test]
 fn memory_does_not_grow_with_the_length_of_the_history() {
     let mut workload = Workload::new(u64::MAX, 1_000_000);
-    let mut checker = Checker::new(Budget::default());
+    let mut checker = Checker::default();
     let mut most = 0;
     while workload.invoked < 200_000 {
         checker.observe(&workload.next()).expect("the store is correct");
-        most = most.max(checker.possibilities());
+        most = most.max(checker.checker.operations());
     }
     assert!(!checker.is_undecided());
-    assert!(most <= 100, "{most} possibilities for three keys at once");
+    assert!(most <= 21_000, "{most} operations for three keys at once");
+
+    let command = Command::Get { key: name_of(0) };
+    observe_event(&mut checker, &Event::Invoke { operation: u64::MAX, client: 9, command }, Time::ZERO)
+        .unwrap();
+    let ending = Ending::Ok(Answer::Value(Bytes::from("never written")));
+    observe_event(&mut checker, &Event::End { operation: u64::MAX, client: 9, ending }, Time::ZERO)
+        .expect_err("a violation is also found after operations were forgotten");
 }
 
 #[test]
 fn memory_is_bounded_despite_unknown_outcomes_if_keys_are_retired() {
     let mut workload = Workload::new(50, OPERATIONS_PER_KEY);
-    let mut checker = Checker::new(Budget::default());
-    let (mut keys, mut possibilities) = (0, 0);
+    let mut checker = Checker::default();
+    let (mut keys, mut operations) = (0, 0);
     while workload.invoked < 200_000 {
         checker.observe(&workload.next()).expect("the store is correct");
         while let Some(key) = workload.retire() {
             checker.retire(&key);
         }
-        keys = keys.max(checker.keys());
-        possibilities = possibilities.max(checker.possibilities());
+        keys = keys.max(checker.keys.len());
+        operations = operations.max(checker.checker.operations());
     }
     assert!(!checker.is_undecided());
     assert!(3_000 < workload.states.len(), "{} keys were used", workload.states.len());
     assert!(keys <= 20, "{keys} keys at once");
-    assert!(possibilities <= 500, "{possibilities} possibilities at once");
+    assert!(operations <= 500, "{operations} operations at once");
 }
 
 /// A retired key that is used again counts as a new key.
 #[test]
 fn a_retired_key_is_forgotten_even_if_its_budget_was_exceeded() {
-    let mut checker = Checker::new(Budget { steps: 3, possibilities: 100 });
+    let mut checker = Checker::new(Budget { steps: 3 });
     let key = Bytes::from("k");
     let append = |operation| Event::Invoke {
         operation,
@@ -157,9 +165,9 @@ fn a_retired_key_is_forgotten_even_if_its_budget_was_exceeded() {
         observe_event(&mut checker, &end(operation, Ending::Unknown), Time::ZERO)
             .expect("it is no longer checked");
     }
-    assert_eq!(checker.keys(), 1);
+    assert_eq!(checker.keys.len(), 1);
     checker.retire(&key);
-    assert_eq!((checker.keys(), checker.possibilities()), (0, 0));
+    assert_eq!((checker.keys.len(), checker.checker.operations()), (0, 0));
     observe_event(&mut checker, &append(4), Time::ZERO).expect("an invocation is never refused");
     observe_event(&mut checker, &end(4, Ending::Ok(Answer::Integer(2))), Time::ZERO)
         .expect_err("the key was missing");
@@ -178,7 +186,7 @@ fn a_key_is_not_retired_while_an_operation_is_open() {
 
 #[test]
 fn after_one_key_exceeds_the_budget_the_others_are_still_checked() {
-    let mut checker = Checker::new(Budget { steps: 3, possibilities: 100 });
+    let mut checker = Checker::new(Budget { steps: 3 });
     let invoke = |operation, key: &str, value: &str| Event::Invoke {
         operation,
         client: operation as u32,

@@ -2,7 +2,7 @@
 
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused, observe_event};
-use crate::linearizability::{Budget, Checker};
+use crate::linearizability::Checker;
 use crate::time::Time;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
@@ -19,7 +19,7 @@ fn only_the_order_of_events_matters_not_their_times() {
     let mut generator = HistoryGenerator::new(2);
     for _ in 0..ROUNDS {
         let history = generator.history(8);
-        let mut checker = Checker::new(Budget::default());
+        let mut checker = Checker::default();
         let shifted = history.iter().enumerate().position(|(position, event)| {
             observe_event(&mut checker, event, Time(1 << 40 | (position as u64) << 20)).is_err()
         });
@@ -107,10 +107,7 @@ fn missing_answers_never_make_a_violation_appear_earlier() {
             if let Event::End { ending: ending @ (Ending::Ok(_) | Ending::Failed), .. } = event {
                 match (generator.below(6), &ending) {
                     (0, _) => *ending = Ending::Unknown,
-                    (1, Ending::Ok(answer)) => {
-                        *ending =
-                            if *answer == Answer::Ok { Ending::AnswerNotRecorded } else { Ending::NotOk };
-                    }
+                    (1, Ending::Ok(_)) => *ending = Ending::AnswerNotRecorded,
                     _ => {}
                 }
             }

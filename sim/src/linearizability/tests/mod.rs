@@ -8,11 +8,12 @@ mod model;
 mod memory_and_budget;
 mod stale_reads;
 
-use super::{Budget, Checker, KnownAnswer, NotLinearizable};
+use super::{Checker, NotLinearizable};
 use crate::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::time::Time;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
+use seaworthy_history::Outcome;
 
 /// An event of a small history. Operations are numbered from 0, clients from 1.
 #[derive(Clone, Debug)]
@@ -21,12 +22,11 @@ enum Event {
     End { operation: u64, client: u32, ending: Ending },
 }
 
-/// How an operation ended, with the cases of [`KnownAnswer`].
+/// How an operation ended.
 #[derive(Clone, Debug)]
 enum Ending {
     Ok(Answer),
     AnswerNotRecorded,
-    NotOk,
     Failed,
     Unknown,
 }
@@ -42,10 +42,7 @@ fn observe_event(checker: &mut Checker, event: &Event, at: Time) -> Result<(), N
             at,
         }),
         Event::End { operation, ending: Ending::AnswerNotRecorded, .. } => {
-            checker.complete(OperationId(operation), KnownAnswer::NotRecorded)
-        }
-        Event::End { operation, ending: Ending::NotOk, .. } => {
-            checker.complete(OperationId(operation), KnownAnswer::NotOk)
+            checker.complete(OperationId(operation), Outcome::Done)
         }
         Event::End { operation, client, ending } => checker.observe(&HistoryEvent::Completed {
             operation: OperationId(operation),
@@ -53,7 +50,7 @@ fn observe_event(checker: &mut Checker, event: &Event, at: Time) -> Result<(), N
             completion: match ending {
                 Ending::Ok(answer) => Completion::Ok(answer),
                 Ending::Failed => Completion::Failed,
-                Ending::Unknown | Ending::AnswerNotRecorded | Ending::NotOk => Completion::Unknown,
+                Ending::Unknown | Ending::AnswerNotRecorded => Completion::Unknown,
             },
             at,
         }),
@@ -62,12 +59,12 @@ fn observe_event(checker: &mut Checker, event: &Event, at: Time) -> Result<(), N
 
 /// The position of the first event that a checker refuses, and the error.
 fn first_refused(history: &[Event]) -> Option<(usize, NotLinearizable)> {
-    let mut checker = Checker::new(Budget::default());
+    let mut checker = Checker::default();
     for (position, event) in history.iter().enumerate() {
         if let Err(violation) = observe_event(&mut checker, event, Time(position as u64)) {
             let Event::End { operation, .. } = event else { panic!("an invocation is never refused") };
             assert_eq!(violation.operation, OperationId(*operation));
-            assert!(violation.explanation.lines().count() <= 12, "{violation}");
+            assert!(violation.explanation.lines().count() <= 2, "{violation}");
             return Some((position, violation));
         }
     }

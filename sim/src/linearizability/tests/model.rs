@@ -1,6 +1,7 @@
 //! The specification agrees with the store that the replicas run, and has the properties on which the search relies.
 
 use super::super::model::{State, depend, never_changes};
+use super::super::parse_recorded_operations::parse_answer;
 use super::random_history::HistoryGenerator;
 use seaworthy_core::kv::{Answer, Command, Store, VALUE_MAX, Value};
 use seaworthy_core::types::Bytes;
@@ -37,13 +38,14 @@ fn the_specification_and_the_store_agree_on_every_command() {
             let command = generator.command(theme, key());
             let before = state.clone();
             let step = state.apply(&command);
-            assert_eq!(step.answer, store.execute(&command), "{command} on {before}");
+            assert_eq!(step.answer, store.execute(&command), "{command} on {before:?}");
+            assert_eq!(parse_answer(&step.answer.to_string()).as_ref(), Some(&step.answer));
             assert_ne!(
                 step.next.as_ref(),
                 Some(&before),
-                "{command} on {before}: an unchanged state is reported as a change"
+                "{command} on {before:?}: an unchanged state is reported as a change"
             );
-            assert!(step.next.is_none() || !never_changes(&command), "{command} on {before}");
+            assert!(step.next.is_none() || !never_changes(&command), "{command} on {before:?}");
             state = step.next.unwrap_or(before);
             assert_eq!(state, held(&store), "after {command}");
         }
@@ -68,8 +70,8 @@ fn independent_commands_commute_in_every_state() {
         let (right_second, left_right) = after(&between, &right);
         let (right_first, between) = after(&state, &right);
         let (left_second, right_left) = after(&between, &left);
-        assert_eq!(left_right, right_left, "{left} and {right} on {state}");
-        assert_eq!((left_first, right_first), (left_second, right_second), "{left} and {right} on {state}");
+        assert_eq!(left_right, right_left, "{left} and {right} on {state:?}");
+        assert_eq!((left_first, right_first), (left_second, right_second), "{left} and {right} on {state:?}");
     }
     assert!(independent > 1_000, "{independent} pairs are independent");
 }
@@ -81,4 +83,14 @@ fn a_string_never_grows_beyond_the_limit() {
     assert_eq!(append("").answer, Answer::Integer(VALUE_MAX as u64));
     assert_eq!(append("y").answer, Answer::TooLarge);
     assert_eq!(append("y").next, None);
+}
+
+#[test]
+fn a_printed_answer_is_read_again_whatever_its_bytes_are() {
+    let odd = Bytes::from(b"\", \\\": \xff\n\\".to_vec());
+    let answer = Answer::Pairs(vec![(odd.clone(), odd)]);
+    assert_eq!(parse_answer(&answer.to_string()), Some(answer));
+    for wrong in ["", "ok", "\"a", "{\"f\"}", "[\"a\" \"b\"]", "(integer) -1"] {
+        assert_eq!(parse_answer(wrong), None, "{wrong}");
+    }
 }

@@ -197,7 +197,6 @@ impl HistoryGenerator {
             4 => Ending::Failed,
             5..9 => Ending::Unknown,
             9..11 => Ending::AnswerNotRecorded,
-            11..16 if answer != Answer::Ok && matches!(ended.command, Command::Cas { .. }) => Ending::NotOk,
             _ => Ending::Ok(answer),
         }
     }

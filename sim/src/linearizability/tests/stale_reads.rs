@@ -2,7 +2,7 @@
 
 use super::super::model::State;
 use super::random_history::HistoryGenerator;
-use super::{Budget, Checker, Ending, Event, observe_event};
+use super::{Checker, Ending, Event, observe_event};
 use crate::time::Time;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
@@ -20,7 +20,7 @@ fn a_stale_read_may_answer_from_every_state_that_the_key_was_in() {
     let mut refused = 0;
     for seed in 0..500 {
         let mut generator = HistoryGenerator::new(seed);
-        let mut checker = Checker::new(Budget::default()).with_past_states();
+        let mut checker = Checker::default().with_past_states();
         let (mut state, mut past) = (State::Missing, vec![State::Missing]);
         let mut running: Vec<Running> = Vec::new();
         let theme = generator.below(5);
