@@ -44,7 +44,7 @@ pub(super) fn reduce<M: Model>(
     let steps_end = checker.steps.saturating_add(budget.steps / 2);
     let mut reduction =
         Reduction { steps: SEARCH_STEPS.min(budget.steps), steps_end, selection, checker, roles };
-    let mut contradicting = reduction.contradicting(others);
+    let mut contradicting = reduction.contradicting(others, history[last].call);
     let mut origin = reduction.support(&[last], &contradicting, Role::Optional);
     if let Some(checkpoint) = suspect.checkpoint.map(|index| index as usize)
         && origin.is_empty()
@@ -121,8 +121,14 @@ impl<M: Model> Reduction<'_, M> {
     }
 
     /// Makes as many of the operations optional as leave no order, and returns the others. They are sorted by call.
-    fn contradicting(&mut self, mut operations: Vec<usize>) -> Vec<usize> {
+    fn contradicting(&mut self, mut operations: Vec<usize>, last_call: u64) -> Vec<usize> {
         for proof in [Proof::WithoutSearch, Proof::SinceFirstCheckpoint, Proof::Search] {
+            // A contradiction with operations that had ended before is the easiest to understand.
+            let (ended, concurrent): (Vec<usize>, Vec<usize>) =
+                operations.iter().partition(|index| self.selection.history[**index].end < last_call);
+            if !concurrent.is_empty() && self.make_optional(&concurrent, proof) {
+                operations = ended;
+            }
             // The reason is usually among the last operations, and fewer of them make the proof easier.
             let lengths = std::iter::successors(Some(1), |length| Some(2 * length));
             let starts = lengths.map_while(|length| operations.len().checked_sub(length));

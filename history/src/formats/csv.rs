@@ -4,7 +4,8 @@
 //! comma or a quote is written in double quotes, as usual. A compare-and-set has two values: `1 2`.
 
 use super::data::Data;
-use super::event::{Event, EventKind, Function, Places, Process, Visit};
+use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
+use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
 use super::time::TimeUnit;
@@ -27,7 +28,7 @@ enum Column {
 #[derive(Clone, Debug)]
 pub(super) struct TableReader {
     columns: Vec<Column>,
-    times: TimeUnit,
+    pub(super) times: TimeUnit,
 }
 
 impl TableReader {
@@ -41,44 +42,26 @@ impl TableReader {
         if line.is_empty() {
             return Ok(());
         }
-        let mut places = Places::default();
-        let (mut process, mut kind, mut function) = (Process::Number(0), "", "");
-        let (mut key, mut value, mut time, mut position) = (None, None, None, None);
+        // The cells that a short line lacks are at its end.
+        let mut cells =
+            [Cell { text: "", at: line.len() as u32, is_present: false }; Column::Other as usize + 1];
         let mut at = 0;
         for column in &self.columns {
-            if line.len() < at {
-                break;
-            }
-            let place = at as u32;
-            let end = match column {
-                Column::Key | Column::Value | Column::Time => {
-                    let (field, end) = field(line, at)?;
-                    let present = (at < end).then_some(field);
-                    match column {
-                        Column::Key => (key, places.key) = (present, place),
-                        // Programs write nothing for a value that does not exist.
-                        Column::Value => (value, places.value) = (Some(present.unwrap_or(Data::Nil)), place),
-                        _ => (time, places.time) = (present, place),
-                    }
-                    end
-                }
-                _ => {
-                    let end = word_end(line, at);
-                    let name = trimmed(&line[at..end]);
-                    match column {
-                        Column::Process => {
-                            (process, places.process) = (Process::parse(Cow::Borrowed(name)), place);
-                        }
-                        Column::Kind => (kind, places.kind) = (name, place),
-                        Column::Function => (function, places.function) = (name, place),
-                        Column::Position => position = name.parse().ok(),
-                        _ => {}
-                    }
-                    end
-                }
-            };
-            at = end + 1;
+            let Some(rest) = line.get(at..) else { break };
+            let length = cell_length(line, at, *column)?;
+            cells[*column as usize] = Cell { text: &rest[..length], at: at as u32, is_present: true };
+            at += length + 1;
         }
+        let [process, kind, function, key, value, time, position, _] = &cells;
+        let places = Places {
+            process: process.at,
+            kind: kind.at,
+            function: function.at,
+            key: key.at,
+            value: value.at,
+            time: time.at,
+        };
+        let process = Process::parse(Cow::Borrowed(process.word()));
         if process.is_nemesis() {
             return Ok(());
         }
@@ -86,19 +69,36 @@ impl TableReader {
             let help = "write the number or name of the client";
             return Err(Mistake::new(places.process, "the process is missing", help).into());
         }
-        let kind = match EventKind::parse(kind, places.kind) {
+        let kind = match EventKind::parse(kind.word(), places.kind) {
             Ok(kind) => kind,
             Err(mistake) => {
                 self.columns = header(line).ok_or(mistake)?;
                 return Ok(());
             }
         };
-        let function = Function::parse(function, places.function)?;
-        if matches!(function, Function::CompareAndSet | Function::HashSet) {
-            value = value.map(pair);
-        }
-        let time = time.map(|time| self.times.read(&time, places.time)).transpose()?;
-        Ok(visit(&mut Event { process, kind, function, key, value, time, position, places })?)
+        let function = Function::parse(function.word(), places.function)?;
+        let key = if key.word().is_empty() { None } else { Some(key.data()?) };
+        let value = match function {
+            _ if !value.is_present => None,
+            Function::CompareAndSet | Function::HashSet => Some(pair(value.data()?)),
+            _ => Some(value.data()?),
+        };
+        let time = match time.word() {
+            "" => None,
+            word => Some(self.times.read(&Data::of_word(word), places.time)?),
+        };
+        let position = parse_position(position.word(), position.at)?;
+        Ok(visit(&mut Event {
+            process,
+            kind,
+            function,
+            key,
+            value,
+            is_nil_unknown: false,
+            time,
+            position,
+            places,
+        })?)
     }
 }
 
@@ -109,7 +109,7 @@ pub(super) fn is_header(line: &str) -> bool {
 
 /// The columns, if this line names them.
 fn header(line: &str) -> Option<Vec<Column>> {
-    let column = |name: &str| match name.trim_matches([' ', '"']) {
+    let column = |name: &str| match &*name.trim_matches([' ', '"']).to_ascii_lowercase() {
         "process" => Column::Process,
         "type" => Column::Kind,
         "operation" | "f" => Column::Function,
@@ -124,59 +124,85 @@ fn header(line: &str) -> Option<Vec<Column>> {
     required.iter().all(|column| columns.contains(column)).then_some(columns)
 }
 
-/// The field that starts at `at`, and the position after it.
-fn field(line: &str, at: usize) -> Result<(Data<'_>, usize), Stop> {
-    let rest = &line[at..];
-    match rest.as_bytes().first() {
-        Some(b'"') => quoted(line, at),
-        Some(b'[') => {
+/// The text between two commas, as it is written.
+#[derive(Clone, Copy)]
+struct Cell<'a> {
+    text: &'a str,
+    at: u32,
+    /// Whether the line has this column.
+    is_present: bool,
+}
+
+impl<'a> Cell<'a> {
+    /// The text without spaces and quotes around it.
+    #[inline]
+    fn word(&self) -> &'a str {
+        match self.text.as_bytes() {
+            [b' ' | b'"', ..] | [.., b' '] => self.text.trim_matches([' ', '"']),
+            _ => self.text,
+        }
+    }
+
+    /// The value. Programs write nothing for one that does not exist.
+    #[inline]
+    fn data(&self) -> Result<Data<'a>, Stop> {
+        let text = self.text.trim_ascii();
+        match text.as_bytes() {
+            [] | b"\"\"" => Ok(Data::Nil),
+            [b'[', ..] => list(text)
+                .ok_or_else(|| Mistake::new(self.at, "this is not a list", "write a list as [1 2]").into()),
+            [b'"', .., b'"'] => Ok(unquoted(&text[1..text.len() - 1])),
+            _ => Ok(Data::of_word(text)),
+        }
+    }
+}
+
+/// The value for the text between quotes. They do not make it a text: some programs put every cell in quotes, and all do so
+/// for a list with commas.
+fn unquoted(text: &str) -> Data<'_> {
+    if text.contains('"') {
+        let text = text.replace("\"\"", "\"");
+        return list(&text).map(Data::into_owned).unwrap_or(Data::Text(Cow::Owned(text)));
+    }
+    list(text).unwrap_or_else(|| Data::of_word(text))
+}
+
+/// The list, if this text is one.
+fn list(text: &str) -> Option<Data<'_>> {
+    let mut notation = Notation::new(text, false, true);
+    text.starts_with('[').then(|| notation.value().ok())?.filter(|_| notation.at == text.len())
+}
+
+/// The length of the cell that starts at `at`. Commas in quotes, and in the list of a value, do not end it.
+#[inline]
+fn cell_length(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
+    let bytes = line.as_bytes();
+    let mut end = at;
+    match bytes.get(at) {
+        Some(b'"') => {
+            // Two quotes stand for one.
+            while bytes.get(end) == Some(&b'"') {
+                end +=
+                    2 + memchr(b'"', &bytes[end + 1..]).ok_or_else(|| on_one_line(Stop::Incomplete, line))?;
+            }
+            if !matches!(bytes.get(end), None | Some(b',')) {
+                return Err(Mistake::new(
+                    end as u32,
+                    "a comma is missing here",
+                    "write a quote in a text twice",
+                )
+                .into());
+            }
+        }
+        Some(b'[') if column == Column::Value => {
             let mut notation = Notation::new(line, false, true);
             notation.at = at;
-            let list = notation.value().map_err(|stop| on_one_line(stop, line))?;
-            Ok((list, notation.at))
+            notation.value().map_err(|stop| on_one_line(stop, line))?;
+            end = notation.at;
         }
-        _ => {
-            let end = word_end(line, at);
-            Ok((Data::of_word(line[at..end].trim_ascii()), end))
-        }
+        _ => {}
     }
-}
-
-/// The position of the next comma, or the end of the line. Fields are short: a loop is faster than a search by blocks.
-fn word_end(line: &str, at: usize) -> usize {
-    let length = line.as_bytes()[at..].iter().position(|byte| *byte == b',');
-    length.map_or(line.len(), |length| at + length)
-}
-
-/// The word without spaces and quotes around it.
-fn trimmed(word: &str) -> &str {
-    match word.as_bytes() {
-        [b' ' | b'"', ..] | [.., b' ' | b'"'] => word.trim_matches([' ', '"']),
-        _ => word,
-    }
-}
-
-/// The text in quotes that starts at `at`, in which two quotes stand for one.
-fn quoted(line: &str, at: usize) -> Result<(Data<'_>, usize), Stop> {
-    let bytes = line.as_bytes();
-    let mut end = at + 1;
-    let mut has_quotes = false;
-    loop {
-        end += memchr(b'"', &bytes[end..]).ok_or_else(|| on_one_line(Stop::Incomplete, line))?;
-        if bytes.get(end + 1) != Some(&b'"') {
-            break;
-        }
-        has_quotes = true;
-        end += 2;
-    }
-    let text = &line[at + 1..end];
-    let text = if has_quotes { Cow::Owned(text.replace("\"\"", "\"")) } else { Cow::Borrowed(text) };
-    if !matches!(bytes.get(end + 1), None | Some(b',')) {
-        return Err(
-            Mistake::new(end as u32 + 1, "a comma is missing here", "write a quote in a text twice").into()
-        );
-    }
-    Ok((Data::Text(text), end + 1))
+    Ok(end - at + find_any(&bytes[end..], *b",").unwrap_or(bytes.len() - end))
 }
 
 /// The two values of a compare-and-set, which may be one text: `1 2`.

@@ -31,6 +31,17 @@ impl Data<'_> {
         })
     }
 
+    /// The same value without a reference to the file.
+    pub(super) fn into_owned(self) -> Data<'static> {
+        match self {
+            Self::Nil => Data::Nil,
+            Self::Boolean(value) => Data::Boolean(value),
+            Self::Integer(number) => Data::Integer(number),
+            Self::Text(text) => Data::Text(Cow::Owned(text.into_owned())),
+            Self::List(items) => Data::List(items.into_iter().map(Self::into_owned).collect()),
+        }
+    }
+
     /// The values of a list of two.
     pub(super) fn to_pair(&self) -> Option<(Value, Value)> {
         let Self::List(items) = self else { return None };
@@ -45,8 +56,8 @@ impl Data<'_> {
         }
         match word {
             "nil" | "null" => Data::Nil,
-            "true" => Data::Boolean(true),
-            "false" => Data::Boolean(false),
+            "true" | "True" | "TRUE" => Data::Boolean(true),
+            "false" | "False" | "FALSE" => Data::Boolean(false),
             _ => Data::Text(Cow::Borrowed(word)),
         }
     }

@@ -4,7 +4,7 @@
 //! "value": 7}`. They may be in one list, or one after another.
 
 use super::data::Data;
-use super::event::{Event, EventKind, Function, Places, Process, Visit};
+use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop};
 use super::time::TimeUnit;
@@ -15,7 +15,7 @@ pub(super) struct DocumentReader {
     is_json: bool,
     /// Whether the events are in a list, which has not ended.
     is_in_list: bool,
-    times: TimeUnit,
+    pub(super) times: TimeUnit,
 }
 
 /// The fields of an event. Other fields are ignored.
@@ -79,7 +79,7 @@ impl DocumentReader {
 
     /// Passes the event with these fields, which starts at `start`, to `visit`, if a client caused it.
     fn visit(&mut self, fields: Fields<'_>, start: u32, visit: &mut Visit<'_>) -> Result<(), Mistake> {
-        let Fields { kind, function, mut value, key, position, places, .. } = fields;
+        let Fields { kind, function, value, key, position, places, .. } = fields;
         let missing = |field: &str| {
             let help = "an event has a `process`, a `type` and an operation `f`";
             Mistake::new(start, format!("the field `{field}` is missing"), help)
@@ -102,11 +102,8 @@ impl DocumentReader {
         // Seaworthy writes events in their order, and several can happen at the same virtual time.
         let logged = fields.time.filter(|_| !fields.is_own);
         let time = logged.map(|time| self.times.read(&time, places.time)).transpose()?;
-        if !self.is_json && kind == EventKind::Ok && function == Function::Read {
-            // Knossos: the answer is not known.
-            value = value.filter(|value| *value != Data::Nil);
-        }
-        visit(&mut Event { process, kind, function, key, value, time, position, places })
+        let is_nil_unknown = !self.is_json;
+        visit(&mut Event { process, kind, function, key, value, is_nil_unknown, time, position, places })
     }
 }
 
@@ -137,7 +134,7 @@ impl<'a> Fields<'a> {
                 // The order of Jepsen's events is exact, their times are not.
                 "time" if is_json => (self.time, self.places.time) = (Some(notation.value()?), at),
                 "time" | "index" => drop(notation.symbol()?),
-                "position" | "revision" => self.position = notation.symbol()?.parse().ok(),
+                "position" | "revision" => self.position = parse_position(&notation.symbol()?, at)?,
                 "command" | "answer" => {
                     let value = notation.value()?;
                     // The end of an operation has both.

@@ -18,6 +18,8 @@ pub struct Event<'a> {
     pub key: Option<Data<'a>>,
     /// The argument at the start, and the answer at the end; `None` if it is not recorded.
     pub value: Option<Data<'a>>,
+    /// Whether a read of nil stands for an answer that is not known, as in the files of Knossos.
+    pub is_nil_unknown: bool,
     /// When it happened. If it is not recorded, the order of the events counts.
     pub time: Option<u64>,
     /// See [`Operation::position`](crate::Operation::position).
@@ -156,6 +158,15 @@ fn unknown_function(at: u32) -> Mistake {
     let own = "command";
     let names: Vec<&str> = Function::NAMES.iter().map(|names| names[0]).filter(|name| *name != own).collect();
     Mistake::new(at, "unknown operation", format!("these are known: {}", names.join(", ")))
+}
+
+/// Reads the position of an operation, which stands at `at`.
+pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake> {
+    if matches!(word, "" | "nil" | "null") {
+        return Ok(None);
+    }
+    let help = "write a whole number from 0 on, or nothing";
+    word.parse().map(Some).map_err(|_| Mistake::new(at, "this is not a revision or position", help))
 }
 
 /// Takes the events of a file, one after another.

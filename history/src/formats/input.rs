@@ -64,6 +64,11 @@ impl<R: Read> Input<R> {
         str::from_utf8(self.rest()).err().filter(is_wrong).map(|error| error.valid_up_to())
     }
 
+    /// Whether neither a field nor an event ends after this position in the next bytes.
+    pub(super) fn is_in_last_field(&self, at: usize) -> bool {
+        self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b'}'))
+    }
+
     /// Uses the next bytes.
     pub(super) fn skip(&mut self, bytes: usize) {
         self.start += bytes;

@@ -58,7 +58,17 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
         value: value_at as u32,
         ..Places::default()
     };
-    let mut event = Event { process, kind, function, key: None, value, time: None, position: None, places };
+    let mut event = Event {
+        process,
+        kind,
+        function,
+        key: None,
+        value,
+        is_nil_unknown: false,
+        time: None,
+        position: None,
+        places,
+    };
     Ok(visit(&mut event)?)
 }
 

@@ -14,6 +14,7 @@ mod data;
 mod event;
 mod mistake;
 mod time;
+mod find_byte;
 mod notation;
 mod document;
 mod jepsen_log;
@@ -73,6 +74,9 @@ pub struct Events<R> {
     cut_off: Option<Box<FormatError>>,
 }
 
+/// The number of events that decide whether the times of a file have fractions.
+const TIME_UNIT_EVENTS: usize = 1_000;
+
 #[derive(Clone)]
 enum Reader {
     Document(DocumentReader),
@@ -93,12 +97,13 @@ impl<R: Read> Events<R> {
             None if input.text().trim_ascii().is_empty() => Format::Csv,
             None => return Err(ReadError::UnknownFormat),
         };
-        let reader = match format {
+        let mut reader = match format {
             Format::Edn => Reader::Document(DocumentReader::new(false)),
             Format::Json => Reader::Document(DocumentReader::new(true)),
             Format::JepsenLog => Reader::JepsenLog,
             Format::Csv => Reader::Table(TableReader::new()),
         };
+        reader.find_time_unit(input.text(), input.is_complete);
         Ok(Self { input, format, reader, is_at_start: true, cut_off: None })
     }
 
@@ -140,6 +145,11 @@ impl<R: Read> Events<R> {
             let stop = self.read_chunk(visit);
             let is_last = self.input.is_complete;
             let rest = self.input.rest().trim_ascii_start();
+            // A mistake comes from the end of the file only if it is in the last field.
+            let reaches_end = match (&stop, self.input.invalid()) {
+                (Stop::Mistake(mistake), _) => self.input.is_in_last_field(mistake.at as usize),
+                (Stop::Incomplete, invalid) => invalid.is_none_or(|at| self.input.is_in_last_field(at)),
+            };
             let mistake = match (stop, self.input.invalid()) {
                 (Stop::Mistake(mistake), _) => *mistake,
                 (Stop::Incomplete, Some(at)) => {
@@ -157,7 +167,7 @@ impl<R: Read> Events<R> {
                 }
             };
             let error = Box::new(self.input.error(mistake));
-            if is_last && !self.is_at_start && memchr(b'\n', rest).is_none() {
+            if is_last && reaches_end && !self.is_at_start && memchr(b'\n', rest).is_none() {
                 self.cut_off = Some(error);
                 return Ok(());
             }
@@ -182,6 +192,18 @@ impl<R: Read> Events<R> {
 }
 
 impl Reader {
+    /// Looks at the first events of a file. The very first one does not tell: many programs write `0` before `0.25`.
+    fn find_time_unit(&mut self, text: &str, ends: bool) {
+        let mut ahead = self.clone();
+        (0..TIME_UNIT_EVENTS)
+            .try_fold(0, |at, _| Some(at + ahead.next(&text[at..], ends, &mut |_| Ok(())).ok()?));
+        match (self, ahead) {
+            (Self::Document(reader), Self::Document(ahead)) => reader.times = ahead.times,
+            (Self::Table(reader), Self::Table(ahead)) => reader.times = ahead.times,
+            _ => {}
+        }
+    }
+
     /// Reads up to one event, and returns the number of bytes that it has. Not every line has one.
     fn next(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
         if let Self::Document(reader) = self {

@@ -35,10 +35,7 @@ impl Recorded for Register {
             Function::Read => RegisterCommand::Read,
             Function::Write => RegisterCommand::Write(value(event)?),
             Function::Delete => RegisterCommand::Write(Value::Nil),
-            Function::Append => match value(event)? {
-                Value::Text(text) => RegisterCommand::Append(text),
-                other => RegisterCommand::Append(other.to_string().into()),
-            },
+            Function::Append => RegisterCommand::Append(value(event)?.text().into()),
             Function::CompareAndSet => {
                 let (expected, new) = event.value.as_ref().and_then(Data::to_pair).ok_or_else(|| {
                     let help = "write the expected value and the new one, such as [1 2]";
@@ -58,6 +55,7 @@ impl Recorded for Register {
     fn answer(command: &RegisterCommand, event: &Event<'_>) -> Result<Option<RegisterAnswer>, Mistake> {
         match (command, event.function, &event.value) {
             (RegisterCommand::Read, Function::Read, None) => Ok(None),
+            (RegisterCommand::Read, Function::Read, Some(Data::Nil)) if event.is_nil_unknown => Ok(None),
             (RegisterCommand::Read, Function::Read, Some(_)) => {
                 Ok(Some(RegisterAnswer::Value(value(event)?)))
             }
@@ -90,7 +88,8 @@ impl Recorded for Lock {
     fn answer(command: &LockCommand, event: &Event<'_>) -> Result<Option<LockAnswer>, Mistake> {
         match (command, event.function) {
             (LockCommand::Acquire(_), Function::Acquire) | (LockCommand::Release(_), Function::Release) => {
-                Ok(Some(LockAnswer::Ok))
+                let is_refused = event.value == Some(Data::Boolean(false));
+                Ok(Some(if is_refused { LockAnswer::Refused } else { LockAnswer::Ok }))
             }
             _ => Err(other_command(event)),
         }
@@ -121,6 +120,13 @@ impl Recorded for Set {
             (SetCommand::Read, Function::Read, None | Some(Data::Nil)) => Ok(None),
             (SetCommand::Read, Function::Read, Some(_)) => {
                 Err(Mistake::new(event.places.value, "this is not a set", "write all members in a list"))
+            }
+            (
+                SetCommand::Contains(_),
+                Function::Contains,
+                Some(Data::Integer(_) | Data::Text(_) | Data::List(_)),
+            ) => {
+                Err(Mistake::new(event.places.value, "`contains` has no such answer", "write true or false"))
             }
             (SetCommand::Add(_), Function::Add, answer)
             | (SetCommand::Remove(_), Function::Remove, answer)
@@ -220,8 +226,11 @@ impl Recorded for Transactions {
             return Err(Mistake::new(event.places.value, "the transaction had other reads and writes", help));
         }
         let reads = accesses.into_iter().filter(|(function, ..)| *function == Function::Read);
-        // As for a single read, the answer nil is one that is not known.
-        Ok(Some(reads.map(|(.., value)| Some(value).filter(|value| *value != Value::Nil)).collect()))
+        Ok(Some(
+            reads
+                .map(|(.., value)| Some(value).filter(|value| !event.is_nil_unknown || *value != Value::Nil))
+                .collect(),
+        ))
     }
 }
 

@@ -151,10 +151,6 @@ impl Event<'_> {
         if !has_key || self.key.is_some() {
             return;
         }
-        let value = items.pop();
-        self.key = items.pop();
-        // As for a read without a key, the answer nil is one that is not known.
-        let is_known = self.kind != EventKind::Ok || value != Some(Data::Nil);
-        self.value = value.filter(|_| is_known);
+        (self.value, self.key) = (items.pop(), items.pop());
     }
 }

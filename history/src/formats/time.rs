@@ -4,38 +4,52 @@ use super::data::Data;
 use super::mistake::Mistake;
 
 /// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
-/// first time of a file decides: fractions in a file that starts with a whole number are rounded down.
+/// first events of a file decide.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct TimeUnit {
-    has_fractions: Option<bool>,
+    has_fractions: bool,
 }
 
 /// A time with a fraction is counted in these parts.
 const PARTS: u64 = 1_000_000_000;
 
 impl TimeUnit {
-    /// Reads the time at this position.
+    /// Reads the time at this position. The first fraction is a mistake, since earlier times were read in another unit. The
+    /// unit is then the right one for reading the file again.
+    #[inline]
     pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<u64, Mistake> {
-        let (whole, fraction) = match time {
-            Data::Integer(number) => (u64::try_from(*number).ok(), None),
-            Data::Text(text) => match text.split_once('.') {
-                Some((whole, fraction)) => (whole.parse().ok(), Some(fraction)),
-                None => (text.parse().ok(), None),
-            },
-            _ => (None, None),
-        };
-        let parts = fraction.map_or(Some(0), |fraction| {
-            let digits: String = fraction.chars().chain("000000000".chars()).take(9).collect();
-            digits.parse::<u64>().ok()
-        });
-        let has_fractions = *self.has_fractions.get_or_insert(fraction.is_some());
-        let time = match (whole, parts) {
-            (Some(whole), Some(parts)) if has_fractions => whole.checked_mul(PARTS).map(|time| time + parts),
-            (Some(whole), Some(_)) => Some(whole),
-            _ => None,
-        };
-        time.ok_or_else(|| {
-            Mistake::new(at, "this is not a time", "write a number, in any unit from one clock")
+        match time {
+            Data::Integer(number @ 0..) if !self.has_fractions => Ok(*number as u64),
+            Data::Integer(number) => self.read_text(&number.to_string(), at),
+            Data::Text(text) => self.read_text(text, at),
+            _ => Err(not_a_time(at)),
+        }
+    }
+
+    fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
+        if text.contains(['e', 'E']) {
+            let number: f64 = text.parse().map_err(|_| not_a_time(at))?;
+            return self.read_text(&format!("{number:.9}"), at);
+        }
+        let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+        let whole =
+            whole.parse::<u64>().ok().filter(|_| fraction.bytes().all(|digit| digit.is_ascii_digit()));
+        let whole = whole.ok_or_else(|| not_a_time(at))?;
+        if !self.has_fractions && fraction.is_empty() {
+            return Ok(whole);
+        }
+        if !std::mem::replace(&mut self.has_fractions, true) {
+            let help = "write a fraction from the first event on, or only whole numbers";
+            return Err(Mistake::new(at, "the times before this one have no fraction", help));
+        }
+        let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(PARTS.ilog10() as usize);
+        let parts = digits.fold(0, |parts, digit| 10 * parts + u64::from(digit - b'0'));
+        whole.checked_mul(PARTS).and_then(|time| time.checked_add(parts)).ok_or_else(|| {
+            Mistake::new(at, "this time is too large", "write seconds with a fraction, or only whole numbers")
         })
     }
+}
+
+fn not_a_time(at: u32) -> Mistake {
+    Mistake::new(at, "this is not a time", "write a number, in any unit from one clock")
 }

@@ -4,6 +4,7 @@
 
 mod explanation;
 mod generator;
+mod longer_histories;
 mod metamorphic;
 mod online;
 mod random;
@@ -58,6 +59,9 @@ fn agree_if_split<M: Model + Clone>(
         let expected = brute_force::is_linearizable(if has_positions { &model } else { whole }, &history);
         assert_eq!(is_linearizable(&model, &history), expected, "seed {seed}: {history:#?}");
         online::check_online(&model, &history, expected);
+        if seed.is_multiple_of(20) {
+            longer_histories::check_longer_history(whole, &split, &mut random, command);
+        }
         refused += usize::from(!expected);
         if !expected && refused.is_multiple_of(4) {
             explanation::check_explanation(&model, &history);

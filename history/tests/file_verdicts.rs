@@ -1,0 +1,118 @@
+//! The verdicts about files: however an answer is written, and however long the file is.
+
+use seaworthy_history::formats::Events;
+use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
+
+fn verdict(text: &str, in_memory_max: usize) -> String {
+    let mut events = Events::new(text.as_bytes(), None).unwrap();
+    let model = StandardModel::recognise(&events);
+    match check_events(&mut events, model, CheckOptions { in_memory_max, ..CheckOptions::default() }) {
+        Ok(report) => match report.verdict {
+            ReportedVerdict::NotLinearizable(found) => {
+                format!("violation after {} of {}: {}", found.started, report.operations, found.reason)
+            }
+            verdict => format!("{verdict:?}: {}", report.operations),
+        },
+        Err(error) => format!("mistake in {error}"),
+    }
+}
+
+/// One line of JSON with these operations of one process: function, argument and answer.
+fn json(operations: &[[&str; 3]]) -> String {
+    let events = operations.iter().flat_map(|[function, argument, answer]| {
+        [("invoke", argument), ("ok", answer)].map(|(kind, value)| {
+            format!(r#"{{"process":1,"type":"{kind}","f":"{function}","value":{value}}}"#)
+        })
+    });
+    format!("[{}]", events.collect::<Vec<_>>().join(","))
+}
+
+fn assert_verdicts(start: &str, histories: &[&str]) {
+    for history in histories {
+        let verdict = verdict(history, usize::MAX);
+        assert!(verdict.starts_with(start), "{history}\n{verdict}");
+    }
+}
+
+#[test]
+fn no_way_to_write_an_answer_hides_a_violation() {
+    assert_verdicts(
+        "violation",
+        &[
+            &json(&[["write", "[7,1]", "null"], ["read", "[7,null]", "[7,null]"]]),
+            &json(&[
+                ["txn", r#"[["w",7,1]]"#, r#"[["w",7,1]]"#],
+                ["txn", r#"[["r",7,null]]"#, r#"[["r",7,null]]"#],
+            ]),
+            &json(&[["hset", r#"["f",1]"#, "null"], ["hgetall", "null", "{}"]]),
+            "1,invoke,write,1,0\n1,ok,write,,0.25\n1,invoke,read,,5e-1\n1,ok,read,,0.75",
+            "1,invoke,add,1\n1,ok,add,\n1,invoke,contains,1\n1,ok,contains,False",
+        ],
+    );
+}
+
+#[test]
+fn no_way_to_write_an_answer_makes_up_a_violation() {
+    assert_verdicts(
+        "Linearizable",
+        &[
+            &json(&[["write", "7", "null"], ["read", "null", "\"7\""]]),
+            &json(&[
+                ["hset", r#"["f",1]"#, "null"],
+                ["hgetall", "null", r#"{"f":1}"#],
+                ["hdel", "\"f\"", "1"],
+                ["hget", "\"f\"", "null"],
+            ]),
+            "1,invoke,append,1\n1,ok,append\n1,invoke,append,2\n1,ok,append\n1,invoke,read\n1,ok,read,12",
+            "1,invoke,write,\"1\"\n1,ok,write\n1,invoke,cas,\"[1, \"\"b\"\"]\"\n1,ok,cas,\"true\"\n1,invoke,read\n1,ok,read,b",
+            "Process,Type,Operation,Note,Value\n1,invoke,write,\"a, b\",1\n1,ok,write\n1,invoke,read\n1,ok,read,,1",
+            "1,invoke,acquire\n1,ok,acquire,true\n2,invoke,acquire\n2,ok,acquire,false",
+        ],
+    );
+}
+
+#[test]
+fn a_mistake_is_never_passed_over() {
+    assert_verdicts(
+        "mistake",
+        &[
+            &json(&[["write", "7", "null"], ["raed", "null", "8"], ["read", "null", "9"]]),
+            "1,invoke,read\n1,okay,read,5",
+            "process,type,operation,revision\n1,invoke,read\n1,ok,read,r7\n",
+            "1,invoke,read,,18446744073.9\n",
+            "1,invoke,contains,1\n1,ok,contains,0\n",
+        ],
+    );
+}
+
+/// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
+fn long_history() -> Vec<String> {
+    let operation = |number: u64| {
+        let (process, key, value) = (number % 10, number % 3, number / 6);
+        let function = if number % 6 < 3 { "write" } else { "read" };
+        let end = if number % 97 == 5 { "info" } else { "ok" };
+        let lines = [("invoke", number), (end, number + 8)];
+        lines.map(|(kind, time)| format!("{process},{kind},{function},[{key} {value}],{time}\n")).concat()
+    };
+    (0..3_000).map(operation).collect()
+}
+
+#[test]
+fn a_long_file_has_the_same_verdict_while_it_is_read() {
+    let mut history = long_history();
+    assert_eq!(verdict(&history.concat(), 500), "Linearizable: 3000");
+    history[2_403] = history[2_403].replace("[0 400]", "[0 3]");
+    for in_memory_max in [500, usize::MAX] {
+        let verdict = verdict(&history.concat(), in_memory_max);
+        assert!(verdict.starts_with("violation after 2412 of 3000: 0: read 3 of process 3 is"), "{verdict}");
+        assert!(verdict.contains("nothing since then"), "{verdict}");
+    }
+}
+
+#[test]
+fn a_write_that_stands_much_too_late_in_a_long_file_is_no_violation() {
+    let mut history = long_history();
+    history[600..].rotate_left(1);
+    assert_eq!(verdict(&history.concat(), 500), "NeedsWholeHistory: 3000");
+    assert_eq!(verdict(&history.concat(), usize::MAX), "Linearizable: 3000");
+}
