@@ -122,6 +122,7 @@ impl<C, A> Recorder<C, A> {
     ///
     /// # Errors
     /// If the last operation of the process has not ended.
+    #[inline(always)]
     pub fn call_at(&mut self, process: u64, command: C, time: Option<u64>) -> Result<usize, EventError> {
         let index = self.operations.len();
         match self.open.entry(process) {
@@ -146,6 +147,7 @@ impl<C, A> Recorder<C, A> {
     ///
     /// # Errors
     /// If the process has no open operation.
+    #[inline(always)]
     pub fn end_at(
         &mut self,
         process: u64,

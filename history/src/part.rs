@@ -3,8 +3,10 @@
 use crate::fields::Fields;
 use crate::model::{Effect, Model, OperationView};
 use crate::operation::{Operation, Outcome};
-use indexmap::IndexSet;
+use hashbrown::HashTable;
 use rustc_hash::FxBuildHasher;
+use std::hash::BuildHasher;
+use std::hint::black_box;
 
 /// Operations on one part of the system, and the state before them.
 pub(crate) struct Selection<'a, M: Model> {
@@ -84,7 +86,13 @@ impl NumberedEffect {
 
     /// The only state after it, if there is one.
     pub(crate) fn state_after(self) -> Option<StateNumber> {
-        self.result().or(self.need())
+        match self {
+            Self::Read(state)
+            | Self::Write(state)
+            | Self::ConditionalWrite(state)
+            | Self::Replace(_, state) => Some(state),
+            Self::ReadOther(_) | Self::ReadAny | Self::Any => None,
+        }
     }
 
     pub(crate) fn is_read(self) -> bool {
@@ -112,7 +120,9 @@ pub(crate) enum Role {
 #[derive(Debug)]
 pub(crate) struct Part<S> {
     pub(crate) items: Vec<Item>,
-    pub(crate) states: IndexSet<S, FxBuildHasher>,
+    pub(crate) states: Vec<S>,
+    /// The numbers of the states, by their hashes.
+    numbers: HashTable<StateNumber>,
     /// What the items read and write, if the model describes that. Then the search does not use `states`.
     pub(crate) fields: Option<Fields>,
     /// For each item the position that its operation had to take, see [`Operation::position`]. Empty if no operation
@@ -131,7 +141,8 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
         Self {
             items: Vec::new(),
             fields: None,
-            states: IndexSet::default(),
+            states: Vec::new(),
+            numbers: HashTable::new(),
             positions: Vec::new(),
             has_any: false,
             knows_any: true,
@@ -145,14 +156,15 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
         self.fields = None;
         self.items.clear();
         self.states.clear();
+        self.numbers.clear();
+        // Clearing takes as long as the table is large, and the last search may have made it much too large.
+        self.numbers.shrink_to(4_096 + indices.len(), |_| unreachable!("it is empty"));
         self.positions.clear();
         (self.has_any, self.knows_any, self.has_vague_answers) = (false, true, false);
         self.number(start.clone());
-        let mut has_positions = false;
         for (number, index) in indices.iter().enumerate() {
             if number % READ_AHEAD == 0 {
-                let ahead = &indices[number..indices.len().min(number + READ_AHEAD)];
-                has_positions |= read_ahead(model, history, ahead);
+                read_ahead(model, history, &indices[number..indices.len().min(number + READ_AHEAD)]);
             }
             let operation = &history[*index as usize];
             let role = role(*index);
@@ -166,12 +178,12 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
                 continue;
             }
             let Some(effect) = self.numbered(effect, outcome) else { continue };
-            let end = if *outcome == Outcome::Unknown { u64::MAX } else { operation.end };
-            let is_required = *outcome != Outcome::Unknown && role != Role::Optional;
+            let end = if outcome.is_certain() { operation.end } else { u64::MAX };
+            let is_required = outcome.is_certain() && role != Role::Optional;
             let is_answered = matches!(outcome, Outcome::Ok(_));
             let (call, operation_index) = (operation.call, *index);
             self.items.push(Item { call, end, effect, operation: operation_index, is_required, is_answered });
-            if has_positions {
+            if operation.position.is_some() || !self.positions.is_empty() {
                 self.positions.resize(self.items.len() - 1, None);
                 self.positions.push(operation.position.filter(|_| is_required));
             }
@@ -194,6 +206,7 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
     }
 
     /// The effect of an operation; `None` if it does not matter whether it took effect.
+    #[inline(always)]
     fn numbered<A: Eq>(&mut self, effect: Effect<S>, outcome: &Outcome<A>) -> Option<NumberedEffect> {
         let answer = match outcome {
             Outcome::Ok(answer) => Some(answer),
@@ -242,30 +255,37 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
     }
 
     /// The number of a state, which is added if it is new.
+    #[inline(always)]
     pub(crate) fn number(&mut self, state: S) -> StateNumber {
-        self.states.insert_full(state).0 as StateNumber
+        let (states, hash) = (&mut self.states, FxBuildHasher.hash_one(&state));
+        if let Some(number) = self.numbers.find(hash, |number| states[*number as usize] == state) {
+            return *number;
+        }
+        let number = states.len() as StateNumber;
+        states.push(state);
+        self.numbers.insert_unique(hash, number, |number| FxBuildHasher.hash_one(&states[*number as usize]));
+        number
+    }
+
+    /// Removes the states that were added after the first `count`.
+    pub(crate) fn truncate_states(&mut self, count: usize) {
+        self.states.truncate(count);
+        self.numbers.retain(|number| (*number as usize) < count);
     }
 }
 
 /// The number of operations that are read from memory at once.
-const READ_AHEAD: usize = 64;
+const READ_AHEAD: usize = 256;
 
-/// Returns whether one of the operations has a position.
+/// Brings operations into the cache of the processor.
 ///
 /// The operations of a part are spread over the whole history, so most are not in the cache. Here the processor can wait for
 /// many of them at the same time, as no read depends on another one. That halves the time for a long history.
-fn read_ahead<M: Model>(model: &M, history: &[Operation<M::Command, M::Answer>], indices: &[u32]) -> bool {
-    let mut touched = 0;
-    let mut found = false;
-    for index in indices {
-        let operation = &history[*index as usize];
-        std::hint::black_box(model.key(&operation.command));
-        touched ^= operation.call
-            ^ operation.end
-            ^ operation.process
-            ^ u64::from(operation.outcome == Outcome::Failed);
-        found |= operation.position.is_some();
-    }
-    std::hint::black_box(touched);
-    found
+fn read_ahead<M: Model>(model: &M, history: &[Operation<M::Command, M::Answer>], indices: &[u32]) {
+    // These fields are spread over the cache lines of an operation. The shorter a loop, the more of its reads overlap.
+    let operations = || indices.iter().map(|index| &history[*index as usize]);
+    let fields =
+        operations().map(|one| one.end ^ u64::from(one.position.is_some() ^ one.outcome.is_certain()));
+    black_box(fields.fold(0, |all, one| all ^ one));
+    operations().for_each(|operation| _ = black_box(model.key(&operation.command)));
 }

@@ -151,12 +151,12 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         for limits in short.chain([Limits { steps, optional_in_a_row: None }]) {
             let found = self.search.run(selection, &mut self.part, limits);
             self.steps += self.search.steps;
-            self.part.states.truncate(loaded_states);
             if found != Found::Undecided {
                 self.order.clear();
                 self.order.extend(self.search.order());
                 return found;
             }
+            self.part.truncate_states(loaded_states);
         }
         Found::Undecided
     }

@@ -46,11 +46,11 @@ impl Parts {
             }
             is_sorted &= last_call <= operation.call;
             last_call = operation.call;
-            let next = ranges.len() as u32;
-            let part = *numbers.entry(model.key(&operation.command)).or_insert(next);
-            if part == next {
+            let key = model.key(&operation.command);
+            let part = numbers.get(&key).copied().unwrap_or_else(|| {
                 ranges.push(0..0);
-            }
+                *numbers.entry(key).or_insert(ranges.len() as u32 - 1)
+            });
             part_of.push(part);
             ranges[part as usize].end += 1;
         }

@@ -1,12 +1,13 @@
 //! The values of the models in this crate.
 
-use crate::Name;
-use smol_str::SmolStr;
+use crate::parse_integer::integer;
+use crate::{Name, Text};
 use std::borrow::Cow;
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 /// A value as it is found in recorded histories. Cheap to clone.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Value {
     /// No value.
     #[default]
@@ -14,7 +15,7 @@ pub enum Value {
     /// A number.
     Integer(i64),
     /// A text.
-    Text(SmolStr),
+    Text(Text),
 }
 
 impl Value {
@@ -28,6 +29,7 @@ impl Value {
     }
 
     /// The value as the name of a part of a system.
+    #[inline]
     pub fn as_name(&self) -> Name<'_> {
         match self {
             // Not a text, which is never a single byte above 127.
@@ -38,7 +40,20 @@ impl Value {
     }
 }
 
+impl Hash for Value {
+    /// Unlike the derived method, this one is small enough to be inlined.
+    #[inline(always)]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        match self {
+            Self::Nil => hasher.write_u8(0),
+            Self::Integer(number) => hasher.write_i64(*number),
+            Self::Text(text) => hasher.write(text.as_bytes()),
+        }
+    }
+}
+
 impl From<i64> for Value {
+    #[inline]
     fn from(number: i64) -> Self {
         Self::Integer(number)
     }
@@ -46,6 +61,7 @@ impl From<i64> for Value {
 
 impl From<&str> for Value {
     /// The digits of a number become that number: most stores return `"7"` after a write of `7`.
+    #[inline]
     fn from(text: &str) -> Self {
         integer(text).map_or_else(|| Self::Text(text.into()), Self::Integer)
     }
@@ -59,29 +75,4 @@ impl fmt::Display for Value {
             Self::Text(text) => write!(f, "{text:?}"),
         }
     }
-}
-
-/// Reads a whole number. A number with a zero before it, such as `007`, is a text: it differs from `7`.
-pub(crate) fn integer(word: &str) -> Option<i64> {
-    let (is_negative, digits) = match word.as_bytes() {
-        [b'-', digits @ ..] => (true, digits),
-        digits => (false, digits),
-    };
-    let has_zeros = digits.first() == Some(&b'0') && 1 < word.len();
-    if has_zeros || !digits.first()?.is_ascii_digit() {
-        return None;
-    }
-    if 18 < digits.len() {
-        // Rare, and may not fit.
-        return word.parse().ok();
-    }
-    let mut number = 0;
-    for digit in digits {
-        let digit = digit.wrapping_sub(b'0');
-        if 9 < digit {
-            return None;
-        }
-        number = number * 10 + i64::from(digit);
-    }
-    Some(if is_negative { -number } else { number })
 }

@@ -17,6 +17,7 @@
 use crate::model::Decision;
 use crate::overwritten_values::is_overwritten_value_read;
 use crate::part::{Item, NumberedEffect, StateNumber};
+use std::hint::select_unpredictable;
 
 const NONE: u32 = u32::MAX;
 
@@ -76,7 +77,7 @@ impl Zones {
     /// Finds the operations of each state. Returns whether these are all operations, or `None` if two of them lead to
     /// the same state.
     fn find_clusters(&mut self, items: &[Item], states: usize) -> Option<bool> {
-        let mut is_complete = true;
+        let (mut is_complete, mut is_written_twice) = (true, false);
         let empty = Cluster {
             first_end: u64::MAX,
             last_call: 0,
@@ -89,32 +90,21 @@ impl Zones {
         self.clusters.clear();
         self.clusters.resize(states, empty);
         for (number, item) in (0..).zip(items) {
-            let state = match item.effect {
-                NumberedEffect::Read(state) => {
-                    self.clusters[state as usize].reads += 1;
-                    state
-                }
-                NumberedEffect::Write(to) | NumberedEffect::Replace(_, to) => {
-                    if to == INITIAL || self.clusters[to as usize].writer != NONE {
-                        return None;
-                    }
-                    self.clusters[to as usize].writer = number;
-                    to
-                }
-                NumberedEffect::ConditionalWrite(_) | NumberedEffect::Any => {
-                    unreachable!("such a part takes a search")
-                }
-                NumberedEffect::ReadOther(_) | NumberedEffect::ReadAny => {
-                    is_complete = false;
-                    continue;
-                }
+            let Some(state) = item.effect.state_after() else {
+                assert!(item.effect.is_read(), "an item with any effect takes a search");
+                is_complete = false;
+                continue;
             };
-            let cluster = &mut self.clusters[state as usize];
+            // Without branches: the processor cannot predict whether the next item is a read.
+            let (cluster, is_read) = (&mut self.clusters[state as usize], item.effect.is_read());
+            is_written_twice |= !is_read & ((state == INITIAL) | (cluster.writer != NONE));
+            cluster.writer = select_unpredictable(is_read, cluster.writer, number);
+            cluster.reads += u32::from(is_read);
             cluster.first_end = cluster.first_end.min(item.end);
             cluster.last_call = cluster.last_call.max(item.call);
             cluster.is_certain |= item.is_required;
         }
-        Some(is_complete)
+        (!is_written_twice).then_some(is_complete)
     }
 
     /// Ties each state to the one that a compare-and-set found before it. Returns false if a state was never written, or
@@ -181,25 +171,28 @@ impl Zones {
     /// Sorts the blocks, and returns whether their operations are in an order that real time allows.
     fn sort(&mut self, items: &[Item]) -> bool {
         // The initial state is the first block already.
-        self.blocks[1..].sort_unstable_by_key(|block| (block.rank, block.first));
-        self.order.clear();
+        self.blocks[1..].sort_unstable_by_key(|block| block.rank);
+        self.order.resize(items.len() + 1, NONE);
+        let mut length = 0;
         for block in &self.blocks {
             let mut state = block.first;
             while let Some(cluster) = self.clusters.get_mut(state as usize) {
-                self.order.extend(Some(cluster.writer).filter(|writer| *writer != NONE));
-                cluster.next_read = self.order.len() as u32;
-                self.order.resize(self.order.len() + cluster.reads as usize, NONE);
+                self.order[length as usize] = cluster.writer;
+                cluster.next_read = length + u32::from(cluster.writer != NONE);
+                length = cluster.next_read + cluster.reads;
                 state = cluster.next;
             }
         }
-        // The items are sorted by call, and so are the reads of each state.
+        // The items are sorted by call, and so are the reads of each state. Other items land behind the order, which saves
+        // a branch.
         for (number, item) in (0..).zip(items) {
-            if let NumberedEffect::Read(state) = item.effect {
-                let next_read = &mut self.clusters[state as usize].next_read;
-                self.order[*next_read as usize] = number;
-                *next_read += 1;
-            }
+            let is_read = matches!(item.effect, NumberedEffect::Read(_));
+            let next_read =
+                &mut self.clusters[item.effect.state_after().unwrap_or(INITIAL) as usize].next_read;
+            self.order[select_unpredictable(is_read, *next_read, length) as usize] = number;
+            *next_read += u32::from(is_read);
         }
+        self.order.truncate(length as usize);
         let mut last_call = 0;
         self.order.iter().all(|number| {
             let item = &items[*number as usize];

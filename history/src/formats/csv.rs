@@ -5,7 +5,6 @@
 
 use super::data::Data;
 use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
-use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
 use super::time::TimeUnit;
@@ -42,17 +41,20 @@ impl TableReader {
         if line.is_empty() {
             return Ok(());
         }
-        // The cells that a short line lacks are at its end.
-        let mut cells =
-            [Cell { text: "", at: line.len() as u32, is_present: false }; Column::Other as usize + 1];
+        let mut spans = [(ABSENT, ABSENT); Column::Other as usize + 1];
         let mut at = 0;
         for column in &self.columns {
-            let Some(rest) = line.get(at..) else { break };
-            let length = cell_length(line, at, *column)?;
-            cells[*column as usize] = Cell { text: &rest[..length], at: at as u32, is_present: true };
-            at += length + 1;
+            if line.len() < at {
+                break;
+            }
+            let end = cell_end(line, at, *column)?;
+            spans[*column as usize] = (at as u32, end as u32);
+            at = end + 1;
         }
-        let [process, kind, function, key, value, time, position, _] = &cells;
+        let cell = |column: Column| Cell::new(line, spans[column as usize]);
+        let (process, kind, function) = (cell(Column::Process), cell(Column::Kind), cell(Column::Function));
+        let (key, value, time) = (cell(Column::Key), cell(Column::Value), cell(Column::Time));
+        let position = cell(Column::Position);
         let places = Places {
             process: process.at,
             kind: kind.at,
@@ -65,7 +67,7 @@ impl TableReader {
         if process.is_nemesis() {
             return Ok(());
         }
-        if process == Process::Name(Cow::Borrowed("")) {
+        if matches!(&process, Process::Name(name) if name.is_empty()) {
             let help = "write the number or name of the client";
             return Err(Mistake::new(places.process, "the process is missing", help).into());
         }
@@ -124,6 +126,9 @@ fn header(line: &str) -> Option<Vec<Column>> {
     required.iter().all(|column| columns.contains(column)).then_some(columns)
 }
 
+/// The position of a cell that a line lacks.
+const ABSENT: u32 = u32::MAX;
+
 /// The text between two commas, as it is written.
 #[derive(Clone, Copy)]
 struct Cell<'a> {
@@ -134,8 +139,17 @@ struct Cell<'a> {
 }
 
 impl<'a> Cell<'a> {
+    /// A cell that the line lacks is an empty one at its end.
+    #[inline(always)]
+    fn new(line: &'a str, (at, end): (u32, u32)) -> Self {
+        match at {
+            ABSENT => Self { text: "", at: line.len() as u32, is_present: false },
+            _ => Self { text: &line[at as usize..end as usize], at, is_present: true },
+        }
+    }
+
     /// The text without spaces and quotes around it.
-    #[inline]
+    #[inline(always)]
     fn word(&self) -> &'a str {
         match self.text.as_bytes() {
             [b' ' | b'"', ..] | [.., b' '] => self.text.trim_matches([' ', '"']),
@@ -144,7 +158,7 @@ impl<'a> Cell<'a> {
     }
 
     /// The value. Programs write nothing for one that does not exist.
-    #[inline]
+    #[inline(always)]
     fn data(&self) -> Result<Data<'a>, Stop> {
         let text = self.text.trim_ascii();
         match text.as_bytes() {
@@ -173,9 +187,9 @@ fn list(text: &str) -> Option<Data<'_>> {
     text.starts_with('[').then(|| notation.value().ok())?.filter(|_| notation.at == text.len())
 }
 
-/// The length of the cell that starts at `at`. Commas in quotes, and in the list of a value, do not end it.
+/// The end of the cell that starts at `at`. Commas in quotes, and in the list of a value, do not end it.
 #[inline]
-fn cell_length(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
+fn cell_end(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
     let bytes = line.as_bytes();
     let mut end = at;
     match bytes.get(at) {
@@ -202,7 +216,7 @@ fn cell_length(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
         }
         _ => {}
     }
-    Ok(end - at + find_any(&bytes[end..], *b",").unwrap_or(bytes.len() - end))
+    Ok(end + bytes[end..].iter().position(|byte| *byte == b',').unwrap_or(bytes.len() - end))
 }
 
 /// The two values of a compare-and-set, which may be one text: `1 2`.

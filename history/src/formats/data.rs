@@ -1,10 +1,13 @@
 //! Values as they are written in recorded histories.
 
-use crate::value::{Value, integer};
+use crate::Value;
+use crate::parse_integer::integer;
 use std::borrow::Cow;
 
 /// A value of an event. It borrows from the file as far as possible.
 #[derive(Clone, Debug, PartialEq)]
+// For speed, as for `Text`.
+#[repr(u64)]
 pub enum Data<'a> {
     /// `nil` or `null`.
     Nil,
@@ -20,6 +23,7 @@ pub enum Data<'a> {
 
 impl Data<'_> {
     /// The value for a model; `None` for a list.
+    #[inline(always)]
     pub fn to_value(&self) -> Option<Value> {
         Some(match self {
             Self::Nil => Value::Nil,
@@ -50,6 +54,7 @@ impl Data<'_> {
     }
 
     /// Reads a word that is not in quotes: `nil`, a number, or a text.
+    #[inline(always)]
     pub fn of_word(word: &str) -> Data<'_> {
         if let Some(number) = integer(word) {
             return Data::Integer(number);

@@ -73,18 +73,18 @@ impl DocumentReader {
         let start = notation.at;
         let mut fields = Fields::default();
         fields.read(&mut notation, self.is_json)?;
-        self.visit(fields, start as u32, visit)?;
+        self.visit(&mut fields, start as u32, visit)?;
         Ok(notation.at)
     }
 
     /// Passes the event with these fields, which starts at `start`, to `visit`, if a client caused it.
-    fn visit(&mut self, fields: Fields<'_>, start: u32, visit: &mut Visit<'_>) -> Result<(), Mistake> {
-        let Fields { kind, function, value, key, position, places, .. } = fields;
+    fn visit(&mut self, fields: &mut Fields<'_>, start: u32, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        let Fields { kind, function, position, places, .. } = *fields;
         let missing = |field: &str| {
             let help = "an event has a `process`, a `type` and an operation `f`";
             Mistake::new(start, format!("the field `{field}` is missing"), help)
         };
-        let process = fields.process.ok_or_else(|| missing("process"))?;
+        let process = fields.process.take().ok_or_else(|| missing("process"))?;
         if process.is_nemesis() || fields.is_stale {
             return Ok(());
         }
@@ -100,9 +100,9 @@ impl DocumentReader {
             None => Function::parse("", places.function)?,
         };
         // Seaworthy writes events in their order, and several can happen at the same virtual time.
-        let logged = fields.time.filter(|_| !fields.is_own);
-        let time = logged.map(|time| self.times.read(&time, places.time)).transpose()?;
-        let is_nil_unknown = !self.is_json;
+        let logged = fields.time.as_ref().filter(|_| !fields.is_own);
+        let time = logged.map(|time| self.times.read(time, places.time)).transpose()?;
+        let (key, value, is_nil_unknown) = (fields.key.take(), fields.value.take(), !self.is_json);
         visit(&mut Event { process, kind, function, key, value, is_nil_unknown, time, position, places })
     }
 }
@@ -112,40 +112,82 @@ impl<'a> Fields<'a> {
     fn read(&mut self, notation: &mut Notation<'a>, is_json: bool) -> Result<(), Stop> {
         notation.open()?;
         while !notation.closes(b'}')? {
-            let name = notation.name()?;
+            let field = Field::read(notation, is_json)?;
             notation.peek()?;
             let at = notation.at as u32;
             // The names of types and functions are judged once it is clear that the event is by a client.
-            match &*name {
-                "process" => {
+            match field {
+                Field::Process => {
                     self.places.process = at;
-                    self.process = Some(Process::parse(notation.symbol()?));
+                    self.process = Some(match notation.number() {
+                        Some(number) => Process::Number(number as u64),
+                        None => Process::parse(notation.symbol()?),
+                    });
                 }
-                "type" => {
+                Field::Kind => {
                     self.places.kind = at;
                     self.kind = EventKind::parse(&notation.symbol()?, at).ok();
                 }
-                "f" | "operation" => {
+                Field::Function => {
                     self.places.function = at;
                     self.function = Function::parse(&notation.symbol()?, at).ok();
                 }
-                "key" => (self.key, self.places.key) = (Some(notation.value()?), at),
-                "value" => (self.value, self.places.value) = (Some(notation.value()?), at),
+                Field::Key => (self.key, self.places.key) = (Some(notation.value()?), at),
+                Field::Value => (self.value, self.places.value) = (Some(notation.value()?), at),
                 // The order of Jepsen's events is exact, their times are not.
-                "time" if is_json => (self.time, self.places.time) = (Some(notation.value()?), at),
-                "time" | "index" => drop(notation.symbol()?),
-                "position" | "revision" => self.position = parse_position(&notation.symbol()?, at)?,
-                "command" | "answer" => {
+                Field::Time if is_json => (self.time, self.places.time) = (Some(notation.value()?), at),
+                Field::Position => self.position = parse_position(&notation.symbol()?, at)?,
+                Field::Command | Field::Answer => {
                     let value = notation.value()?;
                     // The end of an operation has both.
-                    if !self.is_own || name == "answer" {
+                    if !self.is_own || field == Field::Answer {
                         (self.value, self.places.value, self.is_own) = (Some(value), at, true);
                     }
                 }
-                "read" => self.is_stale = notation.symbol()? == "stale",
-                _ => drop(notation.value()?),
+                Field::ReadMode => self.is_stale = notation.symbol()? == "stale",
+                Field::Time | Field::Other => drop(notation.value()?),
             }
         }
         Ok(())
     }
+}
+
+macro_rules! fields {
+    ($($field:ident = $($name:literal)|+,)+) => {
+        /// What a field of an event holds.
+        #[derive(Clone, Copy, PartialEq, Eq)]
+        enum Field {
+            $($field,)+
+        }
+
+        impl Field {
+            /// Reads the name of a field. Comparing its usual spellings is faster than finding its end first.
+            #[inline(always)]
+            fn read(notation: &mut Notation, is_json: bool) -> Result<Self, Stop> {
+                if is_json {
+                    $($(if notation.skip(concat!("\"", $name, "\":")) { return Ok(Self::$field) })+)+
+                } else {
+                    $($(if notation.skip(concat!(":", $name, " ")) { return Ok(Self::$field) })+)+
+                }
+                Ok(match &*notation.name()? {
+                    $($($name)|+ => Self::$field,)+
+                    _ => Self::Other,
+                })
+            }
+        }
+    };
+}
+
+fields! {
+    Process = "process",
+    Kind = "type",
+    Value = "value",
+    Time = "time",
+    Key = "key",
+    Function = "f" | "operation",
+    Other = "index",
+    Position = "position" | "revision",
+    Command = "command",
+    Answer = "answer",
+    ReadMode = "read",
 }

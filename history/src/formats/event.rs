@@ -2,7 +2,7 @@
 
 use super::data::Data;
 use super::mistake::Mistake;
-use crate::value::integer;
+use crate::parse_integer::integer;
 use std::borrow::Cow;
 
 /// The start or the end of an operation, as it is recorded.
@@ -50,6 +50,7 @@ pub enum Process<'a> {
 }
 
 impl<'a> Process<'a> {
+    #[inline(always)]
     pub(super) fn parse(name: Cow<'a, str>) -> Self {
         match integer(&name).map(u64::try_from) {
             Some(Ok(number)) => Self::Number(number),
@@ -58,6 +59,7 @@ impl<'a> Process<'a> {
     }
 
     /// Whether this is the part of a test that injects faults. Its events are no operations.
+    #[inline]
     pub(super) fn is_nemesis(&self) -> bool {
         matches!(self, Self::Name(name) if name.starts_with("nemesis"))
     }
@@ -78,6 +80,7 @@ pub enum EventKind {
 
 impl EventKind {
     /// Reads the type of an event at this position.
+    #[inline(always)]
     pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
         Ok(match name {
             "invoke" => Self::Invoke,
@@ -105,6 +108,7 @@ macro_rules! functions {
             pub const NAMES: &[&[&str]] = &[$(&[$($name),+]),+];
 
             /// Reads the name of a function at this position.
+            #[inline(always)]
             pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
                 match name {
                     $($($name)|+ => Ok(Self::$function),)+
@@ -161,6 +165,7 @@ fn unknown_function(at: u32) -> Mistake {
 }
 
 /// Reads the position of an operation, which stands at `at`.
+#[inline(always)]
 pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake> {
     if matches!(word, "" | "nil" | "null") {
         return Ok(None);

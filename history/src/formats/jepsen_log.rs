@@ -6,9 +6,10 @@
 
 use super::data::Data;
 use super::event::{Event, EventKind, Function, Places, Process, Visit};
+use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
-use crate::value::integer;
+use crate::parse_integer::integer;
 use memchr::memchr_iter;
 
 /// Reads a line. It may describe something else than an operation of a client.
@@ -84,11 +85,12 @@ struct Columns<'a> {
 
 impl<'a> Columns<'a> {
     /// The next word, which is empty at the end of the line, and its position.
+    #[inline(always)]
     fn next(&mut self) -> (&'a str, u32) {
         let is_space = |byte: &u8| matches!(byte, b' ' | b'\t');
         let rest = &self.line.as_bytes()[self.at..];
         let start = rest.iter().position(|byte| !is_space(byte)).unwrap_or(rest.len());
-        let length = rest[start..].iter().position(is_space).unwrap_or(rest.len() - start);
+        let length = find_any(&rest[start..], *b" \t").unwrap_or(rest.len() - start);
         let at = self.at + start;
         self.at = at + length;
         (&self.line[at..self.at], at as u32)

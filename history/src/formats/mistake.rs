@@ -16,6 +16,7 @@ pub struct Mistake {
 
 impl Mistake {
     /// A mistake at this position.
+    #[cold]
     pub fn new(at: u32, message: impl Into<String>, help: impl Into<String>) -> Self {
         Self { at, message: message.into(), help: help.into() }
     }

@@ -30,12 +30,13 @@ pub trait Recorded: Model {
 }
 
 impl Recorded for Register {
+    #[inline(always)]
     fn command(event: &Event<'_>) -> Result<RegisterCommand, Mistake> {
         Ok(match event.function {
             Function::Read => RegisterCommand::Read,
             Function::Write => RegisterCommand::Write(value(event)?),
             Function::Delete => RegisterCommand::Write(Value::Nil),
-            Function::Append => RegisterCommand::Append(value(event)?.text().into()),
+            Function::Append => RegisterCommand::Append(value(event)?.text().as_ref().into()),
             Function::CompareAndSet => {
                 let (expected, new) = event.value.as_ref().and_then(Data::to_pair).ok_or_else(|| {
                     let help = "write the expected value and the new one, such as [1 2]";
@@ -52,6 +53,7 @@ impl Recorded for Register {
         })
     }
 
+    #[inline(always)]
     fn answer(command: &RegisterCommand, event: &Event<'_>) -> Result<Option<RegisterAnswer>, Mistake> {
         match (command, event.function, &event.value) {
             (RegisterCommand::Read, Function::Read, None) => Ok(None),
@@ -256,6 +258,7 @@ fn accesses(event: &Event<'_>) -> Result<Vec<(Function, Value, Value)>, Mistake>
 impl<M: Recorded> Recorded for Keyed<M> {
     const READS_LISTS: bool = M::READS_LISTS;
 
+    #[inline(always)]
     fn command(event: &Event<'_>) -> Result<Self::Command, Mistake> {
         let key = match &event.key {
             None => Value::Nil,
@@ -266,12 +269,14 @@ impl<M: Recorded> Recorded for Keyed<M> {
         Ok(KeyedCommand { key, command: M::command(event)? })
     }
 
+    #[inline(always)]
     fn answer(command: &Self::Command, event: &Event<'_>) -> Result<Option<M::Answer>, Mistake> {
         M::answer(&command.command, event)
     }
 }
 
 /// The value of an event, which must be there.
+#[inline(always)]
 fn value(event: &Event<'_>) -> Result<Value, Mistake> {
     let Some(value) = &event.value else {
         return Err(Mistake::new(

@@ -2,9 +2,13 @@
 //!
 //! Both are read by the same code, since they differ in little: names have a colon before them in EDN, and after them in
 //! JSON. Commas count as spaces, as in EDN.
+//!
+//! The usual cases are inlined, because returning a value takes longer than reading it. The others have functions of their own.
 
 use super::data::Data;
+use super::find_byte::find_any;
 use super::mistake::Mistake;
+use crate::parse_integer::leading_number;
 use memchr::{memchr, memchr2};
 use std::borrow::Cow;
 
@@ -39,16 +43,18 @@ pub(super) struct Notation<'a> {
 }
 
 /// Whether this byte ends a word.
-const ENDS_WORD: [bool; 256] = {
-    let mut ends = [false; 256];
-    let bytes = b" \t\n\r,[](){}\"";
-    let mut position = 0;
-    while position < bytes.len() {
-        ends[bytes[position] as usize] = true;
-        position += 1;
+const ENDS_WORD: [bool; 256] = byte_set(b" \t\n\r,[](){}\"");
+
+/// Whether this byte is a space, or may begin a comment.
+const MAY_BE_SPACE: [bool; 256] = byte_set(b" \t\n\r,;#");
+
+const fn byte_set(mut bytes: &[u8]) -> [bool; 256] {
+    let mut set = [false; 256];
+    while let [byte, rest @ ..] = bytes {
+        (set[*byte as usize], bytes) = (true, rest);
     }
-    ends
-};
+    set
+}
 
 impl<'a> Notation<'a> {
     pub(super) fn new(text: &'a str, is_json: bool, ends: bool) -> Self {
@@ -56,12 +62,16 @@ impl<'a> Notation<'a> {
     }
 
     /// Skips spaces and comments. Returns the byte after them, which stays the next one.
-    #[inline]
+    #[inline(always)]
     pub(super) fn peek(&mut self) -> Result<u8, Stop> {
-        match self.text.as_bytes().get(self.at) {
-            Some(byte @ (b'"' | b'-' | b'0'..=b':' | b'A'..=b'}')) => Ok(*byte),
-            _ => self.skip_spaces(),
-        }
+        let (byte, spaces) = match self.text.as_bytes().get(self.at..) {
+            Some([b',', b' ', byte, ..]) => (*byte, 2),
+            Some([b',' | b' ' | b'\n', byte, ..]) => (*byte, 1),
+            Some([byte, ..]) => (*byte, 0),
+            _ => return Err(Stop::Incomplete),
+        };
+        self.at += spaces;
+        if MAY_BE_SPACE[usize::from(byte)] { self.skip_spaces() } else { Ok(byte) }
     }
 
     fn skip_spaces(&mut self) -> Result<u8, Stop> {
@@ -87,6 +97,7 @@ impl<'a> Notation<'a> {
     }
 
     /// Skips the tag of a value, such as `#jepsen.history.Op`. Returns the first byte of the value.
+    #[inline(always)]
     pub(super) fn peek_behind_tag(&mut self) -> Result<u8, Stop> {
         let mut byte = self.peek()?;
         while byte == b'#' && !self.is_json && self.text.as_bytes().get(self.at + 1) != Some(&b'{') {
@@ -98,9 +109,37 @@ impl<'a> Notation<'a> {
     }
 
     /// The next value.
+    #[inline(always)]
     pub(super) fn value(&mut self) -> Result<Data<'a>, Stop> {
-        let byte = self.peek_behind_tag()?;
-        match byte {
+        match self.number() {
+            Some(number) => Ok(Data::Integer(number)),
+            None if self.text.as_bytes().get(self.at) == Some(&b'"') => self.quoted().map(Data::Text),
+            None => self.any_value(),
+        }
+    }
+
+    /// Reads the next value if it is a number without sign or fraction, and not very large.
+    #[inline(always)]
+    pub(super) fn number(&mut self) -> Option<i64> {
+        let rest = &self.text.as_bytes()[self.at..];
+        let (number, length) = leading_number(rest)?;
+        let ends = rest.get(length).map_or(self.ends, |byte| ENDS_WORD[usize::from(*byte)]);
+        ends.then(|| {
+            self.at += length;
+            number
+        })
+    }
+
+    /// Skips the next bytes if they are these.
+    #[inline(always)]
+    pub(super) fn skip(&mut self, text: &str) -> bool {
+        let is_next = self.text.as_bytes()[self.at..].starts_with(text.as_bytes());
+        self.at += if is_next { text.len() } else { 0 };
+        is_next
+    }
+
+    fn any_value(&mut self) -> Result<Data<'a>, Stop> {
+        match self.peek_behind_tag()? {
             b'"' => self.quoted().map(Data::Text),
             b'[' => self.list(b']'),
             b'(' if !self.is_json => self.list(b')'),
@@ -126,6 +165,7 @@ impl<'a> Notation<'a> {
     }
 
     /// A word that may be a value. In JSON texts have quotes.
+    #[inline(always)]
     fn plain_word(&mut self) -> Result<&'a str, Stop> {
         let start = self.at;
         let word = self.word()?;
@@ -141,6 +181,7 @@ impl<'a> Notation<'a> {
     }
 
     /// The text up to the next space or bracket.
+    #[inline(always)]
     pub(super) fn word(&mut self) -> Result<&'a str, Stop> {
         let start = self.at;
         let rest = &self.text.as_bytes()[start..];
@@ -180,6 +221,7 @@ impl<'a> Notation<'a> {
     }
 
     /// A name or a number, with or without quotes.
+    #[inline(always)]
     pub(super) fn symbol(&mut self) -> Result<Cow<'a, str>, Stop> {
         if self.peek()? == b'"' {
             return self.quoted();
@@ -189,12 +231,14 @@ impl<'a> Notation<'a> {
     }
 
     /// Begins a list or map, whose first byte is the next one.
+    #[inline]
     pub(super) fn open(&mut self) -> Result<(), Stop> {
         self.deeper()?;
         self.at += 1;
         Ok(())
     }
 
+    #[inline]
     fn deeper(&mut self) -> Result<(), Stop> {
         if self.depth == DEPTH_MAX {
             let help = format!("at most {DEPTH_MAX} are allowed");
@@ -205,7 +249,7 @@ impl<'a> Notation<'a> {
     }
 
     /// Ends a list or map if the next byte is `end`.
-    #[inline]
+    #[inline(always)]
     pub(super) fn closes(&mut self, end: u8) -> Result<bool, Stop> {
         let closes = self.peek()? == end;
         if closes {
@@ -217,7 +261,7 @@ impl<'a> Notation<'a> {
 
     fn list(&mut self, end: u8) -> Result<Data<'a>, Stop> {
         self.open()?;
-        let mut items = Vec::new();
+        let mut items = Vec::with_capacity(2);
         while !self.closes(end)? {
             items.push(self.value()?);
         }
@@ -235,15 +279,23 @@ impl<'a> Notation<'a> {
     }
 
     /// A text in double quotes.
+    #[inline(always)]
     fn quoted(&mut self) -> Result<Cow<'a, str>, Stop> {
         let start = self.at + 1;
         let bytes = self.text.as_bytes();
-        let find = |from: usize| memchr2(b'"', b'\\', &bytes[from..]).map(|length| from + length);
-        let mut end = find(start).ok_or(Stop::Incomplete)?;
-        if bytes[end] == b'"' {
-            self.at = end + 1;
-            return Ok(Cow::Borrowed(&self.text[start..end]));
+        let Some(length) = find_any(&bytes[start..], *b"\"\\") else { return Err(Stop::Incomplete) };
+        let end = start + length;
+        if bytes[end] != b'"' {
+            return self.with_escapes(start, end).map(Cow::Owned);
         }
+        self.at = end + 1;
+        Ok(Cow::Borrowed(&self.text[start..end]))
+    }
+
+    /// The text in quotes from `start` on, whose first backslash is at `end`.
+    fn with_escapes(&mut self, start: usize, mut end: usize) -> Result<String, Stop> {
+        let bytes = self.text.as_bytes();
+        let find = |from: usize| memchr2(b'"', b'\\', &bytes[from..]).map(|length| from + length);
         let mut text = String::from(&self.text[start..end]);
         while bytes[end] == b'\\' {
             let (character, length) = escaped(&bytes[end + 1..], end as u32)?;
@@ -253,7 +305,7 @@ impl<'a> Notation<'a> {
             text.push_str(&self.text[next..end]);
         }
         self.at = end + 1;
-        Ok(Cow::Owned(text))
+        Ok(text)
     }
 }
 

@@ -138,6 +138,7 @@ fn end<M: Recorded>(
 
 impl Event<'_> {
     /// Moves the key out of a value that has one.
+    #[inline]
     fn split_key(&mut self, reads_lists: bool) {
         let Some(Data::List(items)) = &mut self.value else { return };
         let [_, value] = items.as_slice() else { return };

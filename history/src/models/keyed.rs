@@ -34,6 +34,7 @@ impl<M: Model> Model for Keyed<M> {
         self.0.fits(seen, given)
     }
 
+    #[inline(always)]
     fn key<'a>(&self, command: &'a Self::Command) -> Key<'a> {
         let name = command.key.as_name();
         match self.0.key(&command.command) {
@@ -43,6 +44,7 @@ impl<M: Model> Model for Keyed<M> {
         }
     }
 
+    #[inline(always)]
     fn effect(&self, command: &Self::Command, answer: Option<&M::Answer>) -> Effect<M::State> {
         self.0.effect(&command.command, answer)
     }

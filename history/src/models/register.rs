@@ -1,8 +1,7 @@
 //! A register: one value.
 
 use super::append_linearization;
-use crate::{Decision, Effect, Model, OperationView, Value};
-use smol_str::SmolStr;
+use crate::{Decision, Effect, Model, OperationView, Text, Value};
 
 /// A register that clients can read, write, compare and set, and append to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +26,7 @@ pub enum RegisterCommand {
     /// Replace the first value by the second one. Change nothing if the register has another value.
     CompareAndSet(Value, Value),
     /// Add a text to the end of the value. Nil counts as the empty text, and a number as its digits.
-    Append(SmolStr),
+    Append(Text),
 }
 
 /// What a [`Register`] returns.
@@ -65,6 +64,7 @@ impl Model for Register {
         }
     }
 
+    #[inline(always)]
     fn effect(&self, command: &RegisterCommand, answer: Option<&RegisterAnswer>) -> Effect<Value> {
         match (command, answer) {
             (RegisterCommand::Read, Some(RegisterAnswer::Value(value))) => Effect::Read(value.clone()),

@@ -17,7 +17,7 @@ struct ByteCounter(u64);
 impl Hasher for ByteCounter {
     fn write(&mut self, bytes: &[u8]) {
         // Rounded up for the padding, pointers and free space of collections.
-        self.0 += bytes.len().next_multiple_of(16) as u64;
+        self.0 += bytes.len().next_multiple_of(32) as u64;
     }
 
     fn finish(&self) -> u64 {

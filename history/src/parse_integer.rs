@@ -1,0 +1,59 @@
+//! Reads whole numbers quickly: they are most of the bytes of a recorded history.
+
+/// Reads a whole number. A number with a zero before it, such as `007`, is a text: it differs from `7`.
+#[inline(always)]
+pub(crate) fn integer(word: &str) -> Option<i64> {
+    match leading_number(word.as_bytes()) {
+        Some((number, length)) if length == word.len() => Some(number),
+        Some((_, DIGITS_MAX)) => word.parse().ok(),
+        None if matches!(word.as_bytes(), [b'-', b'1'..=b'9', ..]) => word.parse().ok(),
+        _ => None,
+    }
+}
+
+/// The most digits that always fit into a number.
+const DIGITS_MAX: usize = 18;
+
+/// The number without a sign at the start of these bytes, and its length. It has at most [`DIGITS_MAX`] digits.
+#[inline(always)]
+pub(crate) fn leading_number(bytes: &[u8]) -> Option<(i64, usize)> {
+    let (mut number, mut length) = (0_i64, 0);
+    if let Some(first) = bytes.first_chunk().and_then(eight_digits) {
+        (number, length) = (first, 8);
+    }
+    for digit in bytes[length..bytes.len().min(DIGITS_MAX)].iter().take_while(|byte| byte.is_ascii_digit()) {
+        number = number.wrapping_mul(10).wrapping_add(i64::from(digit - b'0'));
+        length += 1;
+    }
+    (length == 1 || (1 < length && bytes[0] != b'0')).then_some((number, length))
+}
+
+/// The number of eight digits, which are read at once (Lemire 2021, "Number parsing at a gigabyte per second").
+#[inline(always)]
+fn eight_digits(bytes: &[u8; 8]) -> Option<i64> {
+    let each = |byte: u8| u64::from_le_bytes([byte; 8]);
+    let digits = u64::from_le_bytes(*bytes) ^ each(b'0');
+    if (digits | digits.wrapping_add(each(6))) & each(0xf0) != 0 {
+        return None;
+    }
+    let pairs = digits.wrapping_mul(10 << 8 | 1) >> 8 & 0x00ff_00ff_00ff_00ff;
+    let fours = pairs.wrapping_mul(100 << 16 | 1) >> 16 & 0x0000_ffff_0000_ffff;
+    Some((fours.wrapping_mul(10_000 << 32 | 1) >> 32) as i64)
+}
+
+#[test]
+fn a_word_is_a_number_exactly_if_that_number_is_written_so() {
+    let digits = "92233720368547758079";
+    for (length, position) in
+        (1..=digits.len()).flat_map(|length| (0..length).map(move |position| (length, position)))
+    {
+        for other in ' '..='é' {
+            let word = format!("{}{other}{}", &digits[..position], &digits[position + 1..length]);
+            assert_eq!(
+                integer(&word),
+                word.parse().ok().filter(|number: &i64| number.to_string() == word),
+                "{word}"
+            );
+        }
+    }
+}
