@@ -3,9 +3,9 @@
 use crate::linearization::Linearization;
 use crate::model::Model;
 use crate::operation::Operation;
-use crate::part::{Role, Selection};
 use crate::part_checker::PartChecker;
 use crate::search::Found;
+use crate::selected_operations::{Role, Selection};
 use crate::split_by_key::{InvalidHistory, Parts};
 use std::collections::VecDeque;
 

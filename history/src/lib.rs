@@ -37,6 +37,8 @@ mod explanation;
 mod linearization;
 mod part_checker;
 mod split_by_key;
+mod selected_operations;
+mod numbered_operation;
 mod part;
 mod fields;
 mod zones;

@@ -1,117 +1,14 @@
 //! One part of the system, with its operations in the form that the checker works on.
 
 use crate::fields::Fields;
-use crate::model::{Effect, Model, OperationView};
+use crate::model::{Effect, Model};
+use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
 use crate::operation::{Operation, Outcome};
+use crate::selected_operations::{Role, Selection};
 use hashbrown::HashTable;
 use rustc_hash::FxBuildHasher;
 use std::hash::BuildHasher;
 use std::hint::black_box;
-
-/// Operations on one part of the system, and the state before them.
-pub(crate) struct Selection<'a, M: Model> {
-    pub(crate) model: &'a M,
-    pub(crate) history: &'a [Operation<M::Command, M::Answer>],
-    /// The indices of the operations in `history`, sorted by call.
-    pub(crate) indices: &'a [u32],
-    pub(crate) start: &'a M::State,
-}
-
-impl<'a, M: Model> Selection<'a, M> {
-    /// What an operation counts for if those that ended before the call of a checkpoint are left out.
-    ///
-    /// The state after a checkpoint is the same in every order. So whatever happened before it, the operations that were
-    /// called after its end need an order from this state. Those that are concurrent with it may take part or not.
-    pub(crate) fn role_since(&self, checkpoint: Option<u32>, index: u32) -> Role {
-        let is_concurrent = |checkpoint: u32| {
-            checkpoint != index && self.history[index as usize].call <= self.history[checkpoint as usize].end
-        };
-        if checkpoint.is_some_and(is_concurrent) { Role::Optional } else { Role::Recorded }
-    }
-
-    /// The operation of an item, with only what counts of it.
-    pub(crate) fn view(&self, item: &Item) -> OperationView<'a, M::Command, M::Answer> {
-        let Operation { command, outcome, .. } = &self.history[item.operation as usize];
-        let answer = outcome.answer().filter(|_| item.is_answered);
-        OperationView { command, answer, call: item.call, end: item.end, is_required: item.is_required }
-    }
-}
-
-/// The number of a state in [`Part::states`].
-pub(crate) type StateNumber = u32;
-
-/// An operation that may change something, or whose answer restricts the order. 40 bytes.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Item {
-    pub(crate) call: u64,
-    /// The latest time at which it can take effect; [`u64::MAX`] if there is none.
-    pub(crate) end: u64,
-    pub(crate) effect: NumberedEffect,
-    /// The index of the operation in the history.
-    pub(crate) operation: u32,
-    /// Whether it certainly took effect. Otherwise it is *optional*.
-    pub(crate) is_required: bool,
-    /// Whether the answer in the history counts.
-    pub(crate) is_answered: bool,
-}
-
-/// An [`Effect`] with numbers for the states. `Any` also stands for [`Effect::Update`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NumberedEffect {
-    Read(StateNumber),
-    ReadOther(StateNumber),
-    ReadAny,
-    Write(StateNumber),
-    ConditionalWrite(StateNumber),
-    Replace(StateNumber, StateNumber),
-    Any,
-}
-
-impl NumberedEffect {
-    /// The only state in which the operation is possible, if there is one.
-    pub(crate) fn need(self) -> Option<StateNumber> {
-        match self {
-            Self::Read(state) | Self::Replace(state, _) => Some(state),
-            _ => None,
-        }
-    }
-
-    /// The only state to which it changes, if there is one.
-    pub(crate) fn result(self) -> Option<StateNumber> {
-        match self {
-            Self::Write(state) | Self::ConditionalWrite(state) | Self::Replace(_, state) => Some(state),
-            _ => None,
-        }
-    }
-
-    /// The only state after it, if there is one.
-    pub(crate) fn state_after(self) -> Option<StateNumber> {
-        match self {
-            Self::Read(state)
-            | Self::Write(state)
-            | Self::ConditionalWrite(state)
-            | Self::Replace(_, state) => Some(state),
-            Self::ReadOther(_) | Self::ReadAny | Self::Any => None,
-        }
-    }
-
-    pub(crate) fn is_read(self) -> bool {
-        matches!(self, Self::Read(_) | Self::ReadOther(_) | Self::ReadAny)
-    }
-}
-
-/// What an operation counts for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
-    /// For what the history says.
-    Recorded,
-    /// The same, but it may also be left out.
-    Optional,
-    /// For one whose outcome is unknown.
-    Open,
-    /// For nothing.
-    Absent,
-}
 
 /// The operations of a part. The buffers are used again for the next part.
 ///

@@ -4,8 +4,10 @@
 
 use crate::fields::Fields;
 use crate::model::{Decision, Model};
-use crate::part::{NumberedEffect, Part, Role, Selection};
+use crate::numbered_operation::NumberedEffect;
+use crate::part::Part;
 use crate::search::{Found, Limits, Search};
+use crate::selected_operations::{Role, Selection};
 use crate::zones::Zones;
 use std::hash::Hash;
 

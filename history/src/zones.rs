@@ -15,8 +15,8 @@
 //! `first_end(b) < last_call(a)`. Then `first_end(a) < last_call(b)`, so *a* must also come before *b*.
 
 use crate::model::Decision;
+use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
 use crate::overwritten_values::is_overwritten_value_read;
-use crate::part::{Item, NumberedEffect, StateNumber};
 use std::hint::select_unpredictable;
 
 const NONE: u32 = u32::MAX;

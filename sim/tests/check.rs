@@ -80,7 +80,7 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
         2 | 1,ok,writ,
           |      ^^^^
           |
-          = help: these are known: read, write, cas, append, delete, acquire, release, add, remove, contains, enqueue, dequeue, txn
+          = help: these are known: read, write, cas, append, delete, acquire, release, add, remove, contains, hset, hget, hdel, hgetall, enqueue, dequeue, txn
     "#);
     for (file, code) in
         [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 0), ("empty.log", 4), ("good.jsonl", 0)]

@@ -8,8 +8,8 @@ pub(crate) use shortest_prefix::Suspect;
 use crate::check::{Budget, Violation};
 use crate::model::Model;
 use crate::operation::{Operation, Outcome};
-use crate::part::Selection;
 use crate::part_checker::PartChecker;
+use crate::selected_operations::Selection;
 use crate::split_by_key::Parts;
 use shortest_prefix::UnderWay;
 

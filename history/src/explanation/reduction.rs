@@ -8,9 +8,9 @@ use super::shortest_prefix::{End, Suspect, UnderWay};
 use crate::brute_force;
 use crate::check::Budget;
 use crate::model::Model;
-use crate::part::{Role, Selection};
 use crate::part_checker::PartChecker;
 use crate::search::Found;
+use crate::selected_operations::{Role, Selection};
 
 /// The most operations of an explanation that also shows where their answers come from.
 const SUPPORTED_MAX: usize = 6;

@@ -3,9 +3,9 @@
 use crate::check::Budget;
 use crate::model::Model;
 use crate::operation::Outcome;
-use crate::part::{Role, Selection};
 use crate::part_checker::PartChecker;
 use crate::search::Found;
+use crate::selected_operations::{Role, Selection};
 
 /// The operations of a part that may have no order.
 pub(crate) struct Suspect<'a, M: Model> {

@@ -8,9 +8,9 @@ use crate::check::Budget;
 use crate::explanation::Suspect;
 use crate::model::Model;
 use crate::operation::{Operation, Outcome};
-use crate::part::{Role, Selection};
 use crate::part_checker::PartChecker;
 use crate::search::Found;
+use crate::selected_operations::{Role, Selection};
 
 /// The recent operations of one part. All numbers are indices in `operations`.
 ///

@@ -2,8 +2,10 @@
 
 use super::Search;
 use crate::model::Model;
+use crate::numbered_operation::{Item, NumberedEffect};
 use crate::operation::Operation;
-use crate::part::{Item, NumberedEffect, Part, Selection};
+use crate::part::Part;
+use crate::selected_operations::Selection;
 use std::cmp::Reverse;
 
 impl Search {

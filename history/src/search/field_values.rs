@@ -2,7 +2,7 @@
 
 use super::{Numbered, scatter};
 use crate::fields::{Fields, ValueNumber};
-use crate::part::Item;
+use crate::numbered_operation::Item;
 
 /// The state of a part with [`Fields`], and what [`LookAhead`](super::LookAhead) counts for a whole state.
 #[derive(Debug, Default)]

@@ -8,7 +8,8 @@
 //! every text that starts with it. [`Model::may_lead`] describes that.
 
 use crate::model::Model;
-use crate::part::{Item, NumberedEffect, Part, StateNumber};
+use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
+use crate::part::Part;
 
 /// Counts needs and sources during a search.
 #[derive(Debug, Default)]

@@ -18,7 +18,9 @@ mod visited;
 mod state_size;
 
 use crate::model::Model;
-use crate::part::{Item, NumberedEffect, Part, Selection, StateNumber};
+use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
+use crate::part::Part;
+use crate::selected_operations::Selection;
 use field_values::FieldValues;
 use look_ahead::LookAhead;
 use visited::Visited;

@@ -4,10 +4,11 @@
 
 mod explanation;
 mod generator;
-mod longer_histories;
 mod metamorphic;
 mod online;
 mod random;
+mod thousands_of_operations;
+mod without_shortcuts;
 mod wrong_effects;
 
 use generator::{History, Workload, history};
@@ -60,7 +61,7 @@ fn agree_if_split<M: Model + Clone>(
         assert_eq!(is_linearizable(&model, &history), expected, "seed {seed}: {history:#?}");
         online::check_online(&model, &history, expected);
         if seed.is_multiple_of(20) {
-            longer_histories::check_longer_history(whole, &split, &mut random, command);
+            without_shortcuts::check_longer_history(whole, &split, &mut random, command);
         }
         refused += usize::from(!expected);
         if !expected && refused.is_multiple_of(4) {
@@ -180,14 +181,18 @@ fn queues() {
     });
 }
 
-#[test]
-fn hashes() {
-    agree(&Hash, &|random, _, _| match random.below(8) {
+fn hash_command(random: &mut Random, written: Value) -> HashCommand {
+    match random.below(8) {
         0 | 1 => HashCommand::GetAll,
         2 | 3 => HashCommand::Get(value(random)),
         4 => HashCommand::Set(value(random), Value::Nil),
-        _ => HashCommand::Set(value(random), value(random)),
-    });
+        _ => HashCommand::Set(value(random), written),
+    }
+}
+
+#[test]
+fn hashes() {
+    agree(&Hash, &|random, _, operation| hash_command(random, (operation as i64 % 3).into()));
 }
 
 #[test]

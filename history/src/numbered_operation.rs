@@ -1,0 +1,64 @@
+//! An operation in the compact form that the checker works on, with numbers for states.
+
+/// The number of a state in [`Part::states`](crate::part::Part::states).
+pub(crate) type StateNumber = u32;
+
+/// An operation that may change something, or whose answer restricts the order. 40 bytes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Item {
+    pub(crate) call: u64,
+    /// The latest time at which it can take effect; [`u64::MAX`] if there is none.
+    pub(crate) end: u64,
+    pub(crate) effect: NumberedEffect,
+    /// The index of the operation in the history.
+    pub(crate) operation: u32,
+    /// Whether it certainly took effect. Otherwise it is *optional*.
+    pub(crate) is_required: bool,
+    /// Whether the answer in the history counts.
+    pub(crate) is_answered: bool,
+}
+
+/// An [`Effect`](crate::Effect) with numbers for the states. `Any` also stands for `Update`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NumberedEffect {
+    Read(StateNumber),
+    ReadOther(StateNumber),
+    ReadAny,
+    Write(StateNumber),
+    ConditionalWrite(StateNumber),
+    Replace(StateNumber, StateNumber),
+    Any,
+}
+
+impl NumberedEffect {
+    /// The only state in which the operation is possible, if there is one.
+    pub(crate) fn need(self) -> Option<StateNumber> {
+        match self {
+            Self::Read(state) | Self::Replace(state, _) => Some(state),
+            _ => None,
+        }
+    }
+
+    /// The only state to which it changes, if there is one.
+    pub(crate) fn result(self) -> Option<StateNumber> {
+        match self {
+            Self::Write(state) | Self::ConditionalWrite(state) | Self::Replace(_, state) => Some(state),
+            _ => None,
+        }
+    }
+
+    /// The only state after it, if there is one.
+    pub(crate) fn state_after(self) -> Option<StateNumber> {
+        match self {
+            Self::Read(state)
+            | Self::Write(state)
+            | Self::ConditionalWrite(state)
+            | Self::Replace(_, state) => Some(state),
+            Self::ReadOther(_) | Self::ReadAny | Self::Any => None,
+        }
+    }
+
+    pub(crate) fn is_read(self) -> bool {
+        matches!(self, Self::Read(_) | Self::ReadOther(_) | Self::ReadAny)
+    }
+}

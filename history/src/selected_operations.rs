@@ -1,0 +1,47 @@
+//! Which operations of a history a search orders, and what each of them counts for.
+
+use crate::model::{Model, OperationView};
+use crate::numbered_operation::Item;
+use crate::operation::Operation;
+
+/// Operations on one part of the system, and the state before them.
+pub(crate) struct Selection<'a, M: Model> {
+    pub(crate) model: &'a M,
+    pub(crate) history: &'a [Operation<M::Command, M::Answer>],
+    /// The indices of the operations in `history`, sorted by call.
+    pub(crate) indices: &'a [u32],
+    pub(crate) start: &'a M::State,
+}
+
+impl<'a, M: Model> Selection<'a, M> {
+    /// What an operation counts for if those that ended before the call of a checkpoint are left out.
+    ///
+    /// The state after a checkpoint is the same in every order. So whatever happened before it, the operations that were
+    /// called after its end need an order from this state. Those that are concurrent with it may take part or not.
+    pub(crate) fn role_since(&self, checkpoint: Option<u32>, index: u32) -> Role {
+        let is_concurrent = |checkpoint: u32| {
+            checkpoint != index && self.history[index as usize].call <= self.history[checkpoint as usize].end
+        };
+        if checkpoint.is_some_and(is_concurrent) { Role::Optional } else { Role::Recorded }
+    }
+
+    /// The operation of an item, with only what counts of it.
+    pub(crate) fn view(&self, item: &Item) -> OperationView<'a, M::Command, M::Answer> {
+        let Operation { command, outcome, .. } = &self.history[item.operation as usize];
+        let answer = outcome.answer().filter(|_| item.is_answered);
+        OperationView { command, answer, call: item.call, end: item.end, is_required: item.is_required }
+    }
+}
+
+/// What an operation counts for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// For what the history says.
+    Recorded,
+    /// The same, but it may also be left out.
+    Optional,
+    /// For one whose outcome is unknown.
+    Open,
+    /// For nothing.
+    Absent,
+}

@@ -1,0 +1,94 @@
+//! Histories of the size that real tests record are decided within a small budget, and explained by a few operations.
+
+use crate::generator::History;
+use crate::random::Random;
+use crate::{hash_command, member_command};
+use seaworthy_history::models::*;
+use seaworthy_history::{Budget, Model, Outcome, Recorder, Value, Verdict, check};
+
+const OPERATIONS: usize = 2_000;
+
+/// A history in which one of 50 outcomes is unknown. With `loses_writes`, the system returns to an old state near the end.
+fn record<M: Model>(
+    model: &M,
+    processes: usize,
+    loses_writes: bool,
+    command: impl Fn(&mut Random, Value) -> M::Command,
+) -> History<M> {
+    let (mut random, mut recorder, mut calls) = (Random(1), Recorder::new(), 0);
+    let (mut state, mut old) = (model.initial(), model.initial());
+    let mut answers = vec![None; processes];
+    while calls < OPERATIONS {
+        let process = random.below(processes);
+        match (recorder.open(process as u64), answers[process].take()) {
+            (None, _) => {
+                calls += 1;
+                recorder.call(process as u64, command(&mut random, (calls as i64).into())).unwrap();
+                if calls <= OPERATIONS / 2 {
+                    old.clone_from(&state);
+                } else if loses_writes && calls % 100 == 0 {
+                    state.clone_from(&old);
+                }
+            }
+            _ if random.one_in(100) => _ = recorder.end(process as u64, Outcome::Unknown).unwrap(),
+            (Some(open), None) => answers[process] = Some(model.apply(&mut state, &open.command)),
+            (Some(_), Some(answer)) => _ = recorder.end(process as u64, Outcome::Ok(answer)).unwrap(),
+        }
+    }
+    recorder.finish()
+}
+
+fn assert_decided<M: Model>(model: &M, processes: usize, command: impl Fn(&mut Random, Value) -> M::Command) {
+    for loses_writes in [false, true] {
+        let history = record(model, processes, loses_writes, &command);
+        match check(model, &history, Budget { steps: 20_000_000 }).unwrap() {
+            Verdict::Linearizable(order) if !loses_writes => order.verify(model, &history).unwrap(),
+            Verdict::NotLinearizable(violation) if loses_writes => {
+                let operations = violation.explain(model, &history).operations;
+                assert!(operations.len() <= 6, "{operations:?}");
+            }
+            verdict => panic!("loses writes: {loses_writes}, but {verdict:?}"),
+        }
+    }
+}
+
+#[test]
+fn texts_with_appends() {
+    assert_decided(&Register::default(), 30, |random, unique| match random.below(10) {
+        0 => RegisterCommand::Write(format!("{unique};").as_str().into()),
+        1..5 => RegisterCommand::Append(format!("{unique};").into()),
+        _ => RegisterCommand::Read,
+    });
+}
+
+#[test]
+fn queues() {
+    assert_decided(&Queue, 30, |random, unique| {
+        if random.one_in(2) { QueueCommand::Enqueue(unique) } else { QueueCommand::Dequeue }
+    });
+}
+
+#[test]
+fn sets() {
+    assert_decided(&Set::default(), 10, |random, unique| match random.below(100) {
+        0 => SetCommand::Read,
+        1..20 => member_command(random),
+        _ => SetCommand::Add(unique),
+    });
+}
+
+#[test]
+fn hashes() {
+    assert_decided(&Hash, 10, hash_command);
+}
+
+#[test]
+fn transactions() {
+    assert_decided(&Transactions::new(Value::Nil), 20, |random, unique| {
+        let access = |random: &mut Random| {
+            let register = Value::from(random.below(10) as i64);
+            if random.one_in(2) { Access::Read(register) } else { Access::Write(register, unique.clone()) }
+        };
+        (0..=random.below(4)).map(|_| access(random)).collect()
+    });
+}
