@@ -9,6 +9,8 @@ use std::collections::hash_map::Entry;
 /// Times are numbers in any unit, all from one clock. Operation *a* happened before *b* if `a.end < b.call`. Otherwise
 /// they may have taken effect in either order. The order of events can serve as their time, see [`Recorder`].
 #[derive(Clone, Debug, PartialEq, Eq)]
+// `prefetch` needs `process` at the start.
+#[repr(C)]
 pub struct Operation<C, A> {
     /// The client that issued the operation. The checker does not use it, explanations show it.
     pub process: u64,
@@ -40,7 +42,18 @@ pub enum Outcome<A> {
     Unknown,
 }
 
+/// How many operations before its use an operation is [prefetched](Operation::prefetch).
+pub(crate) const PREFETCH_DISTANCE: usize = 16;
+
 impl<C, A> Operation<C, A> {
+    /// Lets the processor load the operation into its cache while it does other work.
+    pub(crate) fn prefetch(&self) {
+        const WORDS_PER_CACHE_LINE: usize = 8;
+        for word in (0..size_of::<Self>() / size_of::<u64>()).step_by(WORDS_PER_CACHE_LINE) {
+            prefetch_index::prefetch_index(std::slice::from_ref(&self.process), word);
+        }
+    }
+
     /// Whether it certainly took effect, and the state after it is the same in every order.
     pub(crate) fn is_checkpoint(&self, model: &impl Model<Command = C, Answer = A>) -> bool {
         self.outcome

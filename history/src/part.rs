@@ -3,12 +3,11 @@
 use crate::fields::Fields;
 use crate::model::{Effect, Model};
 use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
-use crate::operation::{Operation, Outcome};
+use crate::operation::{Outcome, PREFETCH_DISTANCE};
 use crate::selected_operations::{Role, Selection};
 use hashbrown::HashTable;
-use rustc_hash::FxBuildHasher;
-use std::hash::BuildHasher;
-use std::hint::black_box;
+use rustc_hash::FxHasher;
+use std::hash::{Hash, Hasher};
 
 /// The operations of a part. The buffers are used again for the next part.
 ///
@@ -33,7 +32,7 @@ pub(crate) struct Part<S> {
     pub(crate) has_vague_answers: bool,
 }
 
-impl<S: Clone + Eq + std::hash::Hash> Part<S> {
+impl<S: Clone + Eq + Hash> Part<S> {
     pub(crate) fn new() -> Self {
         Self {
             items: Vec::new(),
@@ -56,12 +55,15 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
         self.numbers.clear();
         // Clearing takes as long as the table is large, and the last search may have made it much too large.
         self.numbers.shrink_to(4_096 + indices.len(), |_| unreachable!("it is empty"));
+        // In a table with much room, a search rarely meets another state.
+        self.numbers.reserve(4_096.min(2 * indices.len()), |_| unreachable!("it is empty"));
         self.positions.clear();
         (self.has_any, self.knows_any, self.has_vague_answers) = (false, true, false);
         self.number(start.clone());
         for (number, index) in indices.iter().enumerate() {
-            if number % READ_AHEAD == 0 {
-                read_ahead(model, history, &indices[number..indices.len().min(number + READ_AHEAD)]);
+            // The operations of a part are spread over the whole history, so most are not in the cache.
+            if let Some(later) = indices.get(number + PREFETCH_DISTANCE) {
+                history[*later as usize].prefetch();
             }
             let operation = &history[*index as usize];
             let role = role(*index);
@@ -154,13 +156,15 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
     /// The number of a state, which is added if it is new.
     #[inline(always)]
     pub(crate) fn number(&mut self, state: S) -> StateNumber {
-        let (states, hash) = (&mut self.states, FxBuildHasher.hash_one(&state));
-        if let Some(number) = self.numbers.find(hash, |number| states[*number as usize] == state) {
-            return *number;
+        let (states, hash) = (&mut self.states, hash_of(&state));
+        let next = states.len() as StateNumber;
+        let known = |number: &StateNumber| &states[*number as usize];
+        let entry =
+            self.numbers.entry(hash, |number| *known(number) == state, |number| hash_of(known(number)));
+        let number = *entry.or_insert(next).get();
+        if number == next {
+            states.push(state);
         }
-        let number = states.len() as StateNumber;
-        states.push(state);
-        self.numbers.insert_unique(hash, number, |number| FxBuildHasher.hash_one(&states[*number as usize]));
         number
     }
 
@@ -171,18 +175,9 @@ impl<S: Clone + Eq + std::hash::Hash> Part<S> {
     }
 }
 
-/// The number of operations that are read from memory at once.
-const READ_AHEAD: usize = 256;
-
-/// Brings operations into the cache of the processor.
-///
-/// The operations of a part are spread over the whole history, so most are not in the cache. Here the processor can wait for
-/// many of them at the same time, as no read depends on another one. That halves the time for a long history.
-fn read_ahead<M: Model>(model: &M, history: &[Operation<M::Command, M::Answer>], indices: &[u32]) {
-    // These fields are spread over the cache lines of an operation. The shorter a loop, the more of its reads overlap.
-    let operations = || indices.iter().map(|index| &history[*index as usize]);
-    let fields =
-        operations().map(|one| one.end ^ u64::from(one.position.is_some() ^ one.outcome.is_certain()));
-    black_box(fields.fold(0, |all, one| all ^ one));
-    operations().for_each(|operation| _ = black_box(model.key(&operation.command)));
+#[inline(always)]
+fn hash_of(state: &impl Hash) -> u64 {
+    let mut hasher = FxHasher::default();
+    state.hash(&mut hasher);
+    hasher.finish()
 }

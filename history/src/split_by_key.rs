@@ -1,7 +1,7 @@
 //! Splits a history into parts that can be checked one by one (Herlihy & Wing 1990, locality).
 
-use crate::model::{Key, Model};
-use crate::operation::{Operation, Outcome};
+use crate::model::{Key, Model, Name};
+use crate::operation::{Operation, Outcome, PREFETCH_DISTANCE};
 use rustc_hash::FxHashMap;
 use std::ops::Range;
 
@@ -36,21 +36,30 @@ impl Parts {
         if OPERATIONS_MAX < history.len() {
             return Err(InvalidHistory::TooLong(history.len()));
         }
-        let mut numbers: FxHashMap<Key, u32> = FxHashMap::default();
+        let mut by_key: FxHashMap<Key, u32> = FxHashMap::default();
+        // Most keys are numbers or texts. A map for each kind is faster than one that tells the kinds apart.
+        let (mut by_number, mut by_bytes) = (FxHashMap::default(), FxHashMap::default());
         let mut ranges: Vec<Range<u32>> = Vec::new();
         let mut part_of = Vec::with_capacity(history.len());
         let (mut is_sorted, mut last_call) = (true, 0);
         for (index, operation) in history.iter().enumerate() {
-            if operation.outcome != Outcome::Unknown && operation.end < operation.call {
+            if let Some(later) = history.get(index + PREFETCH_DISTANCE) {
+                later.prefetch();
+            }
+            if operation.end < operation.call && operation.outcome != Outcome::Unknown {
                 return Err(InvalidHistory::EndsBeforeCall(index));
             }
             is_sorted &= last_call <= operation.call;
             last_call = operation.call;
-            let key = model.key(&operation.command);
-            let part = numbers.get(&key).copied().unwrap_or_else(|| {
+            let next = ranges.len() as u32;
+            let part = *match model.key(&operation.command) {
+                Key::Part(Name::Number(number)) => by_number.entry(number).or_insert(next),
+                Key::Part(Name::Bytes(bytes)) => by_bytes.entry(bytes).or_insert(next),
+                key => by_key.entry(key).or_insert(next),
+            };
+            if part == next {
                 ranges.push(0..0);
-                *numbers.entry(key).or_insert(ranges.len() as u32 - 1)
-            });
+            }
             part_of.push(part);
             ranges[part as usize].end += 1;
         }

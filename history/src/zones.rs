@@ -171,7 +171,7 @@ impl Zones {
     /// Sorts the blocks, and returns whether their operations are in an order that real time allows.
     fn sort(&mut self, items: &[Item]) -> bool {
         // The initial state is the first block already.
-        self.blocks[1..].sort_unstable_by_key(|block| block.rank);
+        sort_by_rank(&mut self.blocks[1..]);
         self.order.resize(items.len() + 1, NONE);
         let mut length = 0;
         for block in &self.blocks {
@@ -199,5 +199,20 @@ impl Zones {
             last_call = last_call.max(item.call);
             last_call <= item.end
         })
+    }
+}
+
+/// Sorts blocks, which are in the order of their first calls. With few concurrent operations that is nearly the right order,
+/// and moving the few others is fastest.
+fn sort_by_rank(blocks: &mut [Block]) {
+    let mut moves = 0;
+    for mut place in 1..blocks.len() {
+        while 0 < place && blocks[place].rank < blocks[place - 1].rank {
+            blocks.swap(place - 1, place);
+            (place, moves) = (place - 1, moves + 1);
+        }
+        if blocks.len() < moves {
+            return blocks.sort_unstable_by_key(|block| block.rank);
+        }
     }
 }
