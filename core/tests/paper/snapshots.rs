@@ -8,6 +8,7 @@ use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::message::{AppendOutcome, Body, Message, SnapshotChunk};
 use seaworthy_core::snapshot::{ReceivedSnapshot, Snapshot};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Round, Token};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The snapshot that ends with the entry `index` of term `term`.
@@ -213,6 +214,22 @@ fn figure_13_5_another_snapshot_replaces_a_partial_one() {
     receive(&mut node, 2, install(&snapshot(9, 2), 2, snapshot(9, 2).data.size() as usize));
     node.persist();
     assert_eq!(node.disk.snapshot, Some(snapshot(9, 2)));
+}
+
+/// The paper does not say when a partial snapshot is discarded if no other one follows. Here it is released as soon as
+/// its entries are committed: a new leader may still have them in its log, and then never sends the rest.
+#[test]
+fn a_partial_snapshot_is_released_when_its_entries_are_committed() {
+    let mut node = NodeUnderTest::paper(3, 2, &[1]);
+    let mut snapshot = snapshot(3, 2);
+    let bytes = Arc::new(snapshot.data.clone());
+    snapshot.data = snapshot.data.read_from(bytes.clone());
+    receive(&mut node, 2, install(&snapshot, 0, 4));
+    drop(snapshot);
+    node.receive(3, 3, append((1, 1), vec![entry(2, 2)], 2));
+    assert_eq!(Arc::strong_count(&bytes), 2, "the node keeps the chunk while it may need the snapshot");
+    node.receive(3, 3, append((2, 2), vec![entry(2, 3)], 3));
+    assert_eq!(Arc::strong_count(&bytes), 1, "only this test holds the bytes");
 }
 
 /// "If existing log entry has same index and term as snapshot's last included entry, retain log entries following it
