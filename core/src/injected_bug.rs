@@ -280,4 +280,6 @@ pub enum Bug {
     SessionLifetimeFromOpening,
     /// A late refusal of entries that a follower holds by now counts as a sign that it has lost them.
     LateRefusalMeansLoss,
+    /// Recovery does not delete the segments and snapshots that it has replaced.
+    ReplacedFilesKept,
 }

@@ -3,6 +3,7 @@
 
 use crate::history::HistoryEvent;
 use crate::time::Time;
+use seaworthy_core::journal::File;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, SessionId, Term, Token};
@@ -25,6 +26,13 @@ pub enum Fact<'a> {
         log: &'a LogFacts,
         /// Whether this is the start of the run: the state is then given by the scenario, without earlier facts.
         initial: bool,
+    },
+    /// The recovery of a node has carried out all its disk operations. [`Fact::Booted`] follows.
+    Recovered {
+        /// The node.
+        node: NodeId,
+        /// The files on its disk that another recovery would not need.
+        unneeded_files: &'a [File],
     },
     /// A node stopped and lost everything that is not on its disk.
     Crashed {

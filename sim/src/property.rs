@@ -62,7 +62,8 @@ pub enum Property {
     SnapshotMatchesLog,
     /// No node is elected while another holds a lease, and lease reads are answered only under one (thesis §6.4.1).
     LeaseExclusivity,
-    /// The log, messages in flight and pending reads of a node stay within the configured limits.
+    /// The log, messages in flight and pending reads of a node stay within the configured limits. Recovery deletes the
+    /// files that it has replaced.
     BoundedResources,
     /// All answers are consistent with one order of the operations that respects real time (Herlihy & Wing 1990).
     Linearizability,

@@ -10,7 +10,7 @@ use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{HardState, Record};
 use seaworthy_core::injected_bug::{Bugs, InjectedBugs, NoBugs};
 use seaworthy_core::journal::{
-    DiskOperation, Identity, Journal, JournalConfig, RecoveryError, write_snapshot_file,
+    DiskOperation, File, Identity, Journal, JournalConfig, RecoveryError, write_snapshot_file,
 };
 use seaworthy_core::log::Log;
 use seaworthy_core::membership::Membership;
@@ -306,6 +306,13 @@ impl<F: FromInjected> StorageFormat<RaftReplica<F>> for JournalFormat<F> {
         let recovery = Journal::recover(self.identity, self.journal_config, self.bugs, files)?;
         self.journal = recovery.journal;
         Ok(recovery.durable)
+    }
+
+    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File> {
+        let files = files.iter().map(|(name, bytes)| (name.as_str(), *bytes));
+        // Files that recovery refuses are judged at the next start.
+        Journal::recover(self.identity, self.journal_config, NoBugs, files)
+            .map_or_else(|_| Vec::new(), |recovery| recovery.report.leftovers)
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::observation::{HardStateFact, LogFacts, Promise, SnapshotFact, View};
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::journal::{DiskOperation, Identity, JournalConfig, RecoveryError};
+use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig, RecoveryError};
 use seaworthy_core::kv::Limits;
 use seaworthy_core::kv::state_machine::{Outcome, Request};
 use seaworthy_core::membership::Membership;
@@ -111,6 +111,9 @@ pub trait StorageFormat<R: Replica>: fmt::Debug {
     /// # Errors
     /// If crashes alone cannot have left the files like this.
     fn recover(&mut self, files: &[(String, &[u8])]) -> Result<R::DurableState, RecoveryError>;
+
+    /// The files among these that no recovery would need. Checkers demand that a recovery leaves none.
+    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File>;
 }
 
 /// The parameters of a replica's start.

@@ -130,6 +130,9 @@ impl<F: Bugs> Journal<F> {
             underway: DurabilityProgress::default(),
             reached: DurabilityProgress::default(),
         };
+        if bugs.has(Bug::ReplacedFilesKept) {
+            journal.obsolete.retain(|file| matches!(file, File::Latest(_)));
+        }
         journal.begin_segment(state.log.slice(start.continues.next(), usize::MAX));
         journal
     }

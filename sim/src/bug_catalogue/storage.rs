@@ -38,4 +38,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::CrashConsistency],
         1,
     ),
+    bug(
+        "replaced_files_kept",
+        &[Bug::ReplacedFilesKept],
+        "recovery does not delete the segments and snapshots that it has replaced",
+        "a mutation of recovery",
+        &[P::BoundedResources],
+        1,
+    ),
 ];

@@ -55,6 +55,7 @@ mod membership_safety;
 mod monotonicity;
 mod index_order;
 mod persist_before_send;
+mod replaced_files;
 mod replicas_agree;
 mod snapshot_matches_log;
 mod log_compaction;
@@ -187,6 +188,9 @@ impl Checkers {
         match *fact {
             Fact::Booted { node, hard_state, snapshot, log, initial } => {
                 self.on_boot(node, hard_state, snapshot, log, initial)
+            }
+            Fact::Recovered { node, unneeded_files } => {
+                self.if_disks_are_visible(replaced_files::on_recovered(node, unneeded_files))
             }
             Fact::Crashed { node } => {
                 self.observed.crash(node);

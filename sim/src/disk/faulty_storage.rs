@@ -151,6 +151,10 @@ impl<R: Replica> FaultyStorage<R> {
         Ok(durable)
     }
 
+    pub(super) fn unneeded_files(&mut self) -> Vec<File> {
+        self.format.unneeded_files(&self.files.list())
+    }
+
     fn perform(&mut self, operation: DiskOperation) -> Result<(), DiskFailure> {
         let points = Points::of(&operation);
         self.check_crash_point(points.before)?;

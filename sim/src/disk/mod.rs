@@ -53,7 +53,7 @@ use crate::replica::Replica;
 use crate::scenario::model::{CrashPoint, Disks};
 use faulty_storage::FaultyStorage;
 use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::journal::{DiskOperation, Identity, JournalConfig};
+use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig};
 use seaworthy_core::types::{NodeId, WriteSeq};
 use std::collections::VecDeque;
 
@@ -269,6 +269,11 @@ impl<R: Replica> Disk<R> {
             self.durable = storage.recover()?;
         }
         Ok(())
+    }
+
+    /// The files that no recovery would need. Empty if the disk stores whole records.
+    pub fn unneeded_files(&mut self) -> Vec<File> {
+        self.storage.as_mut().map_or_else(Vec::new, FaultyStorage::unneeded_files)
     }
 
     /// Deletes all data. The disk is blank afterwards.

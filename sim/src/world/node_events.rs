@@ -363,7 +363,10 @@ impl<R: Replica> World<'_, R> {
         self.disturb();
         if !initial {
             match self.hosts[node].disk.recover() {
-                Ok(()) => {}
+                Ok(()) => {
+                    let unneeded_files = &self.hosts[node].disk.unneeded_files();
+                    self.observers.observe(&Fact::Recovered { node: self.hosts[node].id, unneeded_files })?;
+                }
                 Err(StartFailure::Failed(failure)) => return self.on_disk_failure(node, failure),
                 Err(StartFailure::Refused { why, corrupted }) => {
                     return self.refuse_disk(node, why, corrupted);
