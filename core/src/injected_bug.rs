@@ -282,4 +282,18 @@ pub enum Bug {
     LateRefusalMeansLoss,
     /// Recovery does not delete the segments and snapshots that it has replaced.
     ReplacedFilesKept,
+    /// A leader adopts a candidate's term, and sends heartbeats in it before it steps down.
+    TermAdoptedBeforeStepDown,
+    /// A follower that has voted in a new term still acknowledges entries of the old leader.
+    CatchUpOutlivesVote,
+    /// A follower acknowledges its log in the answer to a heartbeat, without comparing the terms.
+    HeartbeatSkipsLogCheck,
+    /// A leader whose disk hangs commits nothing, while its heartbeats prevent an election.
+    CommitWaitsForLeadersDisk,
+    /// The answer of a follower that no longer needs a snapshot does not end the transfer.
+    SnapshotSentEndlessly,
+    /// A follower stores a part of a snapshot so that a restart takes it for the whole.
+    PartialSnapshotStored,
+    /// A leader lowers the next index of a follower that is still receiving a snapshot.
+    SnapshotReplyLowersNext,
 }

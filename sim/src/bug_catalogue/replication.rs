@@ -10,7 +10,7 @@ pub const BUGS: &[InjectedBug] = &[
         "commits_earlier_term",
         &[Bug::CommitsEarlierTerm],
         "a leader commits an entry of an earlier term by counting its replicas",
-        "Raft Figure 8; LogCabin#44, async-raft#106, PySyncObj#169",
+        "Raft Figure 8; LogCabin#44, async-raft#106, PySyncObj#169, nats-server#6944",
         &[P::CommitJustified],
         3,
     )
@@ -35,7 +35,7 @@ pub const BUGS: &[InjectedBug] = &[
         "ack_not_gated",
         &[Bug::AckNotGated],
         "a follower acknowledges entries before they are durable",
-        "tikv#994, yugabyte#32875, Jepsen NATS 2.12.1",
+        "tikv#994, yugabyte#32875, Jepsen NATS 2.12.1, cubefs#4070",
         &[P::PersistBeforeSend],
         2,
     ),
@@ -219,5 +219,29 @@ pub const BUGS: &[InjectedBug] = &[
     .shown_by(
         "injected/late-write-confirms-replacement",
         "the term must be durable, and the replaced entries and the new ones must be in two syncs that follow each other",
+    ),
+    bug(
+        "catch_up_outlives_vote",
+        &[Bug::CatchUpOutlivesVote],
+        "a follower that has voted in a new term still acknowledges entries of the old leader",
+        "nats-server#6072",
+        &[P::LeaderCompleteness, P::CommitJustified],
+        3,
+    ),
+    bug(
+        "heartbeat_skips_log_check",
+        &[Bug::HeartbeatSkipsLogCheck],
+        "a follower acknowledges its log in the answer to a heartbeat, without comparing the terms",
+        "apache/ratis#1519",
+        &[P::PersistBeforeSend, P::MatchSoundness],
+        3,
+    ),
+    bug(
+        "commit_waits_for_leaders_disk",
+        &[Bug::CommitWaitsForLeadersDisk],
+        "a leader whose disk hangs commits nothing, while its heartbeats prevent an election",
+        "hashicorp/raft#666",
+        &[P::Availability, P::Liveness],
+        3,
     ),
 ];

@@ -133,4 +133,28 @@ pub const BUGS: &[InjectedBug] = &[
         "injected/leader-with-compacted-log-sends-nothing",
         "a snapshot must cover the whole log when the leader changes",
     ),
+    bug(
+        "snapshot_sent_endlessly",
+        &[Bug::SnapshotSentEndlessly],
+        "the answer of a follower that no longer needs a snapshot does not end the transfer",
+        "rabbitmq/ra#641",
+        &[P::Liveness, P::Availability],
+        2,
+    ),
+    bug(
+        "partial_snapshot_stored",
+        &[Bug::PartialSnapshotStored],
+        "a follower stores a part of a snapshot so that a restart takes it for the whole",
+        "similar to NuRaft#590",
+        &[P::SnapshotMatchesLog],
+        2,
+    ),
+    bug(
+        "snapshot_reply_lowers_next",
+        &[Bug::SnapshotReplyLowersNext],
+        "a leader lowers the next index of a follower that is still receiving a snapshot",
+        "NuRaft#657",
+        &[P::Order],
+        2,
+    ),
 ];

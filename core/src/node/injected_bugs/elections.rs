@@ -44,6 +44,35 @@ impl<B: Bugs> Node<B> {
         Continue(())
     }
 
+    /// Before the rules for terms see a message: a leader adopts the term of a candidate, and still leads.
+    pub(super) fn lead_in_foreign_term(
+        &mut self,
+        now: Instant,
+        message: &Message,
+        effects: &mut Effects,
+    ) -> ControlFlow<()> {
+        if self.bugs.has(Bug::TermAdoptedBeforeStepDown)
+            && let (State::Leader(_), Body::RequestVote { transfer, .. }) = (&self.state, &message.body)
+            && self.hard_state.term < message.term
+            && (*transfer || !self.protects_leader_from(now, message.from))
+        {
+            self.write_hard_state(HardState { term: message.term, vote: None }, effects);
+            self.broadcast(now, effects);
+            return Break(());
+        }
+        Continue(())
+    }
+
+    /// Before the next step, such a leader steps down. Any other leader has an entry of its term.
+    pub(super) fn step_down_late(&mut self, now: Instant, effects: &mut Effects) {
+        if self.bugs.has(Bug::TermAdoptedBeforeStepDown)
+            && self.state.role() == Role::Leader
+            && self.log.last().term < self.hard_state.term
+        {
+            self.step_down(now, effects);
+        }
+    }
+
     /// Before a request for a vote, or the answer to one, is handled.
     pub(super) fn distort_vote_message(
         &mut self,
@@ -152,7 +181,7 @@ impl<B: Bugs> Node<B> {
         let is_new_configuration = before.configuration_index < self.configurations.latest_index();
         if is_new_configuration && self.state.role() == Role::Follower && bugs.has(Bug::VoteForgottenAtChange)
         {
-            self.hard_state.vote = None;
+            self.write_hard_state(HardState { vote: None, ..self.hard_state }, effects);
         }
         if let State::Leader(leadership) = &mut self.state
             && bugs.has(Bug::QuorumNotChecked)
@@ -169,7 +198,7 @@ impl<B: Bugs> Node<B> {
             }
             (State::Follower, _) => {}
             (_, State::Follower) if same_term && bugs.has(Bug::VoteForgottenAtStepDown) => {
-                self.hard_state = HardState { vote: None, ..self.hard_state };
+                self.write_hard_state(HardState { vote: None, ..self.hard_state }, effects);
             }
             (State::Leader(_), _) => {}
             (_, State::Leader(_)) if bugs.has(Bug::NoNoop) => self.take_back_noop(effects),

@@ -72,6 +72,7 @@ impl<B: Bugs> Node<B> {
     }
 
     pub(super) fn step_with_bugs(&mut self, now: Instant, input: Input, effects: &mut Effects) {
+        self.step_down_late(now, effects);
         let before = Before {
             state: self.state.clone(),
             hard_state: self.hard_state,
@@ -119,6 +120,8 @@ impl<B: Bugs> Node<B> {
         mut message: Message,
         effects: &mut Effects,
     ) -> ControlFlow<(), Input> {
+        self.lead_in_foreign_term(now, &message, effects)?;
+        self.continue_catch_up(now, &message, effects)?;
         self.distort_term(&mut message, effects)?;
         let term = self.hard_state.term;
         if !self.apply_term_rules(now, &message, effects) {

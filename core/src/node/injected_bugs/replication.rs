@@ -13,6 +13,28 @@ use alloc::vec::Vec;
 use core::ops::ControlFlow::{self, Break, Continue};
 
 impl<B: Bugs> Node<B> {
+    /// Before the rules for terms see a message: a voter that knows no new leader yet answers the old one in its term.
+    pub(super) fn continue_catch_up(
+        &mut self,
+        now: Instant,
+        message: &Message,
+        effects: &mut Effects,
+    ) -> ControlFlow<()> {
+        let own = self.hard_state.term;
+        if self.bugs.has(Bug::CatchUpOutlivesVote)
+            && matches!((&self.state, &message.body), (State::Follower, Body::AppendEntries { .. }))
+            && self.hard_state.vote.is_some()
+            && self.leader.is_none()
+            && (self.log.last().term..own).contains(&message.term)
+        {
+            self.hard_state.term = message.term;
+            self.on_current_message(now, message.clone(), effects);
+            (self.hard_state.term, self.leader) = (own, None);
+            return Break(());
+        }
+        Continue(())
+    }
+
     /// A follower gets entries.
     pub(super) fn distort_append(
         &mut self,
@@ -57,6 +79,12 @@ impl<B: Bugs> Node<B> {
         if in_range && ascends && !self.is_blank() && bugs.has(Bug::NoPrevTermCheck) {
             self.follow(now, from, effects);
             self.take_entries(from, append, effects);
+        } else if append.entries.is_empty()
+            && held.is_some_and(|held| held != append.prev.term)
+            && bugs.has(Bug::HeartbeatSkipsLogCheck)
+        {
+            self.follow(now, from, effects);
+            self.answer_heartbeat(from, append.round, append.prev.index, effects);
         } else {
             self.on_append_entries(now, from, append, effects);
         }
@@ -138,6 +166,9 @@ impl<B: Bugs> Node<B> {
         let Body::AppendReply { round, outcome } = &mut message.body else { return Continue(()) };
         match outcome {
             AppendOutcome::Accepted { matched } if *matched <= last => {
+                if bugs.has(Bug::CommitWaitsForLeadersDisk) {
+                    *matched = self.queue.durable_index().min(*matched);
+                }
                 let (round, outcome) = (*round, *outcome);
                 return self.distort_accepted_entries(now, from, round, outcome, effects);
             }

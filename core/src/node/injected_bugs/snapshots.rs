@@ -6,8 +6,8 @@ use crate::effect::{Effects, Event, HardState, Record};
 use crate::injected_bug::{Bug, Bugs};
 use crate::input::{Input, SnapshotCheck};
 use crate::message::{Body, Message, SnapshotChunk};
-use crate::snapshot::{EncodedState, StatePart};
-use crate::types::{Instant, LogIndex, NodeId};
+use crate::snapshot::{EncodedState, Snapshot, StatePart};
+use crate::types::{Instant, LogIndex, NodeId, WriteSeq};
 use alloc::vec::Vec;
 use core::ops::ControlFlow::{self, Break, Continue};
 
@@ -63,7 +63,7 @@ impl<B: Bugs> Node<B> {
         }
     }
 
-    /// A leader sends a part of a snapshot, or a follower with an empty disk answers a leader.
+    /// A leader sends a part of a snapshot, or a follower answers that it lacks a snapshot or a part of it.
     pub(super) fn distort_snapshot_message(
         &mut self,
         now: Instant,
@@ -72,6 +72,15 @@ impl<B: Bugs> Node<B> {
     ) -> ControlFlow<()> {
         match &mut message.body {
             Body::InstallSnapshot(chunk) => self.distort_chunk(now, message.from, chunk, effects),
+            Body::SnapshotReply { .. } if self.bugs.has(Bug::SnapshotReplyLowersNext) => {
+                if let State::Leader(leadership) = &mut self.state
+                    && let Some(follower) = leadership.follower_mut(message.from)
+                    && follower.is_receiving_snapshot()
+                {
+                    follower.next = follower.next.previous();
+                }
+                Continue(())
+            }
             Body::Blank { incarnation, .. } if self.bugs.has(Bug::WipedNodeAccepted) => {
                 let State::Leader(leadership) = &self.state else { return Continue(()) };
                 let mut followers = leadership.followers.iter();
@@ -122,6 +131,21 @@ impl<B: Bugs> Node<B> {
             return Break(());
         }
         let is_stale = last.index <= self.commit;
+        if is_stale && bugs.has(Bug::SnapshotSentEndlessly) && self.follow(now, from, effects) {
+            let SnapshotChunk { round, snapshot, .. } = *chunk;
+            let reply = Body::SnapshotReply { round, snapshot, received: 0, refusal: None };
+            self.send(from, WriteSeq::ZERO, reply, effects);
+            return Break(());
+        }
+        if bugs.has(Bug::PartialSnapshotStored)
+            && self.log.last().index < last.index
+            && chunk.offset == 0
+            && (1..chunk.snapshot.size).contains(&(chunk.bytes.len() as u64))
+            && let Some(bytes) = chunk.bytes.read()
+        {
+            let partial = Snapshot { last, membership: chunk.membership.clone(), data: bytes.into() };
+            self.queue.write_snapshot(partial, last.index, effects);
+        }
         if bugs.has(Bug::InstallsStaleSnapshot) || !is_stale && bugs.has(Bug::InstallDiscardsSuffix) {
             // As if this log held nothing of what the snapshot stands for.
             let log = core::mem::take(&mut self.log);
