@@ -305,7 +305,7 @@ impl Checkers {
 
     /// Drops the `verdict` of a checker that looks at disks, unless disks are visible.
     fn if_disks_are_visible(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
-        if self.visibility == Visibility::All { verdict } else { Ok(()) }
+        if self.visibility.includes_disks() { self.visibility.filter(verdict) } else { Ok(()) }
     }
 
     /// The nodes as the liveness checker may see them; `None` if only clients are visible.
@@ -434,11 +434,11 @@ impl Checkers {
         let node = observed.node(view.node);
         assert!(node.up, "{} took a step while it was down", view.node);
         leader_append_only::on_step(observed, view)?;
-        monotonicity::on_step(observed, view)?;
+        self.visibility.filter(monotonicity::on_step(observed, view))?;
         index_order::on_step(observed, view)?;
         if observed.becomes_leader(view) {
             election_safety::on_election(observed, view)?;
-            leader_quorum::on_election(observed, view)?;
+            self.visibility.filter(leader_quorum::on_election(observed, view))?;
             leader_completeness::on_election(observed, view)?;
             lease_exclusivity::on_election(observed, view, at)?;
         }

@@ -38,7 +38,7 @@ impl Checkers {
                     term,
                 ))?;
             }
-            Promise::Lead => leader_quorum::on_lead(&self.observed, from, term)?,
+            Promise::Lead => self.visibility.filter(leader_quorum::on_lead(&self.observed, from, term))?,
             Promise::Nothing => {}
         }
         Ok(())

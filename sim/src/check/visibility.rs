@@ -1,6 +1,7 @@
 //! How much of a run the checkers may see. Less than everything is for studies: which bugs are found, and how soon,
 //! with less information.
 
+use crate::property::{Property, Violation};
 use serde::Serialize;
 
 /// The part of a run that the checkers see.
@@ -10,11 +11,28 @@ pub enum Visibility {
     /// Nodes, messages, disks and clients.
     #[default]
     All,
+    /// Everything, but one property that reports the cause of a bug early is ignored, so that others can find its
+    /// consequences: `Monotonicity`, `PersistBeforeSend` or `LeaderQuorum`.
+    AllExcept(Property),
     /// All but disks: a vote that was sent before it was durable is found only by its consequences.
     Nodes,
     /// Only the operations of clients and their answers.
     Clients,
 }
 
-/// Every visibility, the widest first.
+impl Visibility {
+    pub(super) fn includes_disks(self) -> bool {
+        matches!(self, Self::All | Self::AllExcept(_))
+    }
+
+    /// Drops a violation of the ignored property.
+    pub(super) fn filter(self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        match verdict {
+            Err(violation) if self == Self::AllExcept(violation.property) => Ok(()),
+            verdict => verdict,
+        }
+    }
+}
+
+/// The visibilities that ignore no property, the widest first.
 pub const VISIBILITIES: [Visibility; 3] = [Visibility::All, Visibility::Nodes, Visibility::Clients];

@@ -148,8 +148,19 @@ impl BugSearch {
         self.run_with_visibility(Visibility::All, 0, seeds, interrupt)
     }
 
-    /// The same with checkers of any visibility. The first `clean` runs are known to find nothing: they are counted,
-    /// but not run.
+    /// The number of seeds until a run violates `property`; `None` if none of `seeds` does. Runs that end in another
+    /// way count as runs that found nothing.
+    pub fn seeds_until(&self, property: Property, visibility: Visibility, seeds: Range<u64>) -> Option<u64> {
+        let violates = |number: &u64| {
+            let (source, seed) = self.locate(&seeds, *number);
+            let end = self.check_seed(visibility, source, seed);
+            matches!(end, Some(SearchEnd::Violation { found, .. }) if found.property == property)
+        };
+        (0..self.runs(&seeds)).find(violates).map(|number| number / self.runs(&(0..1)) + 1)
+    }
+
+    /// As [`Self::run`], with checkers of any visibility. The first `clean` runs are known to find nothing: they are
+    /// counted, but not run.
     fn run_with_visibility(
         &self,
         visibility: Visibility,
