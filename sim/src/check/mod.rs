@@ -189,9 +189,7 @@ impl Checkers {
             Fact::Booted { node, hard_state, snapshot, log, initial } => {
                 self.on_boot(node, hard_state, snapshot, log, initial)
             }
-            Fact::Recovered { node, unneeded_files } => {
-                self.if_disks_are_visible(replaced_files::on_recovered(node, unneeded_files))
-            }
+            Fact::Recovered { node, unneeded_files } => self.on_recovered(node, unneeded_files),
             Fact::Crashed { node } => {
                 self.observed.crash(node);
                 self.requests.forget(node);
