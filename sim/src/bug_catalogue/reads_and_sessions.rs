@@ -98,11 +98,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::LeaseExclusivity],
         3,
     )
-    .formerly("promise_forgotten_at_restart")
-    .shown_by(
-        "injected/lease-grant-forgotten-at-restart",
-        "a voter must restart and receive a vote request while a lease relies on its grant",
-    ),
+    .formerly("promise_forgotten_at_restart"),
     bug(
         "lease_grant_forgotten_at_term",
         &[Bug::LeaseGrantForgottenAtTerm],
@@ -111,11 +107,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::LeaseExclusivity],
         3,
     )
-    .formerly("promise_forgotten_at_term")
-    .shown_by(
-        "injected/lease-grant-forgotten-at-higher-term",
-        "the one voter on whose grant a lease relies must learn of a higher term",
-    ),
+    .formerly("promise_forgotten_at_term"),
     bug(
         "stale_refusal_echoes_round",
         &[Bug::StaleRefusalEchoesRound],

@@ -39,9 +39,10 @@ impl Generator {
     /// One fault of a minority of the cluster, which has no learners.
     pub(super) fn lasting_fault(&mut self, cluster: &Cluster) -> Vec<Action> {
         let voters: Vec<u64> = (1..=cluster.nodes).collect();
-        match self.below(4) {
-            0 => self.hanging_disks(cluster, &voters),
-            1 => vec![Action::Crash(vec![Target::AMinority])],
+        match self.below(9) {
+            0..3 => self.hanging_disks(cluster, &voters),
+            3..6 => single_link(cluster.nodes),
+            6 => vec![Action::Crash(vec![Target::AMinority])],
             _ => self.partial_partition(&voters),
         }
     }
@@ -80,4 +81,11 @@ impl Generator {
         };
         (0..count).map(|_| hang()).collect()
     }
+}
+
+/// The largest minority loses all its links but one, between the first node and the last.
+fn single_link(nodes: u64) -> Vec<Action> {
+    let first = Action::Sever { between: vec![Target::Node(1)], and: (2..nodes).map(Target::Node).collect() };
+    let others = (2..=(nodes - 1) / 2).map(|node| Action::Isolate(Target::Node(node)));
+    std::iter::once(first).chain(others).collect()
 }

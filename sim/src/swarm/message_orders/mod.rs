@@ -4,11 +4,12 @@
 //! ever have it, because their latencies are short compared with the election timeout, and most of their steps are
 //! routine. Here a cluster is small, has few operations, and a message may take so long that it arrives before or after
 //! any other. Faults come in bursts, and in most scenarios leaders change only when the timeline says so. Such a run
-//! takes some hundred steps.
+//! takes some hundred steps. In a quarter of them everything happens around one change of leader.
 //!
 //! When the faults end, the latency returns to normal, so that liveness can be checked.
 
 mod timeline;
+mod leader_change;
 
 #[cfg(test)]
 mod tests;
@@ -26,9 +27,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. With five, they take
-/// about a fifth of the CPU time. More would find bugs in orders even sooner, but all others later: this number gives
-/// the shortest mean time over the injected bugs.
+/// about a third of the steps. More would find bugs in orders even sooner, but all others later.
 pub const PER_SWARM_SEED: u64 = 5;
+
+/// The number of clients in the few scenarios in which many operations overlap.
+const BUSY_CLIENTS: u32 = 4;
 
 /// The seeds that belong to these seeds of the swarm.
 pub fn seeds(of_swarm: &Range<u64>) -> Range<u64> {
@@ -45,6 +48,8 @@ enum Elections {
     AtTimeouts,
     /// When election timeouts pass. One fault lasts so long that a cluster which stands still is noticed.
     UnderLastingFault,
+    /// When a rival, which campaigns again and again, wins against a leader that is losing its links.
+    Contested,
 }
 
 /// The scenario of `seed`, valid and named `message-orders-<seed>`.
@@ -53,20 +58,27 @@ pub fn generate(seed: u64) -> Scenario {
     let elections = generator.of(&[
         (Elections::Scheduled, 6),
         (Elections::AtTimeouts, 4),
-        (Elections::UnderLastingFault, 1),
+        (Elections::UnderLastingFault, 2),
+        (Elections::Contested, 4),
     ]);
     let mut cluster = generator.small_cluster(elections);
     let duration = if elections == Elections::UnderLastingFault {
-        Span(30 * cluster.election_timeout_max.0)
+        Span(24 * cluster.election_timeout_max.0)
+    } else if elections == Elections::Contested {
+        leader_change::DURATION
     } else {
         Span::millis(generator.between(200, 1_000))
     };
     if 1 < cluster.nodes && generator.one_in(3) {
         cluster.initial = generator.diverged_logs(&cluster);
     }
-    let workload = generator.few_operations(&mut cluster, duration);
+    let workload = generator.few_operations(&mut cluster, duration, elections);
     let (timeline, loses_disk) = generator.small_timeline(&cluster, duration, elections);
-    let rules = if elections != Elections::UnderLastingFault && generator.one_in(2) {
+    let rules = if elections == Elections::Contested {
+        generator.late_copies()
+    } else if workload.clients == BUSY_CLIENTS && !generator.one_in(4) {
+        vec![copies(duration, Span::millis(generator.between(20, 200)))]
+    } else if elections != Elections::UnderLastingFault && generator.one_in(2) {
         vec![generator.exceptional_message(&cluster, duration)]
     } else {
         Vec::new()
@@ -90,6 +102,21 @@ pub fn generate(seed: u64) -> Scenario {
     scenario
 }
 
+/// Every message that is sent before this time arrives a second time, after `delay`.
+fn copies(before: Span, delay: Span) -> Rule {
+    Rule {
+        from: None,
+        to: None,
+        kind: None,
+        term: None,
+        with_entries: None,
+        nth: None,
+        after: None,
+        before: Some(before),
+        verdict: Verdict::Duplicate(delay),
+    }
+}
+
 impl Generator {
     fn small_cluster(&mut self, elections: Elections) -> Cluster {
         let (timeout, heartbeat, check_quorum) = match elections {
@@ -97,17 +124,23 @@ impl Generator {
             Elections::Scheduled => (3_000, self.of(&[(20, 1), (100, 2), (500, 1)]), self.one_in(4)),
             Elections::AtTimeouts => (120, self.of(&[(10, 1), (40, 2)]), !self.one_in(3)),
             Elections::UnderLastingFault => (60, 20, true),
+            Elections::Contested if self.one_in(2) => (120, self.of(&[(20, 1), (50, 2)]), true),
+            Elections::Contested => (3_000, self.of(&[(50, 1), (200, 1)]), false),
         };
         let nodes = if elections == Elections::UnderLastingFault {
             self.of(&[(3, 1), (5, 2)])
+        } else if elections == Elections::Contested {
+            3
         } else {
-            self.of(&[(3, 12), (2, 2), (4, 1), (5, 1)])
+            self.of(&[(3, 12), (2, 4), (4, 1), (5, 1)])
         };
+        let has_learner = matches!(elections, Elections::Scheduled | Elections::AtTimeouts) && self.one_in(5);
         let has_small_limits = self.one_in(4);
         let mut limit =
             |usual: u32| if has_small_limits { self.of(&[(usual, 1), (1, 1), (300, 2)]) } else { usual };
         Cluster {
             nodes,
+            learners: has_learner.then_some(nodes).into_iter().collect(),
             election_timeout_min: Span::millis(timeout),
             election_timeout_max: Span::millis(2 * timeout),
             heartbeat_interval: Span::millis(heartbeat),
@@ -117,7 +150,8 @@ impl Generator {
             max_uncommitted_bytes: limit(64 << 20),
             spares: self.of(&[(0, 2), (1, 2), (2, 1)]),
             pre_vote: self.one_in(2),
-            lease_drift: (check_quorum && !self.one_in(3)).then_some(Ppm::new(10_000)),
+            lease_drift: (check_quorum && (elections == Elections::Contested || !self.one_in(3)))
+                .then_some(Ppm::new(10_000)),
             max_batch_entries: self.of(&[(1, 3), (2, 1), (64, 1)]),
             max_inflight_messages: self.of(&[(64, 3), (1, 1), (2, 1)]),
             snapshot_interval: self.of(&[(1_000, 2), (1, 1), (2, 1), (4, 2)]),
@@ -127,13 +161,21 @@ impl Generator {
         }
     }
 
-    /// Two to eight operations on one key, of few clients.
-    fn few_operations(&mut self, cluster: &mut Cluster, duration: Span) -> Workload {
-        let clients = self.of(&[(1, 1), (2, 2), (3, 1)]);
-        let operations = self.between(2, 8);
+    /// Operations on one key, of few clients. In most scenarios there are two to eight.
+    fn few_operations(&mut self, cluster: &mut Cluster, duration: Span, elections: Elections) -> Workload {
+        let overlap = elections == Elections::Scheduled && self.one_in(6);
+        let clients = if overlap { BUSY_CLIENTS } else { self.of(&[(1, 1), (2, 2), (3, 1)]) };
+        let operations = match elections {
+            _ if overlap => 100,
+            // A cluster that stands still is noticed only if each voter gets a request.
+            Elections::UnderLastingFault => 12,
+            // The timeline has operations of its own.
+            Elections::Contested => 1,
+            Elections::Scheduled | Elections::AtTimeouts => self.between(2, 8),
+        };
         let pause = Span(duration.0 * u64::from(clients) / operations);
         let mut reads = BTreeMap::from([(ReadModeName::Leader, 2)]);
-        if self.one_in(3) {
+        if overlap || self.one_in(3) {
             reads.insert(ReadModeName::Follower, 4);
         }
         if cluster.lease_drift.is_some() {

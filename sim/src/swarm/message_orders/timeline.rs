@@ -25,15 +25,12 @@ impl Generator {
         duration: Span,
         elections: Elections,
     ) -> (Vec<TimelineEvent>, bool) {
-        let mut bursts = Bursts { events: Vec::new(), duration };
-        if elections == Elections::UnderLastingFault {
-            let at = Span(self.below(8) * cluster.election_timeout_max.0 / 2);
-            let mut actions = self.lasting_fault(cluster);
-            if self.one_in(2) {
-                actions.push(Action::TransferLeadership(self.any_node(cluster)));
-            }
-            return (actions.into_iter().map(|action| TimelineEvent { at, action }).collect(), false);
+        match elections {
+            Elections::UnderLastingFault => return (self.lasting_fault_timeline(cluster), false),
+            Elections::Contested => return self.leader_change(cluster),
+            Elections::Scheduled | Elections::AtTimeouts => {}
         }
+        let mut bursts = Bursts { events: Vec::new(), duration };
         let slowest = Span::millis(self.of(&[(5, 2), (20, 3), (50, 3), (150, 2)]));
         let any_order = Distribution::Uniform { min: Span::micros(100), max: slowest };
         bursts.add(Span::ZERO, Action::Latency(any_order));
@@ -58,6 +55,9 @@ impl Generator {
             let (at, request) = (self.moment(&bursts), self.operator_request(cluster));
             bursts.add(at, request);
         }
+        if !cluster.learners.is_empty() || self.one_in(5) {
+            self.interrupted_change(&mut bursts, cluster, slowest);
+        }
         let mut loses_disk = false;
         for _ in 0..self.of(&[(0, 1), (1, 2), (2, 2), (3, 1)]) {
             let start = self.moment(&bursts);
@@ -71,6 +71,38 @@ impl Generator {
         }
         bursts.events.sort_by_key(|event| event.at);
         (bursts.events, loses_disk)
+    }
+
+    /// A lasting fault. It often hits the leader, or the node that is to lead next: a cluster hardly depends on a
+    /// minority of followers.
+    fn lasting_fault_timeline(&mut self, cluster: &Cluster) -> Vec<TimelineEvent> {
+        let at = Span(self.between(2, 8) * cluster.election_timeout_max.0 / 2);
+        let mut actions = self.lasting_fault(cluster);
+        let hit = match actions.first() {
+            Some(Action::SlowDisk { node, .. }) => Some(*node),
+            Some(Action::Sever { between, .. }) => between.first().copied(),
+            _ => None,
+        };
+        // At this time no other node has campaigned yet, and no lease grant of the start is left.
+        let campaign =
+            |node| TimelineEvent { at: cluster.election_timeout_min, action: Action::Campaign(node) };
+        let campaign = hit.filter(|_| !self.one_in(4)).map(campaign);
+        if campaign.is_none() {
+            actions.push(Action::TransferLeadership(hit.unwrap_or_else(|| self.any_node(cluster))));
+        }
+        campaign.into_iter().chain(actions.into_iter().map(|action| TimelineEvent { at, action })).collect()
+    }
+
+    /// A change of the membership, and a crash of all nodes while only some of them know of it.
+    fn interrupted_change(&mut self, bursts: &mut Bursts, cluster: &Cluster, latency: Span) {
+        let add: Vec<Target> = cluster.learners.iter().copied().map(Target::Node).collect();
+        let remove = if add.is_empty() || self.one_in(3) { vec![Target::Leader] } else { Vec::new() };
+        let change = Action::ChangeMembership { add, learn: Vec::new(), remove, node: Some(Target::Leader) };
+        let at = self.between(bursts.duration.0 / 2_000_000, bursts.duration.0 / 1_000_000 - 60);
+        bursts.add(Span::millis(at), change);
+        let crash = at + 2 + self.below(latency.0 / 4_000_000);
+        bursts.add(Span::millis(crash), Action::Crash(vec![Target::All]));
+        bursts.add(Span::millis(crash + 20), Action::Restart(vec![Target::All]));
     }
 
     fn moment(&mut self, bursts: &Bursts) -> Span {
@@ -112,18 +144,23 @@ impl Generator {
 
     /// A transfer of leadership, or a change of the membership that is requested from the leader once, or until it is
     /// done.
-    fn operator_request(&mut self, cluster: &Cluster) -> Action {
+    pub(super) fn operator_request(&mut self, cluster: &Cluster) -> Action {
         let node = self.any_node(cluster);
         let spare = (0 < cluster.spares).then(|| cluster.nodes + self.between(1, cluster.spares));
         let add: Vec<Target> = spare.map(Target::Node).into_iter().collect();
         let from = self.of(&[(None, 1), (Some(Target::Leader), 3), (Some(node), 1)]);
         let change = |add, learn, remove| Action::ChangeMembership { add, learn, remove, node: from };
-        match self.below(10) {
+        match self.below(12) {
             0..3 => Action::TransferLeadership(node),
             3 => Action::StepDown {},
             4 | 5 if spare.is_some() => change(add, Vec::new(), Vec::new()),
             6 | 7 if spare.is_some() => change(add, Vec::new(), vec![node]),
             8 => change(Vec::new(), vec![node], Vec::new()),
+            // Two voters at once need a joint configuration, and no new node has to catch up before.
+            9 | 10 if 2 < cluster.nodes => {
+                let first = self.between(1, cluster.nodes);
+                change(Vec::new(), vec![Target::Node(first)], vec![Target::Node(first % cluster.nodes + 1)])
+            }
             _ => change(Vec::new(), Vec::new(), vec![node]),
         }
     }
