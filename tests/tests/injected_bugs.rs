@@ -3,12 +3,13 @@
 
 use Property as P;
 use seaworthy_sim::bug_catalogue::{self, InjectedBug};
+use seaworthy_sim::check::Visibility;
 use seaworthy_sim::injected_bug_search::{BugSearch, MAX_STEPS, SearchEnd, SearchResult, run_bounded};
 use seaworthy_sim::property::Property;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::run;
 use seaworthy_sim::swarm::{self, message_orders};
-use seaworthy_tests::{expected_violation, scenario, topic};
+use seaworthy_tests::{expected_violation, root, scenario, topic};
 use std::sync::atomic::AtomicBool;
 
 /// Seeds within which random scenarios must find every bug, unless it has a scenario of its own. Most need fewer than
@@ -120,7 +121,7 @@ fn every_scenario_with_a_bug_violates_its_property_only_because_of_the_bug() {
     }
 }
 
-/// Schedules that random runs hardly ever draw. Each holds, and finds this bug.
+/// Schedules whose like few random runs draw. Each holds, and finds this bug with every seed.
 #[test]
 fn rare_schedules_find_the_bugs_that_they_are_made_for() {
     let schedules = [
@@ -142,6 +143,42 @@ fn rare_schedules_find_the_bugs_that_they_are_made_for() {
             assert!(found.as_ref().is_some_and(|found| found.0 == property), "{name} with {bug}: {found:?}");
         }
     }
+}
+
+/// Each row of `docs/recent-bugs.md`. With `SEARCHES=15` it also demands a median of at most 20 seeds, which a single
+/// search cannot judge. `--nocapture` shows the medians.
+#[test]
+fn recent_bugs_are_found_by_their_properties() {
+    let searches: u64 = std::env::var("SEARCHES").map_or(1, |number| number.parse().expect("a number"));
+    let most_seeds = if searches == 1 { 200 } else { 20 };
+    let property = |name: &str| {
+        let name = name.replace('_', "");
+        let found = PROPERTIES.into_iter().find(|it| format!("{it:?}").eq_ignore_ascii_case(&name));
+        found.unwrap_or_else(|| panic!("there is no property {name}"))
+    };
+    let text = std::fs::read_to_string(root().join("docs/recent-bugs.md")).expect("the document exists");
+    let rows: Vec<&str> = text.lines().filter(|line| line.contains(" | `")).collect();
+    assert!(20 <= rows.len(), "the document has a table of bugs");
+    let mut late = Vec::new();
+    for row in rows {
+        let cells: Vec<&str> = row.split(" | ").map(|cell| cell.trim_matches('`')).collect();
+        let [_, bug, expected, ignored, scenario, _] = cells[..] else { panic!("not six cells: {row}") };
+        let visibility =
+            if ignored == "–" { Visibility::All } else { Visibility::AllExcept(property(ignored)) };
+        let search = match scenario {
+            "–" => BugSearch::in_swarm(find(bug)),
+            name => BugSearch::in_scenario(find(bug), name).expect("the scenario is bundled"),
+        };
+        let seeds_from =
+            |first| search.seeds_until(property(expected), visibility, first..first + most_seeds);
+        let mut seeds: Vec<u64> = (0..searches).filter_map(|number| seeds_from(1_000 * number)).collect();
+        seeds.sort_unstable();
+        // The searches that found nothing would come last.
+        let median = seeds.get(searches as usize / 2);
+        println!("{bug}: median {median:?} of {seeds:?}");
+        late.extend(median.is_none().then_some(bug));
+    }
+    assert!(late.is_empty(), "these need more than {most_seeds} seeds in the median: {late:?}");
 }
 
 /// An injected bug that a property is the first to find.

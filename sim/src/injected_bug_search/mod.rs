@@ -90,7 +90,15 @@ impl BugSearch {
     /// If there is no such scenario.
     pub fn in_default_source(bug: &'static InjectedBug) -> Result<Self, SourceError> {
         let Some(directed) = bug.directed else { return Ok(Self::in_swarm(bug)) };
-        Ok(Self { bug, scenarios: Scenarios::Fixed(Source::bundled(directed.scenario)?) })
+        Self::in_scenario(bug, directed.scenario)
+    }
+
+    /// Searches in the bundled scenario with this name.
+    ///
+    /// # Errors
+    /// If there is no such scenario.
+    pub fn in_scenario(bug: &'static InjectedBug, name: &str) -> Result<Self, SourceError> {
+        Ok(Self { bug, scenarios: Scenarios::Fixed(Source::bundled(name)?) })
     }
 
     /// The bug to search for.
