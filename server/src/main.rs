@@ -4,6 +4,11 @@
 
 mod cli;
 
+/// A request allocates dozens of small blocks, and other threads free many of them. The allocator of glibc needs a fifth of
+/// the leader's time for that.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> std::process::ExitCode {
     cli::main()
 }
