@@ -221,6 +221,7 @@
 extern crate alloc;
 
 pub mod types;
+mod byte_string;
 pub mod message;
 pub mod input;
 pub mod effect;

@@ -1,10 +1,9 @@
 //! The basic types of the protocol: ids, log positions, points in time. All are plain integers.
 
-use alloc::sync::Arc;
-use core::borrow::Borrow;
+pub use crate::byte_string::Bytes;
 use core::fmt;
 use core::num::NonZeroU64;
-use core::ops::{Add, Deref, Sub};
+use core::ops::{Add, Sub};
 use core::time::Duration;
 
 /// The id of a node, from 1. A server that lost its disk must return under a new id.
@@ -181,68 +180,5 @@ impl Sub<Duration> for Instant {
 impl fmt::Debug for Instant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", Duration::from_nanos(self.0))
-    }
-}
-
-/// An immutable byte string, cheap to clone: entry payloads, keys and values. Ordered bytewise.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Bytes(Arc<[u8]>);
-
-impl Bytes {
-    /// The bytes of `slice`, copied once.
-    pub fn new(slice: &[u8]) -> Self {
-        Self(Arc::from(slice))
-    }
-}
-
-#[cfg(feature = "serde")]
-impl serde::Serialize for Bytes {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_bytes(self)
-    }
-}
-
-#[cfg(feature = "serde")]
-impl<'de> serde::Deserialize<'de> for Bytes {
-    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        alloc::vec::Vec::<u8>::deserialize(deserializer).map(Self::from)
-    }
-}
-
-impl Default for Bytes {
-    fn default() -> Self {
-        Self::new(&[])
-    }
-}
-
-impl Deref for Bytes {
-    type Target = [u8];
-
-    fn deref(&self) -> &[u8] {
-        &self.0
-    }
-}
-
-impl Borrow<[u8]> for Bytes {
-    fn borrow(&self) -> &[u8] {
-        &self.0
-    }
-}
-
-impl From<&str> for Bytes {
-    fn from(text: &str) -> Self {
-        Self::new(text.as_bytes())
-    }
-}
-
-impl From<alloc::vec::Vec<u8>> for Bytes {
-    fn from(bytes: alloc::vec::Vec<u8>) -> Self {
-        Self(Arc::from(bytes))
-    }
-}
-
-impl fmt::Debug for Bytes {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "\"{}\"", self.0.escape_ascii())
     }
 }

@@ -119,7 +119,13 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
 
     /// The smallest key with its value.
     pub fn first(&self) -> Option<(&K, &V)> {
-        self.iter().next()
+        let mut node = self.root.as_deref()?;
+        loop {
+            match node {
+                Node::Branch(children) => node = &children[0].1,
+                Node::Leaf(entries) => return entries.first().map(|(key, value)| (key, value)),
+            }
+        }
     }
 
     /// The entries, by ascending key.
@@ -193,6 +199,9 @@ fn insert_item<K, T>(items: &mut Vec<(K, T)>, position: usize, item: (K, T)) -> 
         Some(position) => rest.insert(position, item),
         None => items.insert(position, item),
     }
+    // If keys arrive in nearly ascending order, the first half never grows again, so it moves to a smaller block.
+    // An allocator may ignore `shrink_to_fit`.
+    *items = items.split_off(0);
     Some(rest)
 }
 
