@@ -13,6 +13,11 @@ use crc::{CRC_32_ISCSI, Crc, Table};
 /// With the small lookup table: records are small, and the large table would displace other data from the cache.
 static CRC: Crc<u32, Table<1>> = Crc::<u32, Table<1>>::new(&CRC_32_ISCSI);
 
+/// The same checksum, several times as fast for bodies of at least [`LARGE_BODY`] bytes.
+static LARGE_CRC: Crc<u32, Table<16>> = Crc::<u32, Table<16>>::new(&CRC_32_ISCSI);
+
+const LARGE_BODY: usize = 128;
+
 const MAGIC: [u8; 8] = *b"seaworth";
 
 /// The length of a segment's header in bytes.
@@ -58,7 +63,7 @@ impl Header {
     }
 
     /// Decodes the header of segment `number`, which must belong to `identity`.
-    fn decode(bytes: &[u8], number: u64, identity: Identity) -> Result<Self, RecoveryError> {
+    pub(super) fn decode(bytes: &[u8], number: u64, identity: Identity) -> Result<Self, RecoveryError> {
         let file = File::Segment(number);
         let damaged = RecoveryError::DamagedHeader { file };
         let shortened = RecoveryError::Shortened { file, length: bytes.len() as u64 };
@@ -162,9 +167,16 @@ impl RecordHeader {
 /// Whether `body` is undamaged.
 fn is_whole(header: &RecordHeader, body: &[u8]) -> bool {
     match RecordKind::of(header.kind) {
-        Some(RecordKind::Filler) => header.body_checksum == 0 && body.iter().all(|byte| *byte == 0),
-        _ => header.body_checksum == CRC.checksum(body),
+        // Without an early exit the compiler checks many bytes at once.
+        Some(RecordKind::Filler) => {
+            header.body_checksum == 0 && body.iter().fold(0, |bits, byte| bits | byte) == 0
+        }
+        _ => header.body_checksum == body_checksum(body),
     }
+}
+
+fn body_checksum(body: &[u8]) -> u32 {
+    if body.len() < LARGE_BODY { CRC.checksum(body) } else { LARGE_CRC.checksum(body) }
 }
 
 fn seeded(seed: [u8; 4], bytes: &[u8]) -> u32 {
@@ -299,7 +311,7 @@ impl Tail {
         self.bytes.extend([0; RECORD_HEADER_SIZE]);
         encode(&mut self.bytes);
         let body = &self.bytes[start + RECORD_HEADER_SIZE..];
-        let header = self.next_header(kind, body.len() as u64, CRC.checksum(body));
+        let header = self.next_header(kind, body.len() as u64, body_checksum(body));
         self.bytes[start..start + RECORD_HEADER_SIZE].copy_from_slice(&header);
     }
 

@@ -67,6 +67,11 @@ type Cursor<'a> = Peekable<Enumerate<Chars<'a>>>;
 
 /// The words of `line`.
 pub(super) fn split(line: &str) -> Result<Vec<Word>, QuoteError> {
+    // Most lines have no quotes, and their words can be copied as a whole.
+    if !line.contains('"') && !line.contains('\'') {
+        let bare = |word: &str| Word { bytes: word.into(), quoted: false, colon: word.find(':') };
+        return Ok(line.split_ascii_whitespace().map(bare).collect());
+    }
     let mut words = Vec::new();
     let mut cursor: Cursor<'_> = line.chars().enumerate().peekable();
     loop {
@@ -145,7 +150,7 @@ fn is_plain(byte: u8) -> bool {
 }
 
 fn write_plain(f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-    bytes.iter().try_for_each(|byte| f.write_char(char::from(*byte)))
+    f.write_str(str::from_utf8(bytes).expect("plain bytes are ASCII"))
 }
 
 fn write_quoted(f: &mut fmt::Formatter<'_>, bytes: &[u8], escape_colons: bool) -> fmt::Result {
