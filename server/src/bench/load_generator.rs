@@ -1,12 +1,14 @@
 //! The clients of the benchmark: each sends its next operation when the previous one is answered.
 
 use super::OperationKind;
+use super::latencies::Latencies;
 use crate::client::Client;
 use crate::grpc::Endpoints;
 use crate::randomness;
+use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::kv::Command;
 use seaworthy_core::types::Bytes;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
@@ -27,6 +29,9 @@ const VALUE: [u8; 100] = [b'v'; 100];
 /// Before each measurement, the clients run for a fraction of its duration without being measured: one part in this
 /// many.
 const WARM_UP_PARTS: u32 = 4;
+
+/// The longest time for which they do so.
+const WARM_UP_MAX: Duration = Duration::from_secs(1);
 
 /// One client.
 pub(super) enum Worker {
@@ -68,47 +73,45 @@ pub(super) async fn fill(workers: &mut Vec<Worker>, keys: u64) -> Result<(), Str
 }
 
 /// Runs this number of clients concurrently, on random ones of this number of keys. Without a `kind`, half of the
-/// operations are writes. Returns the latency of each operation that ended within `duration`, and when it ended.
+/// operations are writes. Returns the latencies of the operations that ended within `duration`.
 pub(super) async fn run(
     workers: &mut Vec<Worker>,
     clients: usize,
     kind: Option<OperationKind>,
     keys: u64,
     duration: Duration,
-) -> Result<Vec<(Duration, Instant)>, String> {
+) -> Result<Latencies, String> {
+    let latencies = Arc::new(Mutex::new(Latencies::default()));
     let ready = Arc::new(Barrier::new(clients));
     let mut tasks = JoinSet::new();
     for mut worker in workers.drain(..clients) {
-        let ready = Arc::clone(&ready);
+        let (ready, latencies) = (Arc::clone(&ready), Arc::clone(&latencies));
         tasks.spawn(async move {
             let random = randomness::random_below;
             let any_kind = || [OperationKind::Write, OperationKind::Read][random(2) as usize];
             // The first operation opens a session and finds the leader.
             worker.run_operation(kind.unwrap_or_else(any_kind), random(keys)).await?;
             ready.wait().await;
-            let from = Instant::now() + duration / WARM_UP_PARTS;
+            let from = Instant::now() + WARM_UP_MAX.min(duration / WARM_UP_PARTS);
             let until = from + duration;
-            let mut latencies = Vec::new();
             loop {
                 let begun = Instant::now();
                 worker.run_operation(kind.unwrap_or_else(any_kind), random(keys)).await?;
+                let mut latencies = lock_unpoisoned(&latencies);
                 let ended = Instant::now();
                 if until <= ended {
-                    return Ok::<_, String>((worker, latencies));
+                    return Ok::<_, String>(worker);
                 }
                 if from <= ended {
-                    latencies.push((ended - begun, ended));
+                    latencies.record(begun, ended);
                 }
             }
         });
     }
-    let mut all = Vec::new();
     while let Some(ended) = tasks.join_next().await {
-        let (worker, latencies) = ended.expect("no client panics")?;
-        workers.push(worker);
-        all.extend(latencies);
+        workers.push(ended.expect("no client panics")?);
     }
-    Ok(all)
+    Ok(std::mem::take(&mut *lock_unpoisoned(&latencies)))
 }
 
 impl Worker {

@@ -3,13 +3,12 @@
 
 use super::load_generator::{self, Worker};
 use super::{BenchError, per_second, unavailable};
-use crate::percentile::percentile;
 use crate::processes::{LaunchOptions, NODES, ServerProcesses};
 use seaworthy_core::types::{EntryId, NodeId, Term};
 use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::Duration;
-use tokio::time::{self, Instant};
+use tokio::time;
 
 /// How often the servers are asked for their status.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -48,23 +47,19 @@ pub(super) async fn run<C: Fn(&LaunchOptions) -> Command>(
     let clients = workers.len();
     let load = load_generator::run(workers, clients, None, keys, duration);
     let watch = watch(processes, &mut terms, &mut snapshots);
-    let ended = tokio::select! {
+    let latencies = tokio::select! {
         ended = load => ended.map_err(|reason| unavailable("filled", reason))?,
         never = watch => never,
     };
-    let mut ends: Vec<Instant> = ended.iter().map(|(_, end)| *end).collect();
-    ends.sort_unstable();
-    let mut latencies: Vec<Duration> = ended.into_iter().map(|(latency, _)| latency).collect();
-    latencies.sort_unstable();
-    let nth = |percent| percentile(&latencies, percent).unwrap_or(duration);
+    let nth = |percent| latencies.percentile(percent).unwrap_or(duration);
     let memory = processes.memory();
     let (first, last) = (terms.first().map_or(0, |term| term.0), terms.last().map_or(0, |term| term.0));
     Ok(MixedLoad {
         keys,
-        per_second: per_second(latencies.len(), duration),
+        per_second: per_second(latencies.count(), duration),
         median: nth(50),
         p99: nth(99),
-        longest_pause: ends.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(duration),
+        longest_pause: latencies.longest_pause().unwrap_or(duration),
         terms: last - first,
         // Each server had one at the beginning.
         snapshots: snapshots.len().saturating_sub(NODES.len()),

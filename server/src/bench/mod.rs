@@ -6,6 +6,7 @@
 //! an empty gRPC call. `load_generator` has the clients, `hardware_baseline` these two measurements.
 
 mod hardware_baseline;
+mod latencies;
 mod load_generator;
 mod long_mixed_load;
 
@@ -28,6 +29,10 @@ const KEYS: u64 = 10_000;
 
 /// Number of connections that the clients of a cluster share.
 const CONNECTIONS: usize = 8;
+
+/// Long timeouts: on a busy machine the benchmark reports bad results instead of failing.
+const SETTINGS: Settings =
+    Settings { operation_timeout: Duration::from_secs(60), attempt_timeout: Duration::from_secs(5) };
 
 /// The name of the cluster that is filled before it is measured.
 const FILLED: &str = "filled";
@@ -145,7 +150,7 @@ pub async fn bench(
             ServerProcesses::launch(&command, root.path(), BTreeMap::new(), NetworkKind::Direct).await?;
         let endpoints: Vec<_> =
             (0..CONNECTIONS).map(|_| Endpoints::new(processes.addresses(), None)).collect();
-        let client = |endpoints: &Endpoints| Client::new(endpoints.clone(), Settings::default());
+        let client = |endpoints: &Endpoints| Client::new(endpoints.clone(), SETTINGS);
         let clients = endpoints.iter().cycle().map(client).map(Worker::Seaworthy).take(workers);
         clusters.push(MeasuredCluster::new(&name, clients.collect(), &plan.clients));
         running_clusters.push((processes, root));
@@ -206,11 +211,9 @@ impl MeasuredCluster {
         let (kind, clients, samples) = &mut self.samples[position];
         let clients = *clients as usize;
         let ended = load_generator::run(&mut self.workers, clients, Some(*kind), self.keys, duration).await;
-        let ended = ended.map_err(|reason| unavailable(&self.name, reason))?;
-        let mut latencies: Vec<Duration> = ended.into_iter().map(|(latency, _)| latency).collect();
-        latencies.sort_unstable();
-        let per_second = per_second(latencies.len(), duration);
-        let nth = |percent| percentile(&latencies, percent).unwrap_or(duration);
+        let latencies = ended.map_err(|reason| unavailable(&self.name, reason))?;
+        let per_second = per_second(latencies.count(), duration);
+        let nth = |percent| latencies.percentile(percent).unwrap_or(duration);
         samples.push(Sample { per_second, median: nth(50), p99: nth(99) });
         Ok(())
     }
