@@ -5,10 +5,11 @@
 //! of its effects. The driver does it beside the steps, on another thread for example, and returns the result as an
 //! input. It may take any time, and a crash may lose it.
 //!
-//! A driver with a disk also writes an encoded state there: see [`FinishedWork::snapshot_file`].
+//! A driver with a disk also writes an encoded state there: see [`BackgroundWork::run_with_disk`].
 
+use crate::injected_bug::NoBugs;
 use crate::input::SnapshotCheck;
-use crate::journal::File;
+use crate::journal::{DiskOperation, File, write_snapshot_file, write_snapshot_pieces};
 use crate::kv::state_machine::StateMachine;
 use crate::message::{Entry, SnapshotId};
 use crate::snapshot::{EncodedState, ReceivedSnapshot, Snapshot, StateSource};
@@ -16,6 +17,7 @@ use crate::types::LogIndex;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use xxhash_rust::xxh3::Xxh3Default;
 
 /// Work that a driver does beside the steps.
 #[derive(Clone, Debug)]
@@ -46,6 +48,24 @@ pub struct FinishedWork {
 pub(crate) enum WorkResult {
     Encoded { index: LogIndex, data: EncodedState },
     Decoded { id: SnapshotId, check: SnapshotCheck, state: Option<Box<StateMachine>> },
+}
+
+/// The disk to which background work writes snapshots.
+pub trait SnapshotDisk {
+    /// A failure of the disk.
+    type Error;
+
+    /// Carries out one operation.
+    ///
+    /// # Errors
+    /// The disk has failed.
+    fn perform(&mut self, operation: DiskOperation) -> Result<(), Self::Error>;
+
+    /// Opens a file to read the state in it.
+    ///
+    /// # Errors
+    /// The disk has failed.
+    fn open(&self, file: File) -> Result<Arc<dyn StateSource>, Self::Error>;
 }
 
 impl BackgroundWork {
@@ -79,7 +99,7 @@ impl BackgroundWork {
         };
         let (result, file) = match self.0 {
             Work::Encode { index, state, file } => {
-                let data = state.encode_in_pieces(&mut pause)?;
+                let data = state.encode_in_pieces().take_while(|_| pause()).collect::<Vec<_>>().concat();
                 (WorkResult::Encoded { index, data: data.into() }, file)
             }
             Work::Decode { snapshot, file } => {
@@ -98,19 +118,62 @@ impl BackgroundWork {
         };
         (!cancelled).then_some(FinishedWork { result, file })
     }
+
+    /// As [`run`](Self::run), and also makes the state durable in its [file](FinishedWork::snapshot_file). The node's own
+    /// state is written while it is encoded, so that its bytes are never in memory as a whole.
+    ///
+    /// # Errors
+    /// The disk has failed.
+    pub fn run_with_disk<D: SnapshotDisk>(
+        self,
+        disk: &mut D,
+        mut go_on: impl FnMut() -> bool,
+    ) -> Result<Option<FinishedWork>, D::Error> {
+        let Work::Encode { index, state, file: number } = self.0 else {
+            let Some(mut finished) = self.run(&mut go_on) else { return Ok(None) };
+            let Some((file, state)) = finished.snapshot_file() else { return Ok(Some(finished)) };
+            let source = store(disk, file, write_snapshot_file(file, state, NoBugs), go_on)?;
+            let Some(source) = source else { return Ok(None) };
+            finished.stored(source);
+            return Ok(Some(finished));
+        };
+        let (mut size, mut hasher) = (0, Xxh3Default::new());
+        let pieces = state.encode_in_pieces().inspect(|piece| {
+            size += piece.len() as u64;
+            hasher.update(piece);
+        });
+        let file = File::Snapshot { index: index.0, number };
+        let source = store(disk, file, write_snapshot_pieces(file, pieces, NoBugs), go_on)?;
+        let data =
+            source.map(|source| EncodedState::in_file(number, size, hasher.digest()).read_from(source));
+        Ok(data.map(|data| FinishedWork { result: WorkResult::Encoded { index, data }, file: number }))
+    }
+}
+
+/// Writes a file and opens it. `None` if the work is cancelled.
+fn store<D: SnapshotDisk>(
+    disk: &mut D,
+    file: File,
+    operations: impl Iterator<Item = DiskOperation>,
+    mut go_on: impl FnMut() -> bool,
+) -> Result<Option<Arc<dyn StateSource>>, D::Error> {
+    for operation in operations {
+        disk.perform(operation)?;
+        if !go_on() {
+            return Ok(None);
+        }
+    }
+    disk.open(file).map(Some)
 }
 
 fn decode(
     received: ReceivedSnapshot,
     go_on: &mut dyn FnMut() -> bool,
 ) -> (SnapshotCheck, Option<Box<StateMachine>>) {
-    let Some((snapshot, bytes)) = received.join().and_then(|snapshot| {
-        let bytes = snapshot.data.read()?;
-        Some((snapshot, bytes))
-    }) else {
-        return (SnapshotCheck::Damaged, None);
-    };
-    match StateMachine::decode_in_pieces(&bytes, go_on) {
+    let Some(snapshot) = received.join() else { return (SnapshotCheck::Damaged, None) };
+    let pieces = snapshot.data.parts().map_while(|part| part.read());
+    let decoded = StateMachine::decode_in_pieces(&mut pieces.take_while(|_| go_on()));
+    match decoded {
         Ok(state) => (SnapshotCheck::Usable(Box::new(snapshot)), Some(Box::new(state))),
         Err(_) => (SnapshotCheck::Unreadable, None),
     }
@@ -118,7 +181,7 @@ fn decode(
 
 impl FinishedWork {
     /// A state that the node may make its snapshot, and the file for it. A driver with a disk makes it durable there
-    /// before it gives the node this result, see [`write_snapshot_file`](crate::journal::write_snapshot_file), and calls
+    /// before it gives the node this result, see [`write_snapshot_file`], and calls
     /// [`stored`](Self::stored). Otherwise the state goes through the write queue, which it holds up if it is large.
     pub fn snapshot_file(&self) -> Option<(File, &EncodedState)> {
         let (index, data) = match &self.result {
@@ -146,6 +209,82 @@ impl FinishedWork {
         match &self.result {
             WorkResult::Encoded { data, .. } => data.size(),
             WorkResult::Decoded { id, .. } => id.size,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kv::Command;
+    use crate::kv::state_machine::{Operation, Request};
+    use crate::types::SessionId;
+    use alloc::vec;
+
+    /// One file, of which only the synced bytes can be read.
+    #[derive(Default)]
+    struct Disk {
+        bytes: Vec<u8>,
+        synced: usize,
+        has_name: bool,
+    }
+
+    impl SnapshotDisk for Disk {
+        type Error = ();
+
+        fn perform(&mut self, operation: DiskOperation) -> Result<(), ()> {
+            match operation {
+                DiskOperation::Write { offset, bytes, .. } => {
+                    assert_eq!(offset, self.bytes.len() as u64);
+                    assert!(bytes.len() < 500_000, "the state is written in pieces");
+                    self.bytes.extend(bytes.into_vec());
+                }
+                DiskOperation::Sync(_) => self.synced = self.bytes.len(),
+                other => self.has_name = other == DiskOperation::SyncDirectory,
+            }
+            Ok(())
+        }
+
+        fn open(&self, _: File) -> Result<Arc<dyn StateSource>, ()> {
+            if self.has_name { Ok(Arc::new(self.bytes[..self.synced].to_vec())) } else { Err(()) }
+        }
+    }
+
+    fn state(keys: u8, value_length: usize) -> StateMachine {
+        let set = |key| Command::Set { key: vec![key].into(), value: vec![key; value_length].into() };
+        let operations = [Operation::Register].into_iter().chain((0..keys).map(set).map(Operation::Command));
+        let mut state = StateMachine::default();
+        for (sequence, operation) in (1..).zip(operations) {
+            state.apply(LogIndex(sequence), &Request { session: SessionId(1), sequence, operation }.encode());
+        }
+        state
+    }
+
+    #[test]
+    fn a_state_that_is_written_while_it_is_encoded_is_whole_and_durable() {
+        for keys in [0, 3, 12, 25] {
+            let state = state(keys, 100_000);
+            let expected = EncodedState::from(state.encode());
+            let work = BackgroundWork::encode(LogIndex(30), state, 1);
+            assert!(matches!(work.clone().run_with_disk(&mut Disk::default(), || false), Ok(None)));
+            let finished = work.run_with_disk(&mut Disk::default(), || true).unwrap().unwrap();
+            let (_, written) = finished.snapshot_file().unwrap();
+            assert_eq!(
+                (written, written.file_number(), written.is_intact()),
+                (&expected, Some(1), Some(true))
+            );
+        }
+    }
+
+    #[test]
+    fn the_size_of_the_pieces_changes_neither_a_decoded_state_nor_an_error() {
+        let bytes = [&state(3, 30).encode()[..], &[0]].concat();
+        for bytes in (0..=bytes.len()).map(|length| &bytes[..length]) {
+            let expected = StateMachine::decode(bytes).map(|state| state.hash());
+            for size in 1..40 {
+                let decoded = StateMachine::decode_in_pieces(&mut bytes.chunks(size).map(<[u8]>::to_vec));
+                assert_eq!(decoded.map(|state| state.hash()), expected);
+            }
         }
     }
 }

@@ -49,9 +49,11 @@ pub struct Config {
     pub max_pending_reads: usize,
     /// Maximum number of entries applied in one step. The rest is applied in the next step, which is due at once.
     pub max_apply_entries: usize,
-    /// A snapshot is due once the entries applied since the last one have as many bytes as that one (thesis §5.1), but
-    /// no fewer than this. So the cost of snapshots stays in proportion to that of the log, whatever the size of the
-    /// state.
+    /// A snapshot is due once the entries applied since the last one have this percentage of its bytes (thesis §5.1). So
+    /// the cost of snapshots stays in proportion to that of the log, whatever the size of the state. A voter then waits
+    /// for its turn, until there are twice as many at the latest.
+    pub snapshot_log_percent: u64,
+    /// Minimum bytes of entries that make a snapshot due by `snapshot_log_percent`.
     pub snapshot_bytes_min: u64,
     /// Maximum number of entries applied between one snapshot and the next. `None`: no maximum.
     pub snapshot_interval: Option<NonZeroU64>,
@@ -101,6 +103,7 @@ impl Config {
             max_uncommitted_bytes: 64 << 20,
             max_pending_reads: 4096,
             max_apply_entries: 256,
+            snapshot_log_percent: 100,
             snapshot_bytes_min: 16 << 20,
             snapshot_interval: None,
             trailing_entries: 1_000,

@@ -4,7 +4,10 @@ use crate::types::Bytes;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
+
+/// The number of bytes that are read at once.
+const PIECE: usize = 256 << 10;
 
 /// Where the bytes of an encoded state are: in memory, or in a file of the driver.
 pub trait StateSource: fmt::Debug + Send + Sync {
@@ -70,9 +73,30 @@ impl EncodedState {
         self.checksum
     }
 
-    /// Whether these are the bytes.
-    pub(crate) fn has_bytes(&self, bytes: &[u8]) -> bool {
-        self.size == bytes.len() as u64 && self.checksum == xxh3_64(bytes)
+    /// The state that consists of these parts, if it has this size and hash. The parts are not copied.
+    pub(crate) fn of_parts(parts: Vec<StatePart>, size: u64, checksum: u64) -> Option<Self> {
+        let mut end = 0;
+        let with_end = |part: StatePart| {
+            end += part.len() as u64;
+            (end, part)
+        };
+        let source = Arc::new(JoinedParts(parts.into_iter().map(with_end).collect()));
+        let state = Self { size, checksum, source: Some(source), file: None };
+        (end == size && state.is_intact()?).then_some(state)
+    }
+
+    /// Whether the bytes have the right hash. `None` if they cannot be read.
+    pub(crate) fn is_intact(&self) -> Option<bool> {
+        let mut hasher = Xxh3Default::new();
+        for part in self.parts() {
+            hasher.update(&part.read()?);
+        }
+        Some(hasher.digest() == self.checksum)
+    }
+
+    /// All bytes, in parts of some hundred kilobytes.
+    pub fn parts(&self) -> impl Iterator<Item = StatePart> {
+        (0..self.size).step_by(PIECE).map(|offset| self.part(offset, PIECE))
     }
 
     /// All bytes. `None` if they cannot be read.
@@ -173,6 +197,25 @@ impl fmt::Debug for StatePart {
     }
 }
 
+/// Consecutive parts of a state, each with the offset of its end.
+#[derive(Debug)]
+struct JoinedParts(Vec<(u64, StatePart)>);
+
+impl StateSource for JoinedParts {
+    fn read(&self, offset: u64, length: usize) -> Option<Vec<u8>> {
+        let mut bytes = Vec::with_capacity(length);
+        let mut parts = self.0[self.0.partition_point(|(end, _)| *end <= offset)..].iter();
+        while bytes.len() < length {
+            let (end, part) = parts.next()?;
+            let rest = usize::try_from(end - offset).ok()? - bytes.len();
+            let offset = part.offset + (part.length - rest) as u64;
+            bytes
+                .extend(StatePart { offset, length: rest.min(length - bytes.len()), ..part.clone() }.read()?);
+        }
+        Some(bytes)
+    }
+}
+
 #[cfg(feature = "serde")]
 mod serialization {
     use super::{EncodedState, StatePart};
@@ -205,5 +248,22 @@ mod serialization {
         fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
             Vec::deserialize(deserializer).map(Self::from)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn joined_parts_read_like_the_whole_state() {
+        let whole = EncodedState::from((0..12).collect::<Vec<u8>>());
+        let parts = [(0, 3), (3, 0), (3, 1), (4, 8)].map(|(offset, length)| whole.part(offset, length));
+        let join = |size, checksum| EncodedState::of_parts(parts.to_vec(), size, checksum);
+        let joined = join(12, whole.checksum()).expect("size and hash are right");
+        for offset in 0..=12 {
+            (0..=12).for_each(|length| assert_eq!(joined.part(offset, length), whole.part(offset, length)));
+        }
+        assert_eq!((join(11, whole.checksum()), join(12, 0)), (None, None));
     }
 }

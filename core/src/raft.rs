@@ -48,6 +48,7 @@ pub struct Raft<B: Bugs = NoBugs> {
     confirmed_reads: BTreeMap<(LogIndex, Token), Command>,
     /// The leader that the node knew after its latest step.
     leader: Option<NodeId>,
+    snapshot_log_percent: u64,
     snapshot_bytes_min: u64,
     snapshot_interval: Option<NonZeroU64>,
     snapshot_bytes: Option<NonZeroU64>,
@@ -182,10 +183,7 @@ impl Raft<NoBugs> {
 impl<B: Bugs> Raft<B> {
     fn start(config: &Config, durable: &DurableState, node: Node<B>, bugs: B) -> Result<Self, StartError> {
         let machine = match &durable.snapshot {
-            Some(snapshot) => {
-                let bytes = snapshot.data.read().ok_or(StartError::StateNotRead)?;
-                StateMachine::decode(&bytes).map_err(StartError::State)?
-            }
+            Some(snapshot) => state_snapshots::read_state(&snapshot.data)?,
             None => StateMachine::default(),
         };
         Ok(Self {
@@ -199,6 +197,7 @@ impl<B: Bugs> Raft<B> {
             unconfirmed_reads: BTreeMap::new(),
             confirmed_reads: BTreeMap::new(),
             leader: None,
+            snapshot_log_percent: config.snapshot_log_percent,
             snapshot_bytes_min: config.snapshot_bytes_min,
             snapshot_interval: config.snapshot_interval,
             snapshot_bytes: config.snapshot_bytes,

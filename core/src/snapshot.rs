@@ -48,12 +48,7 @@ pub struct ReceivedSnapshot {
 impl ReceivedSnapshot {
     /// Joins the chunks. `None` if they are not the bytes that the leader announced.
     pub fn join(self) -> Option<Snapshot> {
-        let mut bytes = Vec::new();
-        for chunk in self.chunks {
-            bytes.extend(chunk.read()?);
-        }
-        let data = EncodedState::from(bytes);
-        let snapshot = Snapshot { last: self.id.last, membership: self.membership, data };
-        (snapshot.id() == self.id).then_some(snapshot)
+        let data = EncodedState::of_parts(self.chunks, self.id.size, self.id.checksum)?;
+        Some(Snapshot { last: self.id.last, membership: self.membership, data })
     }
 }

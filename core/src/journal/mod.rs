@@ -3,7 +3,7 @@
 //!
 //! In the order in which to read: `disk_operation`, the files and the operations on them; `entry_encoding`,
 //! `record_body` and `segment_first_record`, the contents of records; `segment`, the bytes around them; `journal_writer`, the
-//! writer; `write_snapshot_file`, which writes snapshots; `recovery`, the reader.
+//! writer; `write_snapshot_file`, which writes snapshots; `readable_file` and `recovery`, the reader.
 //!
 //! # Example
 //! A driver on a disk that is a map and never fails:
@@ -174,14 +174,17 @@ mod segment_first_record;
 mod log_outline;
 mod journal_writer;
 mod write_snapshot_file;
+mod readable_file;
 mod recovery;
 mod recovery_error;
 
 pub use disk_operation::{DiskOperation, File, PaddedBytes};
 pub use journal_writer::Journal;
+pub use readable_file::ReadableFile;
 pub use recovery::{Recovery, RecoveryReport, TornTail};
 pub use recovery_error::RecoveryError;
 pub use write_snapshot_file::write_snapshot_file;
+pub(crate) use write_snapshot_file::write_snapshot_pieces;
 
 use crate::types::NodeId;
 

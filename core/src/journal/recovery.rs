@@ -6,7 +6,7 @@ use super::log_outline::OlderSegments;
 use super::record_body::{RecordKind, first_appended, replay};
 use super::segment::{HEADER_SIZE, Header, Segment};
 use super::segment_first_record::SegmentStart;
-use super::{Identity, JournalConfig, RecoveryError};
+use super::{Identity, JournalConfig, ReadableFile, RecoveryError};
 use crate::durable_state::DurableState;
 use crate::injected_bug::{Bug, Bugs, NoBugs};
 use crate::log::Log;
@@ -14,7 +14,6 @@ use crate::snapshot::Snapshot;
 use crate::types::{EntryId, LogIndex};
 use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
-use alloc::sync::Arc;
 use alloc::vec;
 use alloc::vec::Vec;
 
@@ -70,7 +69,7 @@ impl<F: Bugs> Journal<F> {
         identity: Identity,
         journal_config: JournalConfig,
         bugs: F,
-        files: impl IntoIterator<Item = (&'a str, &'a [u8])>,
+        files: impl IntoIterator<Item = (&'a str, impl ReadableFile)>,
     ) -> Result<Recovery<F>, RecoveryError> {
         let mut unknown_files = Vec::new();
         let mut contents = BTreeMap::new();
@@ -113,7 +112,7 @@ impl<F: Bugs> Journal<F> {
             position: replayed.durable_before,
             older: if rewrites { OlderSegments::default() } else { replayed.older },
             continues: if rewrites { base } else { replayed.durable_entries.max(base) },
-            obsolete: contents.into_keys().filter(replaced).collect(),
+            obsolete: contents.keys().copied().filter(replaced).collect(),
         };
         let durable = replayed.durable;
         let journal = Self::begin(identity, journal_config, bugs, &durable, durable.snapshot.as_ref(), start);
@@ -122,25 +121,54 @@ impl<F: Bugs> Journal<F> {
 }
 
 /// Finds the data of a snapshot that is in a file of its own, and checks it.
-fn find_data(snapshot: &mut Snapshot, files: &BTreeMap<File, &[u8]>) -> Result<(), RecoveryError> {
+fn find_data(
+    snapshot: &mut Snapshot,
+    files: &BTreeMap<File, impl ReadableFile>,
+) -> Result<(), RecoveryError> {
     let Some(file) = File::of_snapshot(snapshot) else { return Ok(()) };
-    let bytes = *files.get(&file).ok_or(RecoveryError::MissingSnapshot { file })?;
-    let length = bytes.len() as u64;
+    let content = files.get(&file).ok_or(RecoveryError::MissingSnapshot { file })?;
+    let length = content.size();
     if length < snapshot.data.size() {
         return Err(RecoveryError::Shortened { file, length });
     }
-    if !snapshot.data.has_bytes(bytes) {
+    snapshot.data = snapshot.data.read_from(content.open_state().ok_or(RecoveryError::NotRead { file })?);
+    if length != snapshot.data.size() || !snapshot.data.is_intact().ok_or(RecoveryError::NotRead { file })? {
         return Err(RecoveryError::WrongSnapshot { file });
     }
-    snapshot.data = snapshot.data.read_from(Arc::new(bytes.to_vec()));
     Ok(())
+}
+
+/// A segment of which only the header was read.
+struct SegmentFile<'a> {
+    header: Header,
+    content: &'a dyn ReadableFile,
+}
+
+impl<'a> SegmentFile<'a> {
+    fn open(content: &'a dyn ReadableFile, number: u64, identity: Identity) -> Result<Self, RecoveryError> {
+        let mut buffer = Vec::new();
+        let bytes = content.read_start(content.size().min(HEADER_SIZE as u64) as usize, &mut buffer);
+        let bytes = bytes.ok_or(RecoveryError::NotRead { file: File::Segment(number) })?;
+        Ok(Self { header: Header::decode(bytes, number, identity)?, content })
+    }
+
+    fn file(&self) -> File {
+        File::Segment(self.header.segment)
+    }
+
+    fn read<'b>(&'b self, buffer: &'b mut Vec<u8>) -> Result<Segment<'b>, RecoveryError> {
+        let length = usize::try_from(self.content.size()).ok();
+        let bytes = length.and_then(|length| self.content.read_start(length, buffer));
+        let bytes = bytes.ok_or(RecoveryError::NotRead { file: self.file() })?;
+        Segment::open(bytes, self.header.segment, self.header.identity)
+    }
 }
 
 /// The segments from which the state is read, ascending; never empty.
 ///
 /// - Their numbers are consecutive.
 /// - No segment begins before the end of the records that the previous one was created with.
-struct Segments<'a>(Vec<Segment<'a>>);
+struct Segments<'a>(Vec<SegmentFile<'a>>);
 
 /// The result of reading all records.
 struct Replayed {
@@ -158,7 +186,7 @@ struct Replayed {
 
 impl<'a> Segments<'a> {
     /// Finds the newest segment, and those before it that it needs.
-    fn find(files: &BTreeMap<File, &'a [u8]>, identity: Identity) -> Result<Self, RecoveryError> {
+    fn find(files: &'a BTreeMap<File, impl ReadableFile>, identity: Identity) -> Result<Self, RecoveryError> {
         let created = files.keys().filter_map(|file| match file {
             File::Latest(number) => Some(*number),
             _ => None,
@@ -173,11 +201,11 @@ impl<'a> Segments<'a> {
         }
         let mut number = newest.ok_or(RecoveryError::Unformatted)?;
         let open = |segment| match files.get(&File::Segment(segment)) {
-            Some(bytes) => Segment::open(bytes, segment, identity),
+            Some(content) => SegmentFile::open(content, segment, identity),
             None => Err(RecoveryError::MissingSegment { segment }),
         };
         let newest = open(number)?;
-        let oldest = oldest_needed(&newest)?;
+        let oldest = oldest_needed(&newest.read(&mut Vec::new())?)?;
         let mut segments = vec![newest];
         while let Some(after) = segments.last()
             && !oldest.map_or(after.header.starts_with_checkpoint, |oldest| number <= oldest)
@@ -206,7 +234,7 @@ impl<'a> Segments<'a> {
     fn are_to_be_rewritten(&self, journal_config: &JournalConfig) -> bool {
         /// More segments than this after the full ones are too many.
         const SMALL_SEGMENTS_MAX: u64 = 8;
-        let is_full = |segment: &&Segment<'_>| journal_config.segment_size <= segment.length() as u64;
+        let is_full = |segment: &&SegmentFile<'_>| journal_config.segment_size <= segment.content.size();
         let full = self.0.iter().filter(is_full).count() as u64;
         self.last().version < FORMAT_VERSION || SMALL_SEGMENTS_MAX + 2 * full < self.0.len() as u64
     }
@@ -215,18 +243,25 @@ impl<'a> Segments<'a> {
     fn replay<F: Bugs>(&self, bugs: F) -> Result<Replayed, RecoveryError> {
         let first = &self.0[0];
         let mut replayed = Replayed {
-            durable: DurableState { log: Log::after(log_before(first)), ..DurableState::default() },
+            durable: DurableState::default(),
             torn: None,
             end: first.header.first,
             durable_before: first.header.first,
             durable_entries: LogIndex::ZERO,
             older: OlderSegments::default(),
         };
+        let (mut buffer, mut base) = (Vec::new(), None);
         for (place, segment) in self.0.iter().enumerate() {
-            replayed.read_segment(segment, self.0.get(place + 1), bugs)?;
+            let (segment, next) = (segment.read(&mut buffer)?, self.0.get(place + 1));
+            if place == 0 {
+                replayed.durable.log = Log::after(log_before(&segment));
+            }
+            if next.is_none() {
+                base = start(&segment).map(|start| start.base);
+            }
+            replayed.read_segment(&segment, next, bugs)?;
         }
         let (file, record) = (File::Segment(self.last().segment), self.last().first);
-        let base = start(&self.0[self.0.len() - 1]).map(|start| start.base);
         if base.is_some_and(|base| base != replayed.durable.log.base()) {
             return Err(RecoveryError::Malformed { file, offset: HEADER_SIZE as u64, record });
         }
@@ -265,7 +300,7 @@ impl Replayed {
     fn read_segment<F: Bugs>(
         &mut self,
         segment: &Segment<'_>,
-        next: Option<&Segment<'_>>,
+        next: Option<&SegmentFile<'_>>,
         bugs: F,
     ) -> Result<(), RecoveryError> {
         let (file, first) = (segment.file(), segment.header.first);
@@ -314,7 +349,7 @@ impl Replayed {
 /// or belongs to the segment `next`. Returns the torn end, and the position before which all records were durable.
 fn check_end(
     segment: &Segment<'_>,
-    next: Option<&Segment<'_>>,
+    next: Option<&SegmentFile<'_>>,
     offset: usize,
     position: u64,
 ) -> Result<(Option<TornTail>, u64), RecoveryError> {

@@ -25,6 +25,11 @@ pub enum RecoveryError {
         /// The file.
         file: File,
     },
+    /// The driver failed to read a file. Its contents may be undamaged.
+    NotRead {
+        /// The file.
+        file: File,
+    },
     /// The header of a segment is incomplete, or its checksum is wrong.
     DamagedHeader {
         /// The segment.
@@ -106,6 +111,7 @@ impl fmt::Display for RecoveryError {
                 f,
                 "{file}: is damaged or belongs to another server: it is not the snapshot that the log names"
             ),
+            Self::NotRead { file } => write!(f, "{file} cannot be read"),
             Self::DamagedHeader { file } => write!(f, "{file}: the header is damaged"),
             Self::Version { file, version } => {
                 write!(

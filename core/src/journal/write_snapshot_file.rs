@@ -3,9 +3,10 @@
 use super::disk_operation::{DiskOperation, File};
 use crate::injected_bug::{Bug, Bugs};
 use crate::snapshot::EncodedState;
-use core::iter;
+use alloc::vec::Vec;
+use core::{iter, mem};
 
-/// The number of bytes that are synced at once. A sync of the log waits for no more than these.
+/// The file is synced whenever it has grown by this number of bytes. A sync of the log waits for hardly more than these.
 const PIECE: usize = 1 << 20;
 
 /// The operations that make `state` durable as `file`, in order. Only after the last one may a record of the log name the
@@ -19,11 +20,30 @@ pub fn write_snapshot_file(
     bugs: impl Bugs,
 ) -> impl Iterator<Item = DiskOperation> {
     let offsets = (0..state.size()).step_by(PIECE);
-    let writes = offsets.flat_map(move |offset| {
-        let bytes = state.part(offset, PIECE).read().expect("the state is in memory");
-        let write = DiskOperation::Write { file, offset, bytes: bytes.into() };
-        let is_synced = !bugs.has(Bug::SnapshotFileNotSynced);
-        iter::once(write).chain(is_synced.then_some(DiskOperation::Sync(file)))
+    let pieces = offsets.map(|offset| state.part(offset, PIECE).read().expect("the state is in memory"));
+    write_snapshot_pieces(file, pieces, bugs)
+}
+
+/// As [`write_snapshot_file`], for a state that is encoded while it is written.
+pub(crate) fn write_snapshot_pieces(
+    file: File,
+    pieces: impl Iterator<Item = Vec<u8>>,
+    bugs: impl Bugs,
+) -> impl Iterator<Item = DiskOperation> {
+    let (mut pieces, mut written, mut synced) = (pieces.fuse(), 0, 0);
+    let writes = iter::from_fn(move || {
+        if written - synced < PIECE as u64
+            && let Some(bytes) = pieces.next()
+        {
+            let offset = written;
+            written += bytes.len() as u64;
+            return Some(DiskOperation::Write { file, offset, bytes: bytes.into() });
+        }
+        (mem::replace(&mut synced, written) < written).then_some(DiskOperation::Sync(file))
     });
+    let is_skipped = move |operation: &DiskOperation| {
+        matches!(operation, DiskOperation::Sync(_)) && bugs.has(Bug::SnapshotFileNotSynced)
+    };
+    let writes = writes.filter(move |operation| !is_skipped(operation));
     iter::once(DiskOperation::Create(file)).chain(writes).chain([DiskOperation::SyncDirectory])
 }

@@ -44,32 +44,6 @@ pub(crate) fn put_option<T>(out: &mut Vec<u8>, option: Option<T>, put: impl Fn(&
     option.into_iter().for_each(|held| put(out, held));
 }
 
-/// Splits the encoding or decoding of a large state into pieces, between which others may use the processor.
-pub(crate) struct Pieces<'a> {
-    go_on: &'a mut dyn FnMut() -> bool,
-    /// The offset at which the current piece ends.
-    end: usize,
-}
-
-impl<'a> Pieces<'a> {
-    /// The size of a piece in bytes. A larger value is not split.
-    const SIZE: usize = 256 << 10;
-
-    /// Calls `go_on` after each piece. If it returns `false`, the work is cancelled.
-    pub(crate) fn new(go_on: &'a mut dyn FnMut() -> bool) -> Self {
-        Self { go_on, end: Self::SIZE }
-    }
-
-    /// The work has reached `offset`. Returns whether to go on.
-    pub(super) fn reached(&mut self, offset: usize) -> bool {
-        if offset < self.end {
-            return true;
-        }
-        self.end = offset + Self::SIZE;
-        (self.go_on)()
-    }
-}
-
 /// Reads values from the front of untrusted bytes. After an error the results of further reads are meaningless.
 pub(crate) struct Reader<'a> {
     bytes: &'a [u8],
@@ -89,12 +63,18 @@ impl<'a> Reader<'a> {
         content: impl FnOnce(&mut Self) -> Result<T, DecodeError>,
     ) -> Result<T, DecodeError> {
         let mut reader = Self::new(bytes);
-        match reader.byte()? {
-            version if version == known => {}
-            version => return Err(DecodeError { offset: 0, problem: Problem::Version { version, known } }),
-        }
+        reader.version(known)?;
         let content = content(&mut reader)?;
         if reader.rest().is_empty() { Ok(content) } else { Err(reader.problem(Problem::Trailing)) }
+    }
+
+    /// Reads a version, which must be `known`.
+    pub(super) fn version(&mut self, known: u8) -> Result<(), DecodeError> {
+        let offset = self.offset;
+        match self.byte()? {
+            version if version == known => Ok(()),
+            version => Err(DecodeError { offset, problem: Problem::Version { version, known } }),
+        }
     }
 
     /// The number of bytes that have been read.

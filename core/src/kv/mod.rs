@@ -3,8 +3,8 @@
 //! In the order in which to read: `command` and `answer`; `quoted_words` and `command_syntax`, their text form;
 //! `encoding_primitives` and `command_encoding`, their binary form; `digest`, the hash by which replicas are compared;
 //! `copy_on_write_map`, a map that is cheap to clone; `store`, the effect of the commands; `session`, which runs each
-//! request once; `state_encoding`, the whole state as bytes; [`state_machine`], all of it as one. The state is a pure
-//! function of the applied entries, so that equal logs give equal states.
+//! request once; `piece_reader` and `state_encoding`, the whole state as bytes; [`state_machine`], all of it as one. The
+//! state is a pure function of the applied entries, so that equal logs give equal states.
 
 mod command;
 mod answer;
@@ -16,6 +16,7 @@ mod digest;
 mod copy_on_write_map;
 mod store;
 mod session;
+mod piece_reader;
 mod state_encoding;
 pub mod state_machine;
 
@@ -28,5 +29,5 @@ pub use quoted_words::QuoteError;
 pub use session::Limits;
 pub use store::{ANSWER_MAX, Store, Value};
 
-pub(crate) use encoding_primitives::{Pieces, Reader, put_bytes, put_list, put_varint};
+pub(crate) use encoding_primitives::{Reader, put_bytes, put_list, put_varint};
 pub(crate) use session::{Admission, Sessions};

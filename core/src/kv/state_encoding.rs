@@ -18,14 +18,19 @@
 
 use super::answer::{Answer, ValueType};
 use super::encoding_primitives::{
-    DecodeError, Pieces, Problem, Reader, put_bytes, put_list, put_option, put_pair, put_varint,
+    DecodeError, Problem, Reader, put_bytes, put_list, put_option, put_pair, put_varint,
 };
+use super::piece_reader::PieceReader;
 use super::session::{LastRequest, Limits, Session, Sessions};
 use super::store::{Store, Value};
 use crate::types::{Bytes, LogIndex, SessionId};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::iter;
 use core::num::{NonZeroU32, NonZeroU64};
+
+/// A piece of an encoded state ends with the first key that reaches this number of bytes.
+const PIECE: usize = 256 << 10;
 
 mod kind {
     pub(super) const STRING: u8 = 1;
@@ -100,29 +105,35 @@ impl LastRequest {
 }
 
 impl Store {
-    /// Appends the keys and values. `None` if the work is cancelled.
-    pub(crate) fn encode(&self, out: &mut Vec<u8>, pieces: &mut Pieces<'_>) -> Option<()> {
-        put_varint(out, self.iter().len() as u64);
-        for (key, value) in self.iter() {
-            put_bytes(out, key);
-            value.encode(out);
-            if !pieces.reached(out.len()) {
-                return None;
+    /// The bytes of `start`, then the keys and values, in pieces.
+    pub(super) fn encode(&self, mut start: Vec<u8>) -> impl Iterator<Item = Vec<u8>> {
+        let mut entries = self.iter();
+        put_varint(&mut start, entries.len() as u64);
+        let mut next = Some(start);
+        iter::from_fn(move || {
+            let mut piece = next.take()?;
+            for (key, value) in &mut entries {
+                put_bytes(&mut piece, key);
+                value.encode(&mut piece);
+                if PIECE <= piece.len() {
+                    next = Some(Vec::with_capacity(PIECE + PIECE / 8));
+                    break;
+                }
             }
-        }
-        Some(())
+            Some(piece)
+        })
     }
 
-    /// Reads the keys and values. An error without a meaning if the work is cancelled.
-    pub(crate) fn decode(reader: &mut Reader<'_>, pieces: &mut Pieces<'_>) -> Result<Self, DecodeError> {
+    /// Reads the keys and values.
+    pub(super) fn decode(pieces: &mut PieceReader<'_>) -> Result<Self, DecodeError> {
         let mut store = Self::default();
         let mut before: Option<Bytes> = None;
-        for _ in 0..reader.varint()? {
-            let disorder = reader.problem(Problem::OutOfOrder);
-            let (key, value) = (reader.bytes()?, Value::decode(reader)?);
-            if before.is_some_and(|before| key <= before) || !pieces.reached(reader.offset()) {
-                return Err(disorder);
-            }
+        for _ in 0..pieces.item(|reader| reader.varint())? {
+            let (key, value) = pieces.item(|reader| {
+                let disorder = reader.problem(Problem::OutOfOrder);
+                let (key, value) = (reader.bytes()?, Value::decode(reader)?);
+                if before.as_ref() < Some(&key) { Ok((key, value)) } else { Err(disorder) }
+            })?;
             before = Some(key.clone());
             store.bind(key, value);
         }

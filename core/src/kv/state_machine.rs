@@ -2,8 +2,9 @@
 
 mod injected_bugs;
 
+use crate::kv::piece_reader::PieceReader;
 use crate::kv::{
-    Admission, Answer, Command, DecodeError, Limits, Pieces, Problem, Reader, Sessions, Store, put_varint,
+    Admission, Answer, Command, DecodeError, Limits, Problem, Reader, Sessions, Store, put_varint,
 };
 use crate::types::{Bytes, LogIndex, SessionId};
 use alloc::vec::Vec;
@@ -33,7 +34,7 @@ const REGISTER: u8 = 0;
 const COMMAND: u8 = 1;
 
 /// Initial capacity in bytes. Most requests fit, so that the buffer does not grow.
-const SMALL_REQUEST: usize = 64;
+const SMALL_REQUEST: usize = 256;
 
 impl Request {
     /// The bytes of a log entry's payload: version, session, sequence, kind of operation and the command, numbers
@@ -170,17 +171,15 @@ impl StateMachine {
 
     /// The whole state as bytes. Equal states have equal bytes, so that replicas' snapshots can be compared.
     pub fn encode(&self) -> Bytes {
-        self.encode_in_pieces(&mut || true).expect("nothing cancels this").into()
+        self.encode_in_pieces().collect::<Vec<_>>().concat().into()
     }
 
-    /// As [`encode`](Self::encode). Calls `go_on` again and again on the way, and returns `None` as soon as that returns
-    /// `false`.
-    pub fn encode_in_pieces(&self, go_on: &mut dyn FnMut() -> bool) -> Option<Vec<u8>> {
-        let mut out = Vec::new();
-        out.push(STATE_VERSION);
-        self.sessions.encode(&mut out);
-        self.store.encode(&mut out, &mut Pieces::new(go_on))?;
-        Some(out)
+    /// The bytes of [`encode`](Self::encode) in pieces of some hundred kilobytes, each encoded when it is needed. A larger
+    /// value is not split.
+    pub fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
+        let mut start = Vec::from([STATE_VERSION]);
+        self.sessions.encode(&mut start);
+        self.store.encode(start)
     }
 
     /// Decodes a state from all of `bytes`. It behaves exactly like the state that was encoded. Accepts any input, at a
@@ -189,19 +188,19 @@ impl StateMachine {
     /// # Errors
     /// The first problem and its position.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
-        Self::decode_in_pieces(bytes, &mut || true)
+        Self::decode_in_pieces(&mut bytes.chunks(1 << 16).map(<[u8]>::to_vec))
     }
 
-    /// As [`decode`](Self::decode). Calls `go_on` again and again on the way. If that returns `false`, the result is an
-    /// error without a meaning.
+    /// As [`decode`](Self::decode), from pieces of any size.
     ///
     /// # Errors
     /// As for [`decode`](Self::decode).
-    pub fn decode_in_pieces(bytes: &[u8], go_on: &mut dyn FnMut() -> bool) -> Result<Self, DecodeError> {
-        Reader::versioned(bytes, STATE_VERSION, |reader| {
-            let sessions = Sessions::decode(reader)?;
-            Ok(Self { sessions, store: Store::decode(reader, &mut Pieces::new(go_on))? })
-        })
+    pub fn decode_in_pieces(pieces: &mut dyn Iterator<Item = Vec<u8>>) -> Result<Self, DecodeError> {
+        let mut pieces = pieces.fuse();
+        let mut pieces = PieceReader::new(&mut pieces);
+        pieces.item(|reader| reader.version(STATE_VERSION))?;
+        let state = Self { sessions: pieces.item(Sessions::decode)?, store: Store::decode(&mut pieces)? };
+        pieces.finish().map(|()| state)
     }
 
     /// A hash of the whole state: store, sessions and their limits. It is updated incrementally, in proportion to each

@@ -3,10 +3,12 @@
 
 use super::{Effects, Outcome, Raft, Reply};
 use crate::background_work::{BackgroundWork, FinishedWork, WorkResult};
+use crate::config::StartError;
 use crate::injected_bug::Bugs;
 use crate::input::{Input, SnapshotCheck};
 use crate::kv::state_machine::StateMachine;
 use crate::message::SnapshotId;
+use crate::snapshot::EncodedState;
 use crate::types::{EntryId, Instant, Token};
 use alloc::boxed::Box;
 use core::mem;
@@ -21,7 +23,8 @@ impl<B: Bugs> Raft<B> {
         {
             return true;
         }
-        let limit = last.data.size().max(self.snapshot_bytes_min);
+        let share = last.data.size().saturating_mul(self.snapshot_log_percent) / 100;
+        let limit = share.max(self.snapshot_bytes_min);
         limit <= bytes && (2 * limit <= bytes || self.has_snapshot_turn(entries))
     }
 
@@ -111,4 +114,12 @@ impl<B: Bugs> Raft<B> {
         self.applied = last.index;
         self.bytes_since_snapshot = 0;
     }
+}
+
+/// Decodes the state from which a node starts.
+pub(super) fn read_state(data: &EncodedState) -> Result<StateMachine, StartError> {
+    let mut failed = false;
+    let pieces = data.parts().map(|part| part.read()).inspect(|piece| failed |= piece.is_none());
+    let state = StateMachine::decode_in_pieces(&mut pieces.map_while(|piece| piece));
+    if failed { Err(StartError::StateNotRead) } else { state.map_err(StartError::State) }
 }

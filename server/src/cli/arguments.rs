@@ -411,8 +411,11 @@ pub(super) struct Serve {
     /// Interval of the leader's heartbeats
     #[arg(long, default_value = "100", env = "SEAWORTHY_HEARTBEAT", value_parser = milliseconds, value_name = "MS")]
     pub(super) heartbeat: Duration,
-    /// Take a snapshot after this many log entries at the latest. Without this option, one is taken when the log has
-    /// become as large as the last snapshot, and at least 16 MiB
+    /// Take a snapshot when the log has this percentage of the size of the last one, and at least 16 MiB. A higher value
+    /// means fewer writes to the disk, more memory, and slower starts
+    #[arg(long, default_value_t = 30, env = "SEAWORTHY_SNAPSHOT_LOG_PERCENT", value_name = "N")]
+    pub(super) snapshot_log_percent: u64,
+    /// Take a snapshot after this many log entries at the latest
     #[arg(long, env = "SEAWORTHY_SNAPSHOT_INTERVAL", value_name = "N")]
     pub(super) snapshot_interval: Option<NonZeroU64>,
     /// Take a snapshot after this many bytes of log entries at the latest, and keep at most as many bytes of older

@@ -115,6 +115,7 @@ async fn run(serve: &Arc<Serve>, identity: Identity, tls: Option<Tls>) -> Result
         election_timeout_min: serve.election_timeout,
         election_timeout_max: 2 * serve.election_timeout,
         heartbeat_interval: serve.heartbeat,
+        snapshot_log_percent: serve.snapshot_log_percent,
         snapshot_interval: serve.snapshot_interval,
         snapshot_bytes: serve.snapshot_bytes,
         max_snapshot_bytes: serve.max_snapshot_bytes,

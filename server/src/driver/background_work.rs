@@ -31,18 +31,14 @@ impl BackgroundThreads {
         let (server, files) = (Arc::downgrade(&self.server), self.snapshot_files.clone());
         self.results.spawn_blocking(move || {
             let mut pace = HalfPace::begin();
-            let mut go_on = || {
+            let go_on = || {
                 pace.pause();
                 0 < Weak::strong_count(&server)
             };
-            let Some(mut finished) = work.run(&mut go_on) else { return Ok(None) };
-            if let Some(files) = files
-                && let Some((file, state)) = finished.snapshot_file()
-            {
-                let Some(source) = files.store(file, state, &mut go_on)? else { return Ok(None) };
-                finished.stored(source);
+            match files {
+                Some(files) => work.run_with_disk(&mut files.disk(), go_on),
+                None => Ok(work.run(go_on)),
             }
-            Ok(Some(finished))
         });
     }
 

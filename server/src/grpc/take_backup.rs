@@ -13,9 +13,6 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_blocking;
 use tokio_stream::Stream;
 
-/// The size of a piece in bytes.
-const PIECE: usize = 256 << 10;
-
 /// The state after all writes that were acknowledged before.
 pub(super) async fn take(handle: &ServerHandle, cluster: u64) -> Result<Backup, RequestError> {
     // The answer to a linearizable read shows that the server has applied them.
@@ -28,11 +25,13 @@ pub(super) async fn take(handle: &ServerHandle, cluster: u64) -> Result<Backup, 
     let waiting = Arc::downgrade(&caller);
     let encoded = spawn_blocking(move || {
         let mut pace = HalfPace::begin();
-        let encoded = state.encode_in_pieces(&mut || {
+        let mut bytes = Vec::new();
+        for piece in state.encode_in_pieces() {
+            bytes.extend(piece);
             pace.pause();
-            0 < waiting.strong_count()
-        });
-        encoded.map(|state| Backup { cluster, last, state: state.into() })
+            waiting.upgrade()?;
+        }
+        Some(Backup { cluster, last, state: bytes.into() })
     });
     // It fails only with the runtime, and is cancelled only if the caller has gone.
     encoded.await.ok().flatten().ok_or(RequestError::Stopped)
@@ -44,10 +43,10 @@ pub(super) fn pieces<E>(
     permit: OwnedSemaphorePermit,
 ) -> impl Stream<Item = Result<BackupPiece, E>> {
     let header = BackupPiece { piece: backup.header().to_vec() };
-    let places = (0..backup.state.size()).step_by(PIECE);
-    let state = places.map(move |place| {
+    let parts: Vec<_> = backup.state.parts().collect();
+    let state = parts.into_iter().map(move |part| {
         let _until_the_end = &permit;
-        let piece = backup.state.part(place, PIECE).read();
+        let piece = part.read();
         BackupPiece { piece: piece.expect("the state of a backup is in memory") }
     });
     tokio_stream::iter([header].into_iter().chain(state).map(Ok))

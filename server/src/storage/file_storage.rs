@@ -1,14 +1,21 @@
 //! The storage for real use: the log format of the core in files.
 
 use super::directory::Directory;
-use super::open_files::{OpenFiles, SnapshotFiles};
+use super::open_files::{ClosedFile, OpenFiles, SnapshotFiles};
 use super::{Storage, StorageError, check_format, create_empty};
+use seaworthy_core::background_work::SnapshotDisk;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::Record;
 use seaworthy_core::injected_bug::NoBugs;
-use seaworthy_core::journal::{File, Identity, Journal, JournalConfig, Recovery, RecoveryError};
+use seaworthy_core::journal::{
+    File, Identity, Journal, JournalConfig, Recovery, RecoveryError, write_snapshot_file,
+};
 use std::path::Path;
 use std::sync::Arc;
+
+/// The size of a segment in bytes. A start holds one in memory, and also reads the entries that the oldest one has before
+/// the snapshot.
+const SEGMENT_SIZE: u64 = 16 << 20;
 
 /// The log and snapshot of a server, in a directory of its own.
 ///
@@ -48,7 +55,8 @@ impl FileStorage {
     fn new(directory: Directory, identity: Identity) -> Self {
         let directory = Arc::new(directory);
         let files = OpenFiles::new(Arc::clone(&directory));
-        Self { directory, identity, journal_config: JournalConfig::default(), journal: None, files }
+        let journal_config = JournalConfig { segment_size: SEGMENT_SIZE, ..JournalConfig::default() };
+        Self { directory, identity, journal_config, journal: None, files }
     }
 
     /// Reads the state of a server that does not run. Its files stay as they are.
@@ -61,14 +69,18 @@ impl FileStorage {
 
     fn read_journal(&self) -> Result<Recovery, StorageError> {
         check_format(&self.directory, is_state)?;
-        let files = self.directory.read(|name| File::parse(name).is_some())?;
-        let files = files.iter().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
+        let names = self.directory.names(|name| File::parse(name).is_some())?;
+        let files = names.iter().map(|name| Ok((name.as_str(), ClosedFile::new(self.directory.join(name))?)));
+        let files = files.collect::<Result<Vec<_>, StorageError>>()?;
         Journal::recover(self.identity, self.journal_config, NoBugs, files).map_err(|source| {
             let path = self.directory.path().to_owned();
             match source {
                 RecoveryError::Version { .. }
                 | RecoveryError::WrongCluster { .. }
                 | RecoveryError::WrongNode { .. } => StorageError::WrongOwner { path, source },
+                RecoveryError::NotRead { .. } => {
+                    StorageError::Unreadable { path, reason: source.to_string() }
+                }
                 source => StorageError::Damaged { path, source },
             }
         })
@@ -78,19 +90,19 @@ impl FileStorage {
         self.journal.as_mut().expect("`recover` is called before `persist` and `on_idle`")
     }
 
-    /// Frees the memory of a recovered snapshot, which is read from its file from now on. It gets a file if it has none
-    /// and is large: earlier versions kept all snapshots in the log.
+    /// Moves a large snapshot that has no file into one, which frees its memory. Earlier versions kept all snapshots in the
+    /// log.
     fn free_snapshot(&mut self, durable: &mut DurableState) -> Result<(), StorageError> {
         /// From this size on a snapshot needs a file.
         const LARGE: u64 = 1 << 20;
-        let (base, files) = (durable.log.base().index, SnapshotFiles::new(Arc::clone(&self.directory)));
+        let (base, mut files) = (durable.log.base().index, OpenFiles::new(Arc::clone(&self.directory)));
         let Some(snapshot) = &mut durable.snapshot else { return Ok(()) };
-        if let Some(file) = File::of_snapshot(snapshot) {
-            snapshot.data = snapshot.data.read_from(files.open(file)?);
-        } else if LARGE <= snapshot.data.size() {
+        if File::of_snapshot(snapshot).is_none() && LARGE <= snapshot.data.size() {
             let (index, number) = (snapshot.last.index.0, 1);
-            let source = files.store(File::Snapshot { index, number }, &snapshot.data, || true)?;
-            snapshot.data = snapshot.data.moved_to(number, source.expect("nothing cancels this"));
+            let file = File::Snapshot { index, number };
+            write_snapshot_file(file, &snapshot.data, NoBugs)
+                .try_for_each(|operation| files.perform(operation))?;
+            snapshot.data = snapshot.data.moved_to(number, files.open(file)?);
             let record = Record::Snapshot { snapshot: Box::new(snapshot.clone()), compacted: base };
             self.persist(vec![record])?;
         }

@@ -129,7 +129,7 @@ pub enum StorageError {
         /// The damage that was found.
         source: RecoveryError,
     },
-    /// The file of [`JsonStorage`] is invalid, or belongs to another server. It is unchanged.
+    /// A file cannot be read, or that of [`JsonStorage`] is invalid or belongs to another server. It is unchanged.
     #[error("{}: {reason}", path.display())]
     Unreadable {
         /// The file.

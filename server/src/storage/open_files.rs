@@ -2,13 +2,14 @@
 
 use super::StorageError;
 use super::directory::Directory;
-use seaworthy_core::injected_bug::NoBugs;
-use seaworthy_core::journal::{DiskOperation, File, write_snapshot_file};
-use seaworthy_core::snapshot::{EncodedState, StateSource};
+use seaworthy_core::background_work::SnapshotDisk;
+use seaworthy_core::journal::{DiskOperation, File, ReadableFile};
+use seaworthy_core::snapshot::StateSource;
 use std::collections::BTreeMap;
-use std::fs;
 use std::os::unix::fs::FileExt;
+use std::path::PathBuf;
 use std::sync::Arc;
+use std::{fs, io};
 
 /// The files that are being written to.
 #[derive(Debug)]
@@ -22,7 +23,19 @@ impl OpenFiles {
         Self { directory, open: BTreeMap::new() }
     }
 
-    pub(super) fn perform(&mut self, operation: DiskOperation) -> Result<(), StorageError> {
+    fn opened(&self, file: File) -> &fs::File {
+        self.open.get(&file).expect("the journal writes only to files that it has created")
+    }
+
+    fn error(&self, action: &'static str, file: File) -> impl FnOnce(io::Error) -> StorageError {
+        move |source| StorageError::Io { action, path: self.directory.join(&file.to_string()), source }
+    }
+}
+
+impl SnapshotDisk for OpenFiles {
+    type Error = StorageError;
+
+    fn perform(&mut self, operation: DiskOperation) -> Result<(), StorageError> {
         match operation {
             DiskOperation::Create(file) => {
                 let created = self.directory.create_file(&file.to_string())?;
@@ -32,14 +45,10 @@ impl OpenFiles {
                 Ok(())
             }
             DiskOperation::Write { file, offset, bytes } => {
-                let path = self.directory.join(&file.to_string());
                 let written = self.opened(file).write_all_at(&bytes.into_vec(), offset);
-                written.map_err(StorageError::io("write to", &path))
+                written.map_err(self.error("write to", file))
             }
-            DiskOperation::Sync(file) => {
-                let path = self.directory.join(&file.to_string());
-                self.opened(file).sync_data().map_err(StorageError::io("sync", &path))
-            }
+            DiskOperation::Sync(file) => self.opened(file).sync_data().map_err(self.error("sync", file)),
             DiskOperation::Rename { from, to } => {
                 self.directory.rename(&from.to_string(), &to.to_string())?;
                 let open =
@@ -58,8 +67,9 @@ impl OpenFiles {
         }
     }
 
-    fn opened(&self, file: File) -> &fs::File {
-        self.open.get(&file).expect("the journal writes only to files that it has created")
+    fn open(&self, file: File) -> Result<Arc<dyn StateSource>, StorageError> {
+        let opened = fs::File::open(self.directory.join(&file.to_string()));
+        Ok(Arc::new(SnapshotFile(opened.map_err(self.error("open", file))?)))
     }
 }
 
@@ -72,32 +82,44 @@ impl SnapshotFiles {
         Self(directory)
     }
 
-    /// Makes a state durable in a new file, and returns where to read it from then on. Calls `go_on` after each megabyte.
-    /// If that returns `false`, the work is cancelled and the result is `None`.
-    ///
-    /// # Errors
-    /// The file cannot be written.
-    pub fn store(
-        &self,
-        file: File,
-        state: &EncodedState,
-        mut go_on: impl FnMut() -> bool,
-    ) -> Result<Option<Arc<dyn StateSource>>, StorageError> {
-        let mut files = OpenFiles::new(Arc::clone(&self.0));
-        for operation in write_snapshot_file(file, state, NoBugs) {
-            files.perform(operation)?;
-            if !go_on() {
-                return Ok(None);
-            }
-        }
-        self.open(file).map(Some)
+    /// The disk for one piece of background work.
+    pub fn disk(&self) -> impl SnapshotDisk<Error = StorageError> + use<> {
+        OpenFiles::new(Arc::clone(&self.0))
+    }
+}
+
+/// A file for recovery. It is open only while it is read, since there may be more files than a process can open.
+pub(super) struct ClosedFile {
+    path: PathBuf,
+    size: u64,
+}
+
+impl ClosedFile {
+    pub(super) fn new(path: PathBuf) -> Result<Self, StorageError> {
+        let size = fs::metadata(&path).map_err(StorageError::io("read", &path))?.len();
+        Ok(Self { path, size })
     }
 
-    /// Where to read the state in this file.
-    pub(super) fn open(&self, file: File) -> Result<Arc<dyn StateSource>, StorageError> {
-        let path = self.0.join(&file.to_string());
-        let opened = fs::File::open(&path).map_err(StorageError::io("open", &path))?;
-        Ok(Arc::new(SnapshotFile(opened)))
+    fn read<T>(&self, read: impl FnOnce(fs::File) -> io::Result<T>) -> Option<T> {
+        let read = fs::File::open(&self.path).and_then(read);
+        read.inspect_err(|error| tracing::error!(%error, path = %self.path.display(), "cannot read a file"))
+            .ok()
+    }
+}
+
+impl ReadableFile for ClosedFile {
+    fn size(&self) -> u64 {
+        self.size
+    }
+
+    fn read_start<'a>(&'a self, length: usize, buffer: &'a mut Vec<u8>) -> Option<&'a [u8]> {
+        buffer.resize(length, 0);
+        self.read(|file| file.read_exact_at(buffer, 0))?;
+        Some(buffer)
+    }
+
+    fn open_state(&self) -> Option<Arc<dyn StateSource>> {
+        Some(Arc::new(SnapshotFile(self.read(Ok)?)))
     }
 }
 
