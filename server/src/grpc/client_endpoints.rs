@@ -1,7 +1,8 @@
 //! Sends the requests of clients and operators to servers.
 
 use super::peer_connections::{describe, endpoint, tls_mismatch};
-use super::proto::{self, admin_client, store_client};
+use super::proto::{self, admin_client};
+use super::request_streams::RequestStreams;
 use super::{REPLY_MAX, Tls, client_codec};
 use crate::backup::{Backup, BackupError, BackupFile};
 use crate::client::{Failure, Transport};
@@ -23,7 +24,7 @@ use tonic::transport::Channel;
 pub struct Endpoints {
     servers: Arc<Vec<String>>,
     tls: Option<Tls>,
-    channels: Arc<Mutex<BTreeMap<String, Channel>>>,
+    channels: Arc<Mutex<BTreeMap<String, Arc<RequestStreams>>>>,
 }
 
 impl Endpoints {
@@ -102,12 +103,13 @@ impl Endpoints {
     }
 
     async fn admin(&self, server: &str) -> Result<admin_client::AdminClient<Channel>, Failure> {
-        Ok(admin_client::AdminClient::new(self.channel(server).await?).max_decoding_message_size(REPLY_MAX))
+        Ok(admin_client::AdminClient::new(self.channel(server).await?.channel())
+            .max_decoding_message_size(REPLY_MAX))
     }
 
     /// The connection to a server. Connects before the request is sent, so that a failure here means that the request
     /// had no effect.
-    async fn channel(&self, server: &str) -> Result<Channel, Failure> {
+    async fn channel(&self, server: &str) -> Result<Arc<RequestStreams>, Failure> {
         let open = lock_unpoisoned(&self.channels).get(server).cloned();
         if let Some(channel) = open {
             return Ok(channel);
@@ -123,8 +125,9 @@ impl Endpoints {
         let endpoint = endpoint(server, self.tls.as_ref(), None).map_err(|error| unreachable(&error))?;
         let channel = endpoint.connect().await.map_err(|error| unreachable(&error))?;
         let mut channels = lock_unpoisoned(&self.channels);
-        channels.insert(server.to_owned(), channel.clone());
-        Ok(channel)
+        Ok(Arc::clone(
+            channels.entry(server.to_owned()).or_insert_with(|| Arc::new(RequestStreams::new(channel))),
+        ))
     }
 
     /// Converts the error of a call.
@@ -157,8 +160,7 @@ impl Transport for Endpoints {
 
     async fn execute(&self, server: &str, request: Request, mode: ReadMode) -> Result<Outcome, Failure> {
         let channel = self.channel(server).await?;
-        let mut client = store_client::StoreClient::new(channel).max_decoding_message_size(REPLY_MAX);
-        let reply = client.execute(client_codec::encode_request(&request, mode)).await;
-        client_codec::decode_reply(reply.map_err(|status| self.failure(server, &status))?.into_inner())
+        let reply = channel.execute(client_codec::encode_request(&request, mode)).await;
+        client_codec::decode_reply(reply.map_err(|status| self.failure(server, &status))?)
     }
 }

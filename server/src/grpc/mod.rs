@@ -1,10 +1,11 @@
 //! The network protocol of servers and clients: gRPC, defined in `proto/seaworthy.proto`.
 //!
-//! `service` handles incoming calls. `peers` sends the messages of a server to the others, `client_connections` the requests of
-//! clients and operators. `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
+//! `service` handles incoming calls. `peer_connections` sends the messages of a server to the others, `client_endpoints`
+//! the requests of clients and operators.
+//! `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
 //! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_filter`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
-//! `take_backup` takes backups.
+//! `take_backup` takes backups. `request_streams` and `reply_stream` are the two sides of a client's streams.
 
 mod peer_codec;
 mod client_codec;
@@ -17,8 +18,10 @@ mod request_limits;
 mod access;
 mod founding;
 mod take_backup;
+mod reply_stream;
 mod service;
 mod peer_connections;
+mod request_streams;
 mod client_endpoints;
 
 pub use client_endpoints::Endpoints;

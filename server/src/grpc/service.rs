@@ -5,6 +5,7 @@ use super::founding::{Introductions, Reply};
 use super::http_filter::Filtered;
 use super::listen::{Caller, accept};
 use super::proto::{self, admin_server, founding_server, item, peer_server, store_server};
+use super::reply_stream::{LimitedReply, ReplyStream};
 use super::request_limits::{ReceivedBytes, UntilDelivered, limit_request};
 use super::session_rate::SessionRate;
 use super::take_backup;
@@ -25,7 +26,7 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time;
-use tonic::codegen::BoxStream;
+use tonic::codegen::{BoxFuture, BoxStream};
 use tonic::transport::Server;
 use tonic::{Code, Request, Response, Status, Streaming};
 use tonic_health::ServingStatus;
@@ -219,6 +220,43 @@ impl Service {
         Self { founders: Arc::new(founders), ..self }
     }
 
+    /// Answers a request of a client that has the permission.
+    async fn reply(
+        &self,
+        request: proto::ExecuteRequest,
+        caller: Option<&Caller>,
+    ) -> Result<LimitedReply, Status> {
+        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
+        let Ok(_permit) = self.in_progress.try_acquire_many(size) else {
+            return Err(Status::new(Code::ResourceExhausted, "the server is overloaded"));
+        };
+        let (request, mode) = match client_codec::decode_request(request) {
+            Ok(request) => request,
+            Err(text) => {
+                let reply = proto::execute_reply::Reply::Refusal(client_codec::invalid(text));
+                return Ok((proto::ExecuteReply { reply: Some(reply) }, None));
+            }
+        };
+        if request.operation == Operation::Register
+            && let Some(caller) = caller
+            && !self.session_rate.allows(caller.origin(), Instant::now())
+        {
+            return Err(Status::resource_exhausted("this client opens too many sessions: try again later"));
+        }
+        let result = answer(self.request(request, mode)).await??;
+        let size = result.as_ref().map_or(0, client_codec::answer_size);
+        if size < LARGE_ANSWER {
+            return Ok((client_codec::encode_reply(result, |node| self.peers.address(node)), None));
+        }
+        let size = u32::try_from(size).unwrap_or(u32::MAX).min(UNDELIVERED_MAX);
+        let permit = answer(Arc::clone(&self.undelivered).acquire_many_owned(size)).await?;
+        let permit = permit.expect("the semaphore is never closed");
+        // In a thread of its own, because the one of the server may be the only other one.
+        let encoded = spawn_blocking(move || client_codec::encode_reply(result, |_| None)).await;
+        let reply = encoded.map_err(|_| Status::internal("the answer cannot be encoded"))?;
+        Ok((reply, Some(UntilDelivered::new(permit, caller.map(|caller| caller.connection.clone())))))
+    }
+
     /// Runs a request of a client, once there is room for it.
     async fn request(
         &self,
@@ -313,38 +351,35 @@ impl store_server::Store for Service {
         self.access.check(&request, CertificateRole::Client)?;
         let caller = request.extensions().get::<Caller>().cloned();
         let request = request.into_inner();
-        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
-        let Ok(_permit) = self.in_progress.try_acquire_many(size) else {
-            return Err(Status::new(Code::ResourceExhausted, "the server is overloaded"));
-        };
-        let (request, mode) = match client_codec::decode_request(request) {
-            Ok(request) => request,
-            Err(text) => {
-                let reply = proto::execute_reply::Reply::Refusal(client_codec::invalid(text));
-                return Ok(Response::new(proto::ExecuteReply { reply: Some(reply) }));
-            }
-        };
-        if request.operation == Operation::Register
-            && let Some(caller) = &caller
-            && !self.session_rate.allows(caller.origin(), Instant::now())
-        {
-            return Err(Status::resource_exhausted("this client opens too many sessions: try again later"));
+        let (reply, until_delivered) = self.reply(request, caller.as_ref()).await?;
+        let mut response = Response::new(reply);
+        if let Some(until_delivered) = until_delivered {
+            response.extensions_mut().insert(until_delivered);
         }
-        let result = answer(self.request(request, mode)).await??;
-        let size = result.as_ref().map_or(0, client_codec::answer_size);
-        if size < LARGE_ANSWER {
-            return Ok(Response::new(client_codec::encode_reply(result, |node| self.peers.address(node))));
-        }
-        let size = u32::try_from(size).unwrap_or(u32::MAX).min(UNDELIVERED_MAX);
-        let permit = answer(Arc::clone(&self.undelivered).acquire_many_owned(size)).await?;
-        let permit = permit.expect("the semaphore is never closed");
-        // In a thread of its own, because the one of the server may be the only other one.
-        let encoded = spawn_blocking(move || client_codec::encode_reply(result, |_| None)).await;
-        let mut response =
-            Response::new(encoded.map_err(|_| Status::internal("the answer cannot be encoded"))?);
-        let connection = caller.map(|caller| caller.connection);
-        response.extensions_mut().insert(UntilDelivered::new(permit, connection));
         Ok(response)
+    }
+
+    type ExecuteStreamStream = BoxStream<proto::ExecuteStreamReply>;
+
+    async fn execute_stream(
+        &self,
+        request: Request<Streaming<proto::ExecuteRequest>>,
+    ) -> Result<Response<Self::ExecuteStreamStream>, Status> {
+        self.access.check(&request, CertificateRole::Client)?;
+        let shared = Arc::new((self.clone(), request.extensions().get::<Caller>().cloned()));
+        let execute = move |request| -> BoxFuture<_, _> {
+            let shared = Arc::clone(&shared);
+            Box::pin(async move {
+                let (service, caller) = &*shared;
+                service.reply(request, caller.as_ref()).await
+            })
+        };
+        let handle = self.handle.clone();
+        let stopped = async move {
+            handle.stopped().await;
+            stopped()
+        };
+        Ok(Response::new(Box::pin(ReplyStream::new(request.into_inner(), Box::new(execute), stopped))))
     }
 }
 

@@ -1,0 +1,122 @@
+//! The client's side of `ExecuteStream`: sends each request over a stream that has no other one, and keeps the stream for
+//! the next request.
+
+use super::REPLY_MAX;
+use super::proto::store_client::StoreClient;
+use super::proto::{ExecuteReply, ExecuteRequest, ExecuteStreamReply};
+use crate::unpoisoned_lock::lock_unpoisoned;
+use prost::Message as _;
+use std::collections::VecDeque;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+use tokio::sync::{Semaphore, mpsc};
+use tokio_stream::wrappers::UnboundedReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Code, Status, Streaming};
+
+/// An older stream is not used again. The server ends it much later, so that no request meets that end.
+const AGE_MAX: Duration = Duration::from_secs(1);
+
+/// The most streams of a connection. Further requests are single calls, for which idle streams must leave room.
+const STREAMS_MAX: usize = 64;
+
+/// A request with more bytes is a single call, since its stream would end at once.
+const REQUEST_BYTES_MAX: usize = 2 << 10;
+
+/// A connection to a server, with its streams.
+#[derive(Debug)]
+pub(super) struct RequestStreams {
+    channel: Channel,
+    /// The streams whose requests were all answered. A stream whose caller stops waiting is dropped, so that no other
+    /// caller gets its reply.
+    idle: Mutex<VecDeque<RequestStream>>,
+    /// One permit for each request on a stream.
+    in_use: Semaphore,
+    /// Whether the server has an earlier version, without streams.
+    unsupported: AtomicBool,
+}
+
+#[derive(Debug)]
+struct RequestStream {
+    requests: mpsc::UnboundedSender<ExecuteRequest>,
+    replies: Streaming<ExecuteStreamReply>,
+    opened: Instant,
+}
+
+impl RequestStreams {
+    pub(super) fn new(channel: Channel) -> Self {
+        Self {
+            channel,
+            idle: Mutex::default(),
+            in_use: Semaphore::new(STREAMS_MAX),
+            unsupported: false.into(),
+        }
+    }
+
+    pub(super) fn channel(&self) -> Channel {
+        self.channel.clone()
+    }
+
+    /// Sends a request once, and waits for its reply.
+    pub(super) async fn execute(&self, request: ExecuteRequest) -> Result<ExecuteReply, Status> {
+        let fits = request.encoded_len() <= REQUEST_BYTES_MAX && !self.unsupported.load(Ordering::Relaxed);
+        let (true, Ok(_permit)) = (fits, self.in_use.try_acquire()) else { return self.call(request).await };
+        let mut stream = match self.take_idle() {
+            Some(stream) => {
+                // If the stream has ended, its replies have the reason.
+                let _ = stream.requests.send(request);
+                stream
+            }
+            None => match self.open(request.clone()).await {
+                Err(status) if status.code() == Code::Unimplemented => {
+                    self.unsupported.store(true, Ordering::Relaxed);
+                    return self.call(request).await;
+                }
+                opened => opened?,
+            },
+        };
+        let reply = stream.replies.message().await?;
+        let reply = reply.ok_or_else(|| Status::unavailable("the stream ended without a reply"))?;
+        if reply.last {
+            stream.close();
+        } else {
+            lock_unpoisoned(&self.idle).push_back(stream);
+        }
+        Ok(reply.reply.unwrap_or_default())
+    }
+
+    fn take_idle(&self) -> Option<RequestStream> {
+        loop {
+            let stream = lock_unpoisoned(&self.idle).pop_front()?;
+            if stream.opened.elapsed() < AGE_MAX {
+                return Some(stream);
+            }
+            stream.close();
+        }
+    }
+
+    async fn open(&self, first: ExecuteRequest) -> Result<RequestStream, Status> {
+        let (opened, (requests, queue)) = (Instant::now(), mpsc::unbounded_channel());
+        requests.send(first).expect("the queue is open");
+        let replies = self.client().execute_stream(UnboundedReceiverStream::new(queue)).await?.into_inner();
+        Ok(RequestStream { requests, replies, opened })
+    }
+
+    async fn call(&self, request: ExecuteRequest) -> Result<ExecuteReply, Status> {
+        Ok(self.client().execute(request).await?.into_inner())
+    }
+
+    fn client(&self) -> StoreClient<Channel> {
+        StoreClient::new(self.channel()).max_decoding_message_size(REPLY_MAX)
+    }
+}
+
+impl RequestStream {
+    /// Ends the stream, and reads the server's end of it. Dropping it would reset it, and HTTP/2 libraries close a
+    /// connection with many late frames of streams that were reset.
+    fn close(self) {
+        let mut replies = self.replies;
+        tokio::spawn(async move { drop(replies.message().await) });
+    }
+}
