@@ -9,6 +9,7 @@
 mod directory;
 mod directory_ids;
 mod file_storage;
+mod free_deleted_files;
 mod json;
 mod memory;
 mod open_files;

@@ -1,7 +1,7 @@
 //! Carries out the operations of a journal on the files of a directory.
 
-use super::StorageError;
 use super::directory::Directory;
+use super::{StorageError, free_deleted_files};
 use seaworthy_core::background_work::SnapshotDisk;
 use seaworthy_core::journal::{DiskOperation, File, ReadableFile};
 use seaworthy_core::snapshot::StateSource;
@@ -58,7 +58,12 @@ impl SnapshotDisk for OpenFiles {
                 Ok(())
             }
             DiskOperation::SyncDirectory => self.directory.sync(),
-            DiskOperation::Delete(file) => self.directory.delete(&file.to_string()),
+            DiskOperation::Delete(file) => {
+                let opened = free_deleted_files::open(&self.directory.join(&file.to_string()));
+                self.directory.delete(&file.to_string())?;
+                opened.into_iter().for_each(free_deleted_files::close);
+                Ok(())
+            }
             DiskOperation::DeleteSnapshotsBefore(snapshot) => {
                 let is_older = |file| matches!(file, File::Snapshot { .. }) && file < snapshot;
                 let older = self.directory.names(|name| File::parse(name).is_some_and(is_older))?;
@@ -68,7 +73,7 @@ impl SnapshotDisk for OpenFiles {
     }
 
     fn open(&self, file: File) -> Result<Arc<dyn StateSource>, StorageError> {
-        let opened = fs::File::open(self.directory.join(&file.to_string()));
+        let opened = free_deleted_files::open(&self.directory.join(&file.to_string()));
         Ok(Arc::new(SnapshotFile(opened.map_err(self.error("open", file))?)))
     }
 }
@@ -101,7 +106,7 @@ impl ClosedFile {
     }
 
     fn read<T>(&self, read: impl FnOnce(fs::File) -> io::Result<T>) -> Option<T> {
-        let read = fs::File::open(&self.path).and_then(read);
+        let read = free_deleted_files::open(&self.path).and_then(read);
         read.inspect_err(|error| tracing::error!(%error, path = %self.path.display(), "cannot read a file"))
             .ok()
     }
@@ -126,6 +131,12 @@ impl ReadableFile for ClosedFile {
 /// An open file with a state. It can be read until it is closed, also after it was deleted.
 #[derive(Debug)]
 struct SnapshotFile(fs::File);
+
+impl Drop for SnapshotFile {
+    fn drop(&mut self) {
+        self.0.try_clone().into_iter().for_each(free_deleted_files::close);
+    }
+}
 
 impl StateSource for SnapshotFile {
     fn read(&self, offset: u64, length: usize) -> Option<Vec<u8>> {
