@@ -128,9 +128,9 @@ pub struct Settings {
 }
 
 impl Default for Settings {
-    /// Five seconds per operation, and one second per attempt.
+    /// Ten seconds per operation, which is enough for several elections, and one second per attempt.
     fn default() -> Self {
-        Self { operation_timeout: Duration::from_secs(5), attempt_timeout: Duration::from_secs(1) }
+        Self { operation_timeout: Duration::from_secs(10), attempt_timeout: Duration::from_secs(1) }
     }
 }
 
@@ -289,7 +289,9 @@ impl<T: Transport> Client<T> {
             // Follow the first hint at once. If servers keep redirecting the client, wait for an election to end.
             let pause = if hinted && attempts == 0 { Duration::ZERO } else { pause(attempts) };
             attempts += 1;
-            if hopeless || deadline <= Instant::now() + pause {
+            // An attempt just before the deadline would time out, and turn a known failure into an unknown outcome.
+            let shortest_attempt = self.settings.operation_timeout / 20;
+            if hopeless || deadline <= Instant::now() + pause + shortest_attempt {
                 let reason = failure.to_string();
                 return Err(if may_have_run {
                     ClientError::Unknown { reason }
