@@ -140,6 +140,22 @@ fn without_limits_a_snapshot_is_taken_when_the_log_is_as_large_as_the_last_one()
     assert!((3..=7).contains(&count), "each snapshot is about two or three times as large: {sizes:?}");
 }
 
+#[test]
+fn a_percentage_of_the_last_snapshot_limits_the_log() {
+    let config = Config { snapshot_log_percent: 30, snapshot_bytes_min: 500, ..Config::new(ME, 1) };
+    let mut follower = Follower::with(config);
+    let mut since = follower.take_request(0, Operation::Register);
+    for sequence in 1..=200 {
+        let (last, due) = (follower.covered(), (follower.snapshot_size() * 3 / 10).max(500));
+        since += follower.take_request(sequence, set(&format!("key {sequence}")));
+        if last < follower.covered() {
+            assert!(due <= since, "{since} of {due} bytes");
+            since = 0;
+        }
+        assert!(since < 2 * due, "{since} of {due} bytes");
+    }
+}
+
 /// A disk that writes a large snapshot has no time for the log. If a majority did so at the same time, no entry would be
 /// committed meanwhile (thesis §5.1.2).
 #[test]

@@ -19,8 +19,7 @@ use start_single_server::{ONE, server_of};
 use std::ffi::OsStr;
 use std::fmt::Debug;
 use std::process::{Output, Stdio};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use tokio::sync::watch;
 
 fn parse(line: &str) -> Command {
     Command::parse(line).expect("the command is valid")
@@ -55,32 +54,29 @@ async fn a_backup_shows_one_moment_after_all_acknowledged_writes() {
     let (_server, address) = server_of(7, 1, None).await;
     let endpoints = Endpoints::new(vec![address.clone()], None);
     let mut client = Client::new(endpoints.clone(), Settings::default());
-    let acknowledged = Arc::new(AtomicU64::new(0));
+    let (counter, mut acknowledged) = watch::channel(0);
     for key in ["a", "b"] {
         client.execute(parse(&format!("SET {key} 0"))).await.expect("the server runs");
     }
-    let counter = Arc::clone(&acknowledged);
     let writer = tokio::spawn(async move {
         for number in 1.. {
             for key in ["a", "b"] {
                 client.execute(parse(&format!("SET {key} {number}"))).await.expect("the server runs");
             }
-            counter.store(number, Ordering::SeqCst);
+            counter.send_replace(number);
         }
     });
     let root = tempfile::tempdir().expect("the directory can be created");
-    let mut moments = Vec::new();
     for round in 0..20 {
-        let before = acknowledged.load(Ordering::SeqCst);
+        acknowledged.changed().await.expect("the client writes");
+        let before = *acknowledged.borrow_and_update();
         let backup = endpoints.save_backup(&address, &root.path().join(round.to_string())).await;
         let state = backup.expect("the server runs").state.read().expect("it is in memory");
         let state = StateMachine::decode(&state).expect("it was checked");
         let (a, b) = (number(&state, "a"), number(&state, "b"));
         assert!(before <= b && (a == b || a == b + 1), "{before} were acknowledged, a is {a} and b is {b}");
-        moments.push(b);
     }
     writer.abort();
-    assert!(moments[0] < moments[19], "without writes, nothing is tested: {moments:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

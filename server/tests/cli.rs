@@ -214,10 +214,9 @@ fn one_command_line_founds_a_cluster_restarts_it_and_refuses_a_server_that_lost_
     };
     let mut servers = vec![start(1), start(2)];
     // Two of three are a majority, but the third could know an older cluster.
-    std::thread::sleep(Duration::from_millis(500));
-    assert!(servers.iter_mut().all(|server| matches!(server.child.try_wait(), Ok(None))), "they wait");
     let early = run(&["client", "--endpoints", &addresses[0], "--command", "GET ship"]);
     assert!(stdout(&early).contains("begins when all its servers have started"), "{}", stdout(&early));
+    assert!(servers.iter_mut().all(|server| matches!(server.child.try_wait(), Ok(None))), "they wait");
     servers.push(start(3));
     assert_eq!(execute("SET ship Beagle"), "OK");
     drop(servers);

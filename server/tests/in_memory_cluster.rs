@@ -130,10 +130,13 @@ async fn a_server_that_needs_compacted_entries_gets_a_snapshot() {
     }
     let leader = cluster.leader().await;
     let handle = cluster.network.handle(leader).expect("the leader runs");
-    handle.instruct(Instruction::TakeSnapshot).await.expect("a server can always take a snapshot");
-    let covered = async || handle.status().await.ok()?.snapshot.map(|last| last.index.0);
-    while covered().await < Some(KEYS) {
-        tokio::time::sleep(Duration::from_millis(5)).await;
+    // On both servers, since the leader may change.
+    for server in cluster.network.handles() {
+        let covered = async || server.status().await.ok()?.snapshot.map(|last| last.index.0);
+        while covered().await < Some(KEYS) {
+            server.instruct(Instruction::TakeSnapshot).await.expect("a server can always take a snapshot");
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
     }
     cluster.start(away);
     let follower = cluster.network.handle(away).expect("the server has started");

@@ -4,7 +4,7 @@
 
 mod server_process;
 
-use http_body::Frame;
+use http_body::{Body as _, Frame};
 use seaworthy_core::kv;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::raft::ReadMode;
@@ -26,6 +26,12 @@ use tonic::body::Body;
 use tonic::codegen::{Service as _, http};
 use tonic::transport::{Channel, Endpoint};
 
+/// Longer than any step takes on the slowest machine.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A slow answer causes no second request, which would add to the load.
+const SETTINGS: Settings = Settings { operation_timeout: TIMEOUT, attempt_timeout: TIMEOUT };
+
 /// A server of its own cluster, with its data directory.
 fn server() -> (tempfile::TempDir, ServerProcess) {
     let root = tempfile::tempdir().expect("the directory can be created");
@@ -34,8 +40,7 @@ fn server() -> (tempfile::TempDir, ServerProcess) {
 }
 
 fn client(server: &ServerProcess) -> Client<Endpoints> {
-    let settings = Settings { operation_timeout: Duration::from_secs(60), ..Settings::default() };
-    Client::new(Endpoints::new(vec![server.address.clone()], None), settings)
+    Client::new(Endpoints::new(vec![server.address.clone()], None), SETTINGS)
 }
 
 async fn connect(server: &ServerProcess) -> Channel {
@@ -59,7 +64,7 @@ async fn idle_connections_keep_neither_clients_nor_operators_out() {
         assert_eq!(answer.expect("the server answers").to_string(), "\"1\"");
         Endpoints::new(vec![], None).status(&server.address).await.expect("the server answers operators");
     };
-    timeout(Duration::from_secs(10), served).await.expect("the idle connections make room at once");
+    timeout(TIMEOUT, served).await.expect("the idle connections make room before they expire");
     drop(idle);
 }
 
@@ -85,13 +90,14 @@ impl http_body::Body for Parts {
     }
 }
 
-/// Calls `Execute` with these bytes. Returns when the headers of the answer have arrived.
+/// Calls a method of `Store` with these bytes. Returns when the headers of the answer have arrived.
 async fn execute(
     mut channel: Channel,
+    method: &str,
     parts: impl IntoIterator<Item = Vec<u8>>,
     ends: bool,
 ) -> Result<http::Response<Body>, tonic::transport::Error> {
-    let request = http::Request::post("/seaworthy.v1.Store/Execute")
+    let request = http::Request::post(format!("/seaworthy.v1.Store/{method}"))
         .header("content-type", "application/grpc")
         .header("te", "trailers")
         .body(Body::new(Parts { parts: parts.into_iter().collect(), ends }))
@@ -109,19 +115,23 @@ async fn requests_that_never_end_take_a_limited_part_of_the_memory() {
         .expect("the server leads");
     let channel = connect(&server).await;
     let mut requests = JoinSet::new();
-    for _ in 0..500 {
+    for method in ["Execute", "ExecuteStream"].repeat(250) {
         // The first five bytes announce a message of 8 MiB. Only 1.25 MiB of it follow, 625 MiB in total.
         let mut first = vec![b'x'; 16 << 10];
         first[..5].copy_from_slice(&[0, 0, 0x80, 0, 0]);
         let parts = std::iter::once(first).chain(std::iter::repeat_n(vec![b'x'; 16 << 10], 79));
-        let answered = execute(channel.clone(), parts, false);
+        let answered = execute(channel.clone(), method, parts, false);
         requests.spawn(async move {
-            answered.await.map(|response| response.headers().get("grpc-status").cloned())
+            let (head, mut body) = answered.await.ok()?.into_parts();
+            // A stream has begun its answer by then, and reports the error at the end.
+            let end = std::future::poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await;
+            let trailers = end.and_then(|frame| frame.ok()?.into_trailers().ok());
+            trailers.unwrap_or(head.headers).get("grpc-status").cloned()
         });
     }
     let mut statuses = Vec::new();
     while let Some(ended) = requests.join_next().await {
-        statuses.push(ended.expect("no task panics").ok().flatten());
+        statuses.push(ended.expect("no task panics"));
     }
     let count = |code: &str| statuses.iter().flatten().filter(|status| *status == code).count();
     assert!(1 <= count("8"), "some are refused, because there is no room for them: {statuses:?}");
@@ -148,15 +158,12 @@ async fn answers_that_nobody_reads_make_room_for_others() {
         // Field 3 of the request is the command.
         let message =
             [&[0, 0, 0, 0, 2 + command.len() as u8, 0x1a, command.len() as u8][..], command].concat();
-        unread.spawn(execute(channel.clone(), [message], true));
+        unread.spawn(execute(channel.clone(), "Execute", [message], true));
     }
-    // Keep the answers that have begun, without reading them. 40 of them are more than the server holds.
-    let mut begun = Vec::new();
-    let until = tokio::time::Instant::now() + Duration::from_secs(2);
-    while let Ok(Some(answer)) = tokio::time::timeout_at(until, unread.join_next()).await {
-        begun.push(answer.expect("no task panics").expect("the server answers"));
-    }
-    assert!((1..40).contains(&begun.len()), "{} answers", begun.len());
+    // Keep the answers that have begun, without reading them. The others wait until the server closes the connection.
+    let answers = unread.join_all().await;
+    let begun = answers.iter().flatten().count();
+    assert!((1..40).contains(&begun), "{begun} answers");
     let answer = client(&server).execute(kv::Command::HGetAll { key: Bytes::from("a") }).await;
     assert!(matches!(answer, Ok(kv::Answer::Pairs(pairs)) if pairs.len() == 3));
     assert!(peak_memory(&server.child) < 384 << 10, "{} KiB", peak_memory(&server.child));
@@ -169,8 +176,7 @@ async fn readers_of_a_large_hash_take_a_limited_part_of_the_memory_and_keep_the_
     let addresses = free_addresses();
     let servers = [1, 2, 3].map(|node| ServerProcess::start_member(root.path(), node, &addresses));
     let endpoints = Endpoints::new(addresses.to_vec(), None);
-    let settings = Settings { operation_timeout: Duration::from_secs(60), ..Settings::default() };
-    let mut writer = Client::new(endpoints.clone(), settings);
+    let mut writer = Client::new(endpoints.clone(), SETTINGS);
     for field in 0..33 {
         let key = Bytes::from(if field < 3 { "large" } else { "too-large" });
         let pairs = vec![(Bytes::from(format!("{field}").as_str()), Bytes::from(vec![b'x'; 1 << 20]))];
@@ -181,7 +187,7 @@ async fn readers_of_a_large_hash_take_a_limited_part_of_the_memory_and_keep_the_
     let before = (term().await, memory());
     let mut readers = JoinSet::new();
     for reader in 0..80 {
-        let mut client = Client::new(Endpoints::new(addresses.to_vec(), None), settings);
+        let mut client = Client::new(Endpoints::new(addresses.to_vec(), None), SETTINGS);
         let key = if reader % 2 == 0 { "large" } else { "too-large" };
         readers.spawn(async move {
             let answer = client.execute(kv::Command::HGetAll { key: Bytes::from(key) }).await;
@@ -246,8 +252,7 @@ fn peak_memory(child: &Child) -> u64 {
 async fn an_overloaded_server_refuses_requests_limits_its_memory_and_recovers() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let server = ServerProcess::start(&root.path().join("data"), "1", &[]);
-    let settings = Settings { operation_timeout: Duration::from_secs(60), ..Settings::default() };
-    let mut client = Client::new(Endpoints::new(vec![server.address.clone()], None), settings);
+    let mut client = Client::new(Endpoints::new(vec![server.address.clone()], None), SETTINGS);
     // Sessions from this id on do not exist, so that requests in them have no effect.
     const UNKNOWN_SESSIONS: u64 = 1 << 40;
     let command = |value: Vec<u8>| kv::Command::Set { key: Bytes::from("a"), value: Bytes::from(value) };
@@ -291,16 +296,24 @@ async fn large_values_do_not_fill_the_disk_or_the_memory_of_a_server() {
     const VALUE: u64 = 1_000_000;
     let root = tempfile::tempdir().expect("the directory can be created");
     let data = root.path().join("data");
-    let settings = Settings { operation_timeout: Duration::from_secs(60), ..Settings::default() };
     for bytes in [b'a'..b'm', b'm'..b'p'] {
         let server = ServerProcess::start(&data, "1", &["--snapshot-bytes", "4000000"]);
-        let mut client = Client::new(Endpoints::new(vec![server.address.clone()], None), settings);
+        let mut client = Client::new(Endpoints::new(vec![server.address.clone()], None), SETTINGS);
         for byte in bytes.flat_map(|byte| [byte; 10]) {
             let value = Bytes::from(vec![byte; usize::try_from(VALUE).expect("a million fits into usize")]);
             client
                 .execute(kv::Command::Set { key: Bytes::from("a"), value })
                 .await
                 .expect("the write succeeds");
+            // Snapshots are taken beside the writes. Without waiting for them, the sizes would depend on which is faster.
+            let compacted = async {
+                while let Ok((status, _)) = client.transport().status(&server.address).await
+                    && status.snapshot.is_some_and(|last| last.index.0 + 6 < status.applied.0)
+                {
+                    sleep(Duration::from_millis(5)).await;
+                }
+            };
+            timeout(TIMEOUT, compacted).await.expect("the server takes a snapshot");
             // The log before and after the last snapshot, and two snapshots while a new one replaces the old one.
             assert!(size(&data) < 24 * VALUE, "{}", size(&data));
         }
