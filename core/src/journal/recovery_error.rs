@@ -111,7 +111,7 @@ impl fmt::Display for RecoveryError {
                 f,
                 "{file}: is damaged or belongs to another server: it is not the snapshot that the log names"
             ),
-            Self::NotRead { file } => write!(f, "{file} cannot be read"),
+            Self::NotRead { file } => write!(f, "cannot read {file}"),
             Self::DamagedHeader { file } => write!(f, "{file}: the header is damaged"),
             Self::Version { file, version } => {
                 write!(
