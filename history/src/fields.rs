@@ -1,7 +1,7 @@
 //! What the operations of a part read and write, if its state consists of fields: see [`Model::field_effect`].
 
+use crate::compact_operation::{Item, NumberedEffect};
 use crate::model::{Decision, FieldEffect, Model};
-use crate::numbered_operation::{Item, NumberedEffect};
 use crate::selected_operations::Selection;
 use crate::zones::Zones;
 use indexmap::IndexSet;

@@ -38,7 +38,7 @@ mod linearization;
 mod part_checker;
 mod split_by_key;
 mod selected_operations;
-mod numbered_operation;
+mod compact_operation;
 mod part;
 mod fields;
 mod zones;

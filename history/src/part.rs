@@ -1,8 +1,8 @@
 //! One part of the system, with its operations in the form that the checker works on.
 
+use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::fields::Fields;
 use crate::model::{Effect, Model};
-use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
 use crate::operation::{Outcome, PREFETCH_DISTANCE};
 use crate::selected_operations::{Role, Selection};
 use hashbrown::HashTable;

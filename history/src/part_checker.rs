@@ -2,9 +2,9 @@
 //!
 //! Every verdict of this crate comes from here, for a recorded history as for a running system.
 
+use crate::compact_operation::NumberedEffect;
 use crate::fields::Fields;
 use crate::model::{Decision, Model};
-use crate::numbered_operation::NumberedEffect;
 use crate::part::Part;
 use crate::search::{Found, Limits, Search};
 use crate::selected_operations::{Role, Selection};

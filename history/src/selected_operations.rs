@@ -1,7 +1,7 @@
 //! Which operations of a history a search orders, and what each of them counts for.
 
+use crate::compact_operation::Item;
 use crate::model::{Model, OperationView};
-use crate::numbered_operation::Item;
 use crate::operation::Operation;
 
 /// Operations on one part of the system, and the state before them.

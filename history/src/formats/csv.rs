@@ -3,10 +3,10 @@
 //! A first line with names of columns may change their order, leave some out, and add `key` and `position`. A text with a
 //! comma or a quote is written in double quotes, as usual. A compare-and-set has two values: `1 2`.
 
-use super::data::Data;
 use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
+use super::parsed_value::Data;
 use super::time::TimeUnit;
 use memchr::memchr;
 use std::borrow::Cow;

@@ -3,10 +3,10 @@
 //! The events are maps: `{:process 3, :type :ok, :f :read, :value 7}` or `{"process": 3, "type": "ok", "f": "read",
 //! "value": 7}`. They may be in one list, or one after another.
 
-use super::data::Data;
 use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop};
+use super::parsed_value::Data;
 use super::time::TimeUnit;
 
 /// Reads the events of a file.

@@ -1,7 +1,7 @@
 //! What the readers of all formats return: the start or the end of an operation.
 
-use super::data::Data;
 use super::mistake::Mistake;
+use super::parsed_value::Data;
 use crate::parse_integer::integer;
 use std::borrow::Cow;
 

@@ -4,11 +4,11 @@
 //! They come from tests of etcd, in which a compare-and-set that failed found another value. With an error, such as
 //! `:timed-out`, it did not happen.
 
-use super::data::Data;
 use super::event::{Event, EventKind, Function, Places, Process, Visit};
 use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
+use super::parsed_value::Data;
 use crate::parse_integer::integer;
 use memchr::memchr_iter;
 

@@ -10,7 +10,7 @@
 //! | [Jepsen's log](Format::JepsenLog) | `INFO  jepsen.util - 3  :ok  :read  7` |
 //! | [CSV](Format::Csv) | `3,ok,read,7,1250` |
 
-mod data;
+mod parsed_value;
 mod event;
 mod mistake;
 mod time;
@@ -23,12 +23,12 @@ mod input;
 mod model_commands;
 mod operations_from_events;
 
-pub use data::Data;
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
 pub use model_commands::Recorded;
 pub(crate) use operations_from_events::read_history_in_batches;
 pub use operations_from_events::{History, read_history};
+pub use parsed_value::Data;
 
 use csv::TableReader;
 use document::DocumentReader;

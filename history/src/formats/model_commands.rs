@@ -1,8 +1,8 @@
 //! What the events of a file mean for each model.
 
-use super::data::Data;
 use super::event::{Event, Function};
 use super::mistake::Mistake;
+use super::parsed_value::Data;
 use crate::models::{
     Access, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, Lock, LockAnswer, LockCommand, Queue,
     QueueAnswer, QueueCommand, Register, RegisterAnswer, RegisterCommand, Set, SetAnswer, SetCommand,

@@ -5,9 +5,9 @@
 //!
 //! The usual cases are inlined, because returning a value takes longer than reading it. The others have functions of their own.
 
-use super::data::Data;
 use super::find_byte::find_any;
 use super::mistake::Mistake;
+use super::parsed_value::Data;
 use crate::parse_integer::leading_number;
 use memchr::{memchr, memchr2};
 use std::borrow::Cow;

@@ -1,8 +1,8 @@
 //! Collects the operations of a file from its events.
 
-use super::data::Data;
 use super::event::{Event, EventKind, Function, Process};
 use super::mistake::{FormatError, Mistake, ReadError};
+use super::parsed_value::Data;
 use super::{Events, Recorded};
 use crate::models::KeyedCommand;
 use crate::{Operation, Outcome, Recorder, Value};

@@ -1,7 +1,7 @@
 //! Times in files.
 
-use super::data::Data;
 use super::mistake::Mistake;
+use super::parsed_value::Data;
 
 /// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
 /// first events of a file decide.

@@ -5,7 +5,7 @@
 //! An append that was not seen acts like a write of a value that is never read. [`Zones`] decides such a history.
 
 use super::register::{RegisterAnswer, RegisterCommand};
-use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
+use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::zones::Zones;
 use crate::{Decision, OperationView, Value};
 use rustc_hash::FxHashMap;

@@ -1,8 +1,8 @@
 //! Chooses the operations that the search tries next, and their order.
 
 use super::Search;
+use crate::compact_operation::{Item, NumberedEffect};
 use crate::model::Model;
-use crate::numbered_operation::{Item, NumberedEffect};
 use crate::operation::Operation;
 use crate::part::Part;
 use crate::selected_operations::Selection;

@@ -17,8 +17,8 @@ mod field_values;
 mod visited;
 mod state_size;
 
+use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::model::Model;
-use crate::numbered_operation::{Item, NumberedEffect, StateNumber};
 use crate::part::Part;
 use crate::selected_operations::Selection;
 use field_values::FieldValues;

@@ -12,7 +12,7 @@
 //! it, and without the answers of all others it does nothing.
 
 use super::access::Access;
-use super::http_filter::{Filtered, HttpAnswer, HttpService};
+use super::http_middleware::{Filtered, HttpAnswer, HttpService};
 use super::listen::accept;
 use super::peer_connections::{describe, endpoint};
 use super::proto::{self, founding_client, founding_server, introduce_reply::Answer};

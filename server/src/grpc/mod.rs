@@ -13,7 +13,7 @@ mod tls;
 mod connections;
 mod session_rate;
 mod listen;
-mod http_filter;
+mod http_middleware;
 mod request_limits;
 mod access;
 mod founding;

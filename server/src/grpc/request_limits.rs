@@ -2,7 +2,7 @@
 //! complete. It applies before a request is decoded, and therefore also to those that never end.
 
 use super::connections::{Connection, RequestInProgress};
-use super::http_filter::{HttpAnswer, HttpService};
+use super::http_middleware::{HttpAnswer, HttpService};
 use super::listen::Caller;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use std::pin::Pin;

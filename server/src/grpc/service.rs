@@ -2,7 +2,7 @@
 
 use super::access::Access;
 use super::founding::{Introductions, Reply};
-use super::http_filter::Filtered;
+use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
 use super::proto::{self, admin_server, founding_server, item, peer_server, store_server};
 use super::reply_stream::{LimitedReply, ReplyStream};

@@ -30,7 +30,7 @@ mod view_summary;
 mod open_requests;
 mod inflight_messages;
 mod node_and_membership_text;
-mod visibility;
+mod what_checkers_see;
 
 mod availability;
 mod bounded_resources;
@@ -68,7 +68,7 @@ mod tests;
 
 pub use availability::Patience;
 pub use bounded_resources::Limits;
-pub use visibility::{VISIBILITIES, Visibility};
+pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::observation::{Fact, HardStateFact, LogFacts, SnapshotFact, View};
 use crate::property::{Property, Violation};

@@ -1,8 +1,8 @@
 //! `seaworthy check`: judges histories that were recorded from any system.
 
 use super::check_arguments::{CheckArguments, CheckFormat};
+use super::check_input_files::{RecordedFile, find_files};
 use super::check_output::{self, CheckedHistory, HistoryVerdict};
-use super::recorded_files::{RecordedFile, find_files};
 use super::{Error, Exit, Output, json_output, output};
 use seaworthy_history::Budget;
 use seaworthy_history::formats::{Data, Events, Function, ReadError};

@@ -25,7 +25,7 @@ mod junit_output;
 mod keep;
 mod output;
 mod progress;
-mod recorded_files;
+mod check_input_files;
 mod replay;
 mod run;
 mod shrink;
