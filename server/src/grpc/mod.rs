@@ -3,7 +3,7 @@
 //! `service` handles incoming calls. `peer_connections` sends the messages of a server to the others, `client_endpoints`
 //! the requests of clients and operators.
 //! `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
-//! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_filter`) and
+//! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
 //! `take_backup` takes backups. `request_streams` and `reply_stream` are the two sides of a client's streams.
 
