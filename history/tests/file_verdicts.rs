@@ -111,8 +111,10 @@ fn a_long_file_has_the_same_verdict_while_it_is_read() {
 
 #[test]
 fn a_write_that_stands_much_too_late_in_a_long_file_is_no_violation() {
-    let mut history = long_history();
-    history[600..].rotate_left(1);
-    assert_eq!(verdict(&history.concat(), 500), "NeedsWholeHistory: 3000");
-    assert_eq!(verdict(&history.concat(), usize::MAX), "Linearizable: 3000");
+    for place in (2_900..=3_000).step_by(10) {
+        let mut history = long_history();
+        history[600..place].rotate_left(1);
+        assert_eq!(verdict(&history.concat(), 500), "NeedsWholeHistory: 3000");
+        assert_eq!(verdict(&history.concat(), usize::MAX), "Linearizable: 3000");
+    }
 }

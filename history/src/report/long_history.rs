@@ -84,7 +84,8 @@ impl<M: Model> Feeder<M> {
         let operations = recorder.operations();
         let recent = &operations[operations.len().saturating_sub(self.batch)..];
         let first_recent = recent.iter().map(|operation| operation.call).min();
-        let Some(until) = first_recent.and_then(|call| call.checked_sub(1)) else { return 0 };
+        let until = first_recent.and_then(|call| call.checked_sub(1));
+        let Some(until) = until.max(self.passed_until) else { return 0 };
         self.pass(operations, until);
         let mut ends = operations.iter().map(|operation| operation.end);
         self.open.retain(|_| ends.next().is_some_and(|end| until < end));
@@ -115,7 +116,7 @@ impl<M: Model> Feeder<M> {
         if events.first().is_some_and(|(time, ..)| Some(*time) <= self.passed_until) {
             self.result = Err(Stopped::Undecided);
         }
-        self.passed_until = self.passed_until.max(Some(until));
+        self.passed_until = Some(until);
         if self.result.is_ok() {
             self.result = events.chunks(2 * self.batch).try_for_each(|events| self.check(operations, events));
         }
