@@ -7,15 +7,15 @@
 //! | [`MemoryStorage`] | tests and examples | nothing survives the process |
 
 mod directory;
-mod directory_ids;
+mod founding_record;
 mod file_storage;
 mod free_deleted_files;
 mod json;
 mod memory;
 mod open_files;
 
-pub use directory_ids::{NewDirectory, founders};
 pub use file_storage::FileStorage;
+pub use founding_record::{NewDirectory, founders};
 pub use json::JsonStorage;
 pub use memory::MemoryStorage;
 pub use open_files::SnapshotFiles;

@@ -21,7 +21,7 @@ pub(super) fn new(arguments: &NewArguments, output: &mut Output) -> Result<Exit,
     let path = &arguments.file;
     let random = match (arguments.swarm, arguments.message_orders) {
         (Some(seed), _) => Some((swarm::generate(seed), seed)),
-        (None, Some(seed)) => Some((swarm::message_orders::generate(seed), seed)),
+        (None, Some(seed)) => Some((swarm::random_message_order::generate(seed), seed)),
         (None, None) => None,
     };
     let seed = random.as_ref().map_or_else(String::new, |(_, seed)| format!(" --seed {seed}"));

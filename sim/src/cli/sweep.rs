@@ -12,7 +12,7 @@ use seaworthy_sim::protocol_coverage::Coverage;
 use seaworthy_sim::report::headline;
 use seaworthy_sim::run::{run as simulate, run_recorded};
 use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::swarm::message_orders;
+use seaworthy_sim::swarm::random_message_order;
 use seaworthy_sim::sweep::{
     Batch, Options, Outcome, Runner, Source, Summary, bundled_sources, find_sources, runs, sweep as run_all,
 };
@@ -94,7 +94,7 @@ fn batches(arguments: &SweepArguments) -> Result<Vec<Batch>, Error> {
     let swarm = (by_default && !arguments.no_swarm).then_some(SWARM_SEEDS);
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
         batches.push(Batch::new(Source::SWARM, &seeds, arguments.shard));
-        let seeds = message_orders::seeds(&seeds);
+        let seeds = random_message_order::seeds(&seeds);
         batches.push(Batch::new(Source::MESSAGE_ORDERS, &seeds, arguments.shard));
     }
     batches.retain(|batch| !batch.seeds.is_empty());

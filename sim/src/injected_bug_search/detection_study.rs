@@ -8,7 +8,7 @@ use crate::check::{VISIBILITIES, Visibility};
 use crate::property::Property;
 use crate::report::{SCHEMA_VERSION, Verdict};
 use crate::run::run;
-use crate::swarm::{self, message_orders};
+use crate::swarm::{self, random_message_order};
 use serde::Serialize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -142,7 +142,8 @@ impl ControlRuns {
     /// Runs the random scenarios that a search over these seeds runs, until `interrupt` is true.
     pub fn of(seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
         let mut control = Self::default();
-        let small = message_orders::seeds(&seeds).map(|seed| (message_orders::generate(seed), seed));
+        let small =
+            random_message_order::seeds(&seeds).map(|seed| (random_message_order::generate(seed), seed));
         let scenarios = seeds.map(|seed| (swarm::generate(seed), seed)).chain(small);
         for (scenario, seed) in scenarios.take_while(|_| !interrupt.load(Ordering::Relaxed)) {
             let report = run(&scenario, seed);

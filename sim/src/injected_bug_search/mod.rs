@@ -11,7 +11,7 @@ use crate::raft_replica::RaftReplica;
 use crate::randomness::Randomness;
 use crate::report::{FoundViolation, RunReport};
 use crate::scenario::Scenario;
-use crate::swarm::message_orders;
+use crate::swarm::random_message_order;
 use crate::sweep::{Panic, Source, SourceError, catch_panic};
 use crate::world::{Options, World};
 use seaworthy_core::injected_bug::InjectedBugs;
@@ -129,7 +129,7 @@ impl BugSearch {
     /// Number of runs for these seeds.
     fn runs(&self, seeds: &Range<u64>) -> u64 {
         let per_seed = match self.scenarios {
-            Scenarios::Random { .. } => 1 + message_orders::PER_SWARM_SEED,
+            Scenarios::Random { .. } => 1 + random_message_order::PER_SWARM_SEED,
             Scenarios::Fixed(_) => 1,
         };
         (seeds.end - seeds.start).saturating_mul(per_seed)
@@ -140,11 +140,13 @@ impl BugSearch {
         match &self.scenarios {
             Scenarios::Fixed(source) => (source, seeds.start + number),
             Scenarios::Random { swarm, message_orders } => {
-                let per_seed = 1 + message_orders::PER_SWARM_SEED;
+                let per_seed = 1 + random_message_order::PER_SWARM_SEED;
                 let seed = seeds.start + number / per_seed;
                 match number % per_seed {
                     0 => (swarm, seed),
-                    place => (message_orders, message_orders::seeds(&(seed..seed + 1)).start + place - 1),
+                    place => {
+                        (message_orders, random_message_order::seeds(&(seed..seed + 1)).start + place - 1)
+                    }
                 }
             }
         }

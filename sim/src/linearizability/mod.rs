@@ -11,7 +11,7 @@
 //! [`Budget`], that key is no longer checked, and [`Checker::is_undecided`] returns true. This takes many operations on
 //! one key that are open at the same time or have an unknown outcome.
 
-mod model;
+mod key_specification;
 mod store_model;
 mod parse_recorded_operations;
 mod listings;
@@ -28,7 +28,7 @@ use seaworthy_history::report::shortened;
 use seaworthy_history::{Budget, Key, Model, Name, OnlineChecker, OnlineViolation, OpenOperation, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use model::State;
+pub use key_specification::State;
 pub use store_model::Store;
 
 /// The budget of [`Checker::default`]: a few seconds and 200 MB for one search.

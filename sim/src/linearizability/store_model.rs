@@ -1,6 +1,6 @@
 //! The key-value store as a model for the checker, with the facts about its commands that keep the search small.
 
-use super::model::{State, Step, depend, never_changes};
+use super::key_specification::{State, Step, depend, never_changes};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
 use seaworthy_history::{Effect, Key, Model, Name};

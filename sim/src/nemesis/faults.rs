@@ -1,6 +1,6 @@
 //! The plan of each fault: what it does to the cluster, and how it ends.
 
-use super::fault_plan::{FaultPlan, Undo};
+use super::actions_of_one_fault::{FaultPlan, Undo};
 use super::normal_settings::Baseline;
 use super::reconfigure;
 use super::rival_campaign::rival_campaign;

@@ -6,7 +6,7 @@
 mod faults;
 mod rival_campaign;
 mod reconfigure;
-mod fault_plan;
+mod actions_of_one_fault;
 mod normal_settings;
 pub mod target;
 
@@ -15,7 +15,7 @@ use crate::randomness::{Randomness, Stream};
 use crate::scenario::Scenario;
 use crate::scenario::model::{Action, Fault, Nemesis};
 use crate::time::{Span, Time};
-use fault_plan::FaultPlan;
+use actions_of_one_fault::FaultPlan;
 use normal_settings::Baseline;
 use target::ClusterStatus;
 

@@ -4,7 +4,7 @@
 //! decides the election and restarts, has a slow disk or loses the leader, too, within the same election timeout. By
 //! chance alone this happens in one run of thousands.
 
-use super::fault_plan::FaultPlan;
+use super::actions_of_one_fault::FaultPlan;
 use super::normal_settings::Baseline;
 use super::target::{ClusterStatus, sample, targets};
 use crate::randomness::{Randomness, Stream};

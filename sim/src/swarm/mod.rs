@@ -19,7 +19,7 @@ mod faults;
 mod rare_conditions;
 mod lasting_faults;
 mod description;
-pub mod message_orders;
+pub mod random_message_order;
 
 #[cfg(test)]
 mod tests;

@@ -87,7 +87,7 @@ impl Source {
 
     /// A small random scenario for each seed, in which messages arrive in any order.
     pub const MESSAGE_ORDERS: Self =
-        Self::Generated { argument: MESSAGE_ORDERS, generate: swarm::message_orders::generate };
+        Self::Generated { argument: MESSAGE_ORDERS, generate: swarm::random_message_order::generate };
 
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
     /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs.

@@ -1,6 +1,6 @@
 //! Comparison with a simple checker that tries every order of the operations.
 
-use super::super::model::State;
+use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, first_refused};
 use seaworthy_core::kv::Command;

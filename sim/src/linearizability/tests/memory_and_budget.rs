@@ -1,6 +1,6 @@
 //! The memory that a history needs, and the behaviour of the checker when the budget is exceeded.
 
-use super::super::model::State;
+use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Ending, Event, observe_event};
 use crate::history::{ClientId, Completion, HistoryEvent, OperationId};

@@ -1,6 +1,6 @@
 //! The specification agrees with the store that the replicas run, and has the properties on which the search relies.
 
-use super::super::model::{State, depend, never_changes};
+use super::super::key_specification::{State, depend, never_changes};
 use super::super::parse_recorded_operations::parse_answer;
 use super::random_history::HistoryGenerator;
 use seaworthy_core::kv::{Answer, Command, Store, VALUE_MAX, Value};

@@ -1,6 +1,6 @@
 //! Small random histories of a store that is correct most of the time.
 
-use super::super::model::State;
+use super::super::key_specification::State;
 use super::{Ending, Event};
 use crate::randomness::{Randomness, Stream};
 use seaworthy_core::kv::{Answer, Command};

@@ -1,6 +1,6 @@
 //! The past states that the checker keeps, compared with those of a real store.
 
-use super::super::model::State;
+use super::super::key_specification::State;
 use super::random_history::HistoryGenerator;
 use super::{Checker, Ending, Event, observe_event};
 use crate::time::Time;
