@@ -1,8 +1,8 @@
 //! Sends the requests of clients and operators to servers.
 
+use super::client_stream_pool::RequestStreams;
 use super::peer_connections::{describe, endpoint, tls_mismatch};
 use super::proto::{self, admin_client};
-use super::request_streams::RequestStreams;
 use super::{REPLY_MAX, Tls, client_codec};
 use crate::backup::{Backup, BackupError, BackupFile};
 use crate::client::{Failure, Transport};

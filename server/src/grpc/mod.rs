@@ -5,7 +5,7 @@
 //! `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
 //! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
-//! `take_backup` takes backups. `request_streams` and `reply_stream` are the two sides of a client's streams.
+//! `take_backup` takes backups. `client_stream_pool` and `reply_stream` are the two sides of a client's streams.
 
 mod peer_codec;
 mod client_codec;
@@ -21,7 +21,7 @@ mod take_backup;
 mod reply_stream;
 mod service;
 mod peer_connections;
-mod request_streams;
+mod client_stream_pool;
 mod client_endpoints;
 
 pub use client_endpoints::Endpoints;

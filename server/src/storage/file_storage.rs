@@ -1,7 +1,7 @@
 //! The storage for real use: the log format of the core in files.
 
 use super::directory::Directory;
-use super::open_files::{ClosedFile, OpenFiles, SnapshotFiles};
+use super::journal_file_io::{ClosedFile, OpenFiles, SnapshotFiles};
 use super::{Storage, StorageError, check_format, create_empty};
 use seaworthy_core::background_work::SnapshotDisk;
 use seaworthy_core::durable_state::DurableState;

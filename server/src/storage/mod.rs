@@ -12,13 +12,13 @@ mod file_storage;
 mod free_deleted_files;
 mod json;
 mod memory;
-mod open_files;
+mod journal_file_io;
 
 pub use file_storage::FileStorage;
 pub use founding_record::{NewDirectory, founders};
+pub use journal_file_io::SnapshotFiles;
 pub use json::JsonStorage;
 pub use memory::MemoryStorage;
-pub use open_files::SnapshotFiles;
 
 use directory::Directory;
 use seaworthy_core::durable_state::DurableState;

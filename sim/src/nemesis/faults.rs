@@ -1,9 +1,9 @@
 //! The plan of each fault: what it does to the cluster, and how it ends.
 
 use super::actions_of_one_fault::{FaultPlan, Undo};
+use super::campaign_against_leader::rival_campaign;
 use super::normal_settings::Baseline;
 use super::reconfigure;
-use super::rival_campaign::rival_campaign;
 use super::target::{ClusterStatus, resolve, sample, targets, without};
 use crate::randomness::{Randomness, Stream};
 use crate::scenario::model::{Action, CRASH_POINTS, Distribution, Fault};

@@ -4,7 +4,7 @@
 //! is a timeline for another scenario.
 
 mod faults;
-mod rival_campaign;
+mod campaign_against_leader;
 mod reconfigure;
 mod actions_of_one_fault;
 mod normal_settings;
