@@ -6,7 +6,9 @@ mod namespace;
 mod kernel_network;
 mod loop_disk;
 mod tcp_proxy;
+mod free_address;
 
+pub use free_address::free_address;
 pub(crate) use kernel_network::KernelNetwork;
 pub(crate) use loop_disk::LoopDisk;
 pub(crate) use tcp_proxy::LinkState;
@@ -27,7 +29,6 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::Duration;
 use tcp_proxy::TcpProxy;
-use tokio::net::TcpListener;
 use tokio::process::{Child, ChildStdin, Command as AsyncCommand};
 use tokio::sync::oneshot;
 use tokio::time::{self, Instant};
@@ -133,9 +134,9 @@ impl<C: Fn(&LaunchOptions) -> Command> ServerProcesses<C> {
         network_kind: NetworkKind,
     ) -> io::Result<Self> {
         let (addresses, links) = match network_kind {
-            NetworkKind::Direct => (loopback().await?, Links::Proxies(BTreeMap::new())),
+            NetworkKind::Direct => (loopback()?, Links::Proxies(BTreeMap::new())),
             NetworkKind::Proxies => {
-                let addresses = loopback().await?;
+                let addresses = loopback()?;
                 let mut proxies = BTreeMap::new();
                 for from in NODES {
                     for (to, address) in addresses.iter().filter(|(to, _)| **to != from) {
@@ -326,16 +327,8 @@ impl<C> Drop for ServerProcesses<C> {
 }
 
 /// An address with a free port on loopback for each server.
-async fn loopback() -> io::Result<BTreeMap<NodeId, String>> {
-    let mut addresses = BTreeMap::new();
-    // Keep all listeners open until the end, so that the ports differ. The system does not reuse them soon.
-    let mut listeners = Vec::new();
-    for node in NODES {
-        let listener = TcpListener::bind("127.0.0.1:0").await?;
-        addresses.insert(node, listener.local_addr()?.to_string());
-        listeners.push(listener);
-    }
-    Ok(addresses)
+fn loopback() -> io::Result<BTreeMap<NodeId, String>> {
+    NODES.into_iter().map(|node| Ok((node, free_address()?))).collect()
 }
 
 /// Runs a command and waits until it ends. If it fails, the error has the first line of its stderr.

@@ -1,7 +1,7 @@
 //! Runs the program `seaworthy-server` as a process of its own.
 
+use seaworthy_server::processes::free_address;
 use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
@@ -58,8 +58,7 @@ impl Drop for ServerProcess {
 
 /// Three addresses with free ports.
 pub(crate) fn free_addresses() -> [String; 3] {
-    let listeners = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").expect("a port is free"));
-    listeners.map(|listener| listener.local_addr().expect("the socket is bound").to_string())
+    [(); 3].map(|()| free_address().expect("a port is free"))
 }
 
 /// The command that runs a server of a cluster of three, for the first time and later. `node` is from 1 to 3.
