@@ -1,7 +1,7 @@
 //! The program whose instructions `.ci/injected-bugs-cost-nothing` counts: three nodes in memory, 4,000 operations, eight elections.
 
 use seaworthy_core::config::Config;
-use seaworthy_core::kv::{Command, Limits};
+use seaworthy_core::kv::{Command, Limits, Store};
 use seaworthy_core::raft::{Effects, Input, Raft, ReadMode, founding_disk};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
@@ -10,10 +10,10 @@ use std::collections::VecDeque;
 
 fn main() {
     let ids = [1, 2, 3].map(NodeId::new);
-    let mut disks = ids.map(|_| founding_disk(Membership::new(ids), Limits::default()));
+    let mut disks = ids.map(|_| founding_disk::<Store>(Membership::new(ids), Limits::default()));
     let mut members = ids.map(|id| {
         let config = Config { pre_vote: false, check_quorum: false, ..Config::new(id, id.get()) };
-        Raft::new(config, &disks[id.get() as usize - 1], Instant(0)).expect("the settings fit together")
+        Raft::<Store>::new(config, &disks[id.get() as usize - 1], Instant(0)).expect("the settings fit together")
     });
     let mut drive = |leader: usize, input| {
         let mut inputs = VecDeque::from([(leader, input)]);

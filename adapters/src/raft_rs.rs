@@ -45,7 +45,7 @@ impl LibraryUse for CorrectUse {}
 
 /// raft-rs behind [`Replica`].
 ///
-/// - `raw.store()` contains everything that the server has written, durable or not. The simulated disk follows it.
+/// - `raw.application()` contains everything that the server has written, durable or not. The simulated disk follows it.
 /// - A [`Ready`] is reported as persisted when all writes up to and including its own are durable.
 pub struct RaftRs<M: LibraryUse = CorrectUse> {
     raw: RawNode<Disk>,
@@ -181,7 +181,7 @@ impl<M: LibraryUse> Replica for RaftRs<M> {
         view.commit = LogIndex(log.committed);
         view.applied = self.service.applied();
         view.last = EntryId::new(log.last_term(), log.last_index());
-        view.snapshot = self.raw.store().snapshot().map(|snapshot| snapshot.last);
+        view.snapshot = self.raw.application().snapshot().map(|snapshot| snapshot.last);
         view.state_hash = self.service.hash();
         view.followers.clear();
         let mut inflight_messages = 0;
@@ -202,7 +202,7 @@ impl<M: LibraryUse> Replica for RaftRs<M> {
         }
         view.show_membership(&self.membership);
         view.usage = Usage {
-            log_entries: self.raw.store().len(),
+            log_entries: self.raw.application().len(),
             inflight_messages,
             pending_reads: self.service.pending_reads(),
             // The library counts them in another way.
@@ -436,7 +436,7 @@ impl<M: LibraryUse> RaftRs<M> {
 
     /// The number of entries applied since the last snapshot.
     fn since_snapshot(&self) -> u64 {
-        let snapshot = self.raw.store().snapshot();
+        let snapshot = self.raw.application().snapshot();
         snapshot.map_or(0, |snapshot| self.service.applied().0 - snapshot.last.index.0)
     }
 
@@ -447,7 +447,7 @@ impl<M: LibraryUse> RaftRs<M> {
         if self.since_snapshot() == 0 {
             return;
         }
-        let store = self.raw.store();
+        let store = self.raw.application();
         let term = store.term(index).expect("entries applied since the last snapshot are in the log");
         let last = EntryId { term, index };
         let trailing = index.0.saturating_sub(self.settings.trailing_entries);

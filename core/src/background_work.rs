@@ -7,12 +7,14 @@
 //!
 //! A driver with a disk also writes an encoded state there: see [`BackgroundWork::run_with_disk`].
 
+use crate::application::Application;
 use crate::injected_bug::NoBugs;
 use crate::input::SnapshotCheck;
 use crate::journal::{DiskOperation, File, write_snapshot_file, write_snapshot_pieces};
-use crate::kv::state_machine::StateMachine;
+use crate::kv::Store;
 use crate::message::{Entry, SnapshotId};
 use crate::snapshot::{EncodedState, ReceivedSnapshot, Snapshot, StateSource};
+use crate::state_machine::StateMachine;
 use crate::types::LogIndex;
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -21,33 +23,33 @@ use xxhash_rust::xxh3::Xxh3Default;
 
 /// Work that a driver does beside the steps.
 #[derive(Clone, Debug)]
-pub struct BackgroundWork(Work);
+pub struct BackgroundWork<A: Application = Store>(Work<A>);
 
 #[derive(Clone, Debug)]
-enum Work {
+enum Work<A: Application> {
     /// Encodes the state as of `index`. The state is frozen: it shares its parts with that of the node, which copies
     /// what it changes.
-    Encode { index: LogIndex, state: Box<StateMachine>, file: u64 },
+    Encode { index: LogIndex, state: Box<StateMachine<A>>, file: u64 },
     /// Checks and decodes a snapshot.
     Decode { snapshot: ReceivedSnapshot, file: u64 },
     /// Drops a state that was replaced.
-    DropState(Box<StateMachine>),
+    DropState(Box<StateMachine<A>>),
     /// Drops a log and a snapshot that were replaced.
     DropLog(Vec<Entry>, Option<Box<Snapshot>>),
 }
 
 /// The result of [`BackgroundWork`], for the node that handed it out.
 #[derive(Clone, Debug)]
-pub struct FinishedWork {
-    pub(crate) result: WorkResult,
+pub struct FinishedWork<A: Application = Store> {
+    pub(crate) result: WorkResult<A>,
     /// The number of the file for the encoded state.
     file: u64,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum WorkResult {
+pub(crate) enum WorkResult<A: Application> {
     Encoded { index: LogIndex, data: EncodedState },
-    Decoded { id: SnapshotId, check: SnapshotCheck, state: Option<Box<StateMachine>> },
+    Decoded { id: SnapshotId, check: SnapshotCheck, state: Option<Box<StateMachine<A>>> },
 }
 
 /// The disk to which background work writes snapshots.
@@ -68,9 +70,9 @@ pub trait SnapshotDisk {
     fn open(&self, file: File) -> Result<Arc<dyn StateSource>, Self::Error>;
 }
 
-impl BackgroundWork {
+impl<A: Application> BackgroundWork<A> {
     /// `file` is a number that no other file of a snapshot has.
-    pub(crate) fn encode(index: LogIndex, state: StateMachine, file: u64) -> Self {
+    pub(crate) fn encode(index: LogIndex, state: StateMachine<A>, file: u64) -> Self {
         Self(Work::Encode { index, state: Box::new(state), file })
     }
 
@@ -79,7 +81,7 @@ impl BackgroundWork {
         Self(Work::Decode { snapshot, file })
     }
 
-    pub(crate) fn drop_state(state: StateMachine) -> Self {
+    pub(crate) fn drop_state(state: StateMachine<A>) -> Self {
         Self(Work::DropState(Box::new(state)))
     }
 
@@ -91,7 +93,7 @@ impl BackgroundWork {
     ///
     /// Calls `go_on` between pieces of at most some hundred kilobytes. It may wait there, to leave the processor to
     /// others. If it returns `false`, the work is cancelled and has no result: only for a node that is stopped.
-    pub fn run(self, mut go_on: impl FnMut() -> bool) -> Option<FinishedWork> {
+    pub fn run(self, mut go_on: impl FnMut() -> bool) -> Option<FinishedWork<A>> {
         let mut cancelled = false;
         let mut pause = || {
             cancelled |= !go_on();
@@ -128,7 +130,7 @@ impl BackgroundWork {
         self,
         disk: &mut D,
         mut go_on: impl FnMut() -> bool,
-    ) -> Result<Option<FinishedWork>, D::Error> {
+    ) -> Result<Option<FinishedWork<A>>, D::Error> {
         let Work::Encode { index, state, file: number } = self.0 else {
             let Some(mut finished) = self.run(&mut go_on) else { return Ok(None) };
             let Some((file, state)) = finished.snapshot_file() else { return Ok(Some(finished)) };
@@ -166,10 +168,10 @@ fn store<D: SnapshotDisk>(
     disk.open(file).map(Some)
 }
 
-fn decode(
+fn decode<A: Application>(
     received: ReceivedSnapshot,
     go_on: &mut dyn FnMut() -> bool,
-) -> (SnapshotCheck, Option<Box<StateMachine>>) {
+) -> (SnapshotCheck, Option<Box<StateMachine<A>>>) {
     let Some(snapshot) = received.join() else { return (SnapshotCheck::Damaged, None) };
     let pieces = snapshot.data.parts().map_while(|part| part.read());
     let decoded = StateMachine::decode_in_pieces(&mut pieces.take_while(|_| go_on()));
@@ -179,7 +181,7 @@ fn decode(
     }
 }
 
-impl FinishedWork {
+impl<A: Application> FinishedWork<A> {
     /// A state that the node may make its snapshot, and the file for it. A driver with a disk makes it durable there
     /// before it gives the node this result, see [`write_snapshot_file`], and calls
     /// [`stored`](Self::stored). Otherwise the state goes through the write queue, which it holds up if it is large.
@@ -217,7 +219,7 @@ impl FinishedWork {
 mod tests {
     use super::*;
     use crate::kv::Command;
-    use crate::kv::state_machine::{Operation, Request};
+    use crate::kv::state_machine::{Operation, Request, StateMachine};
     use crate::types::SessionId;
     use alloc::vec;
 

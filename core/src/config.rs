@@ -1,7 +1,7 @@
 //! The configuration of a node, validated once at its start.
 
 use crate::durable_state::DurableStateError;
-use crate::kv::DecodeError;
+use crate::encoding::DecodeError;
 use crate::types::NodeId;
 use core::fmt;
 use core::num::NonZeroU64;

@@ -1,7 +1,7 @@
-//! Raft and a replicated key-value store as state machines without clock, randomness, I/O or threads.
+//! Raft for any [`Application`], and a key-value store, as state machines without clock, randomness, I/O or threads.
 //!
 //! The crate does nothing on its own. A driver, in the simulator or in a real server, calls
-//! [`Raft::step`](raft::Raft::step) with the time and one input, and carries out the effects that the step returns:
+//! [`Raft::step`] with the time and one input, and carries out the effects that the step returns:
 //! writes for the disk, messages for the network, replies for the clients, work to be done beside the steps. The crate is
 //! `no_std` and needs an allocator.
 //!
@@ -10,7 +10,7 @@
 //!
 //! ```
 //! use seaworthy_core::config::Config;
-//! use seaworthy_core::kv::{Command, Limits};
+//! use seaworthy_core::kv::{Command, Limits, Store};
 //! use seaworthy_core::raft::{Effects, Input, Raft, ReadMode, founding_disk};
 //! use seaworthy_core::membership::Membership;
 //! use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
@@ -20,10 +20,10 @@
 //!
 //! let now = Instant(0);
 //! let ids = [1, 2, 3].map(NodeId::new);
-//! let mut disks = ids.map(|_| founding_disk(Membership::new(ids), Limits::default()));
+//! let mut disks = ids.map(|_| founding_disk::<Store>(Membership::new(ids), Limits::default()));
 //! let mut nodes = ids.map(|id| {
 //!     let disk = &disks[id.get() as usize - 1];
-//!     Raft::new(Config::new(id, id.get()), disk, now).expect("the default configuration is valid")
+//!     Raft::<Store>::new(Config::new(id, id.get()), disk, now).expect("the default configuration is valid")
 //! });
 //!
 //! // Gives node 1 one input and drives the cluster until nothing is left to do. Returns the last reply to a client.
@@ -82,7 +82,7 @@
 //! leader begins its term with a no-op entry (thesis §6.4). Every later leader holds all committed entries.
 //!
 //! **Apply** (thesis §6.3). Every node applies the committed entries in order, through the session table, to the
-//! key-value store. A request carries its client's session and a sequence number, so that a retry is answered from the
+//! application. A request carries its client's session and a sequence number, so that a retry is answered from the
 //! session table and does not run again.
 //!
 //! **Read** (thesis §6.4). A read writes nothing to the log. The leader notes its commit index, waits until a majority
@@ -135,10 +135,12 @@
 //! | [`config`], [`log`], [`quorum`], [`membership`], [`snapshot`] | the parts of a node that do not depend on it |
 //! | [`role`] | the roles of a node |
 //! | [`node`] | the consensus protocol, one file per activity |
-//! | [`kv`] | the key-value store and its commands; client sessions above it ([`kv::state_machine`]) |
+//! | [`encoding`], [`application`] | the trait of the replicated state, and its bytes; start here to replicate your own |
+//! | [`copy_on_write_map`], [`state_machine`] | a map that is cheap to clone; client sessions above any application |
+//! | [`kv`] | the key-value store, which is one application |
 //! | [`journal`] | the journal: the bytes on a node's disk, how they are written and recovered |
 //! | [`background_work`] | work on the whole state, which the driver does beside the steps |
-//! | [`raft`] | consensus, sessions and store as one state machine; start here to use the crate |
+//! | [`raft`] | consensus, sessions and application as one state machine; start here to use the crate |
 //! | [`injected_bug`] | the catalogue of injected bugs; their code is in the modules called `injected_bugs` |
 //!
 //! # Glossary
@@ -147,7 +149,7 @@
 //! | word | meaning |
 //! |---|---|
 //! | node | a member of the cluster: a logical participant with an id |
-//! | Raft | the state machine of one node: consensus, sessions and application ([`Raft`](raft::Raft)) |
+//! | Raft | the state machine of one node: consensus, sessions and application ([`Raft`]) |
 //! | server | the process that runs a node on a real disk and network |
 //! | host | the simulated machine on which a node runs: its disk, its clock, whether it is up |
 //! | replica | any implementation under test, behind the simulator's trait |
@@ -234,10 +236,17 @@ mod encoded_state;
 pub mod snapshot;
 pub mod role;
 pub mod node;
+pub mod encoding;
+pub mod application;
+pub mod copy_on_write_map;
+mod digest;
+pub mod state_machine;
 pub mod kv;
 pub mod journal;
 pub mod background_work;
 pub mod raft;
 pub mod injected_bug;
 
+pub use application::Application;
 pub use node::Node;
+pub use raft::Raft;

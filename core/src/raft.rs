@@ -1,9 +1,10 @@
-//! The whole state machine of one node: consensus, client sessions and the key-value store. The simulator and the real
+//! The whole state machine of one node: consensus, client sessions and an application. The simulator and the real
 //! server drive this type.
 
 mod injected_request_bugs;
 mod state_snapshots;
 
+use crate::application::Application;
 use crate::background_work::{BackgroundWork, FinishedWork};
 use crate::config::{Config, StartError};
 use crate::durable_state::DurableState;
@@ -12,11 +13,11 @@ use crate::effect::{self, Event, Send, Write};
 use crate::injected_bug::{Bugs, NoBugs};
 use crate::input;
 pub use crate::input::ReadMode;
-use crate::kv::state_machine::{ApplyResult, Operation, Outcome, Request, StateMachine};
-use crate::kv::{Command, Limits};
+use crate::kv::{Answer, Store};
 use crate::membership::{Change, Membership};
 use crate::message::{Message, Payload, SnapshotRefusal};
 use crate::node::{Node, View};
+use crate::state_machine::{ApplyResult, Limits, Operation, Outcome, Request, StateMachine};
 use crate::types::{EntryId, Instant, LogIndex, NodeId, SessionId, Term, Token, WriteSeq};
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -32,10 +33,10 @@ use core::num::NonZeroU64;
 /// - A request that is retried while its entry is not applied yet waits for that entry. If each retry were appended,
 ///   impatient clients alone could keep a leader busy.
 #[derive(Clone, Debug)]
-pub struct Raft<B: Bugs = NoBugs> {
+pub struct Raft<A: Application = Store, B: Bugs = NoBugs> {
     bugs: B,
     node: Node<B>,
-    machine: StateMachine,
+    machine: StateMachine<A>,
     applied: LogIndex,
     max_apply_entries: u64,
     /// Clients that wait for an entry, with the entry's term. Empty unless the node leads.
@@ -43,9 +44,9 @@ pub struct Raft<B: Bugs = NoBugs> {
     /// The entries of requests that are not applied yet. Empty unless the node leads.
     pending_requests: BTreeMap<(SessionId, u64), EntryId>,
     /// Reads that are not confirmed yet.
-    unconfirmed_reads: BTreeMap<Token, Command>,
+    unconfirmed_reads: BTreeMap<Token, A::Command>,
     /// Confirmed reads that wait until their index is applied.
-    confirmed_reads: BTreeMap<(LogIndex, Token), Command>,
+    confirmed_reads: BTreeMap<(LogIndex, Token), A::Command>,
     /// The leader that the node knew after its latest step.
     leader: Option<NodeId>,
     snapshot_log_percent: u64,
@@ -64,25 +65,26 @@ pub struct Raft<B: Bugs = NoBugs> {
     /// The operators who asked for the snapshot that is being encoded.
     snapshot_requests: Vec<Token>,
     /// The state of a received snapshot, while the node decides whether to continue from it.
-    decoded: Option<Box<StateMachine>>,
+    decoded: Option<Box<StateMachine<A>>>,
     max_pending_reads: usize,
     /// A buffer that is reused between steps.
     effects: effect::Effects,
 }
 
-/// One thing that happened to a [`Raft`].
+/// One thing that happened to a [`Raft`]. The simulator gives other systems the same inputs, with their own messages `M`
+/// and results of work `W`.
 #[derive(Clone, Debug)]
-pub enum Input {
+pub enum Input<A: Application = Store, M = Message, W = FinishedWork<A>> {
     /// The clock may have reached the deadline.
     Timeout,
     /// A message from another node.
-    Message(Message),
+    Message(M),
     /// A client's request. Commands that change nothing are answered without a log entry.
     Request {
         /// The caller's handle for the reply, different from that of every other request that waits for one.
         token: Token,
         /// The request.
-        request: Request,
+        request: Request<A::Command>,
         /// How the answer is confirmed, if the command changes nothing.
         mode: ReadMode,
     },
@@ -99,7 +101,7 @@ pub enum Input {
         seq: WriteSeq,
     },
     /// Work that the node handed out in [`Effects::background_work`] has this result.
-    WorkFinished(FinishedWork),
+    WorkFinished(W),
     /// Behave as if the election timeout had passed.
     Campaign,
 }
@@ -122,14 +124,14 @@ pub enum Instruction {
 }
 
 /// The effects of one step. [`crate::effect`] has their contract.
-#[derive(Clone, Debug, Default)]
-pub struct Effects {
+#[derive(Clone, Debug)]
+pub struct Effects<A: Application = Store> {
     /// Writes for the disk, in order.
     pub writes: Vec<Write>,
     /// Messages for the network, each to be sent as soon as its write is durable.
     pub sends: Vec<Send>,
     /// Answers for clients and operators.
-    pub replies: Vec<Reply>,
+    pub replies: Vec<Reply<A::Answer>>,
     /// The entries that were applied, by ascending index. An installed snapshot replaces entries; it is among the
     /// writes.
     pub applied: Vec<AppliedEntry>,
@@ -138,16 +140,16 @@ pub struct Effects {
     /// Followers that need a snapshot and cannot take it, each with the reason: an operator must help.
     pub refused_snapshots: Vec<(NodeId, SnapshotRefusal)>,
     /// Work to be done beside the steps, whose results are inputs.
-    pub background_work: Vec<BackgroundWork>,
+    pub background_work: Vec<BackgroundWork<A>>,
 }
 
 /// The answer to [`Input::Request`] or [`Input::Instruct`]. Each gets at most one while the process runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reply {
+pub struct Reply<R = Answer> {
     /// The caller's handle.
     pub token: Token,
     /// The outcome, or why nothing was done.
-    pub result: Result<Outcome, Refusal>,
+    pub result: Result<Outcome<R>, Refusal>,
 }
 
 /// One entry that was applied.
@@ -163,14 +165,14 @@ pub struct AppliedEntry {
     pub state_hash: u64,
 }
 
-/// The durable state with which a founding member starts for the first time: the initial members, and an empty store
-/// that keeps sessions within `limits`. It is the same for all founders. A node that joins later starts with
+/// The durable state with which a founding member starts for the first time: the initial members, the default state of the
+/// application, and sessions within `limits`. It is the same for all founders. A node that joins later starts with
 /// [`DurableState::default`].
-pub fn founding_disk(membership: Membership, limits: Limits) -> DurableState {
-    DurableState::founding(membership, StateMachine::new(limits).encode())
+pub fn founding_disk<A: Application>(membership: Membership, limits: Limits) -> DurableState {
+    DurableState::founding(membership, StateMachine::<A>::new(limits).encode())
 }
 
-impl Raft<NoBugs> {
+impl<A: Application> Raft<A> {
     /// Starts from the durable state alone: at the first start and after every crash alike.
     ///
     /// # Errors
@@ -180,7 +182,7 @@ impl Raft<NoBugs> {
     }
 }
 
-impl<B: Bugs> Raft<B> {
+impl<A: Application, B: Bugs> Raft<A, B> {
     fn start(config: &Config, durable: &DurableState, node: Node<B>, bugs: B) -> Result<Self, StartError> {
         let machine = match &durable.snapshot {
             Some(snapshot) => state_snapshots::read_state(&snapshot.data)?,
@@ -213,7 +215,7 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// Takes one step. Total, as [`Node::step`]. The effects are appended to `effects`.
-    pub fn step(&mut self, now: Instant, input: Input, effects: &mut Effects) {
+    pub fn step(&mut self, now: Instant, input: Input<A>, effects: &mut Effects<A>) {
         if B::INJECTED {
             return self.step_with_bugs(now, input, effects);
         }
@@ -223,7 +225,7 @@ impl<B: Bugs> Raft<B> {
         self.finish_step(effects);
     }
 
-    fn react(&mut self, now: Instant, input: Input, effects: &mut Effects) {
+    fn react(&mut self, now: Instant, input: Input<A>, effects: &mut Effects<A>) {
         match input {
             Input::Timeout => self.step_node(now, input::Input::Timeout, effects),
             Input::Message(message) => self.step_node(now, input::Input::Message(message), effects),
@@ -235,7 +237,7 @@ impl<B: Bugs> Raft<B> {
         }
     }
 
-    fn finish_step(&mut self, effects: &mut Effects) {
+    fn finish_step(&mut self, effects: &mut Effects<A>) {
         if self.leader != self.node.leader() {
             self.leader = self.node.leader();
             self.refuse_waiting(effects);
@@ -259,7 +261,7 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// The replicated state, as of [`Raft::applied`].
-    pub fn machine(&self) -> &StateMachine {
+    pub fn machine(&self) -> &StateMachine<A> {
         &self.machine
     }
 
@@ -272,12 +274,12 @@ impl<B: Bugs> Raft<B> {
         &mut self,
         now: Instant,
         token: Token,
-        request: Request,
+        request: Request<A::Command>,
         mode: ReadMode,
-        effects: &mut Effects,
+        effects: &mut Effects<A>,
     ) {
         match request.operation {
-            Operation::Command(command) if command.is_read() => {
+            Operation::Command(command) if A::is_read(&command) => {
                 self.on_read(now, token, command, mode, effects);
             }
             Operation::Command(_) | Operation::Register => self.on_write(now, token, &request, effects),
@@ -288,9 +290,9 @@ impl<B: Bugs> Raft<B> {
         &mut self,
         now: Instant,
         token: Token,
-        command: Command,
+        command: A::Command,
         mode: ReadMode,
-        effects: &mut Effects,
+        effects: &mut Effects<A>,
     ) {
         if mode == ReadMode::Stale && !self.node.is_blank() {
             self.confirmed_reads.insert((self.applied, token), command);
@@ -302,7 +304,13 @@ impl<B: Bugs> Raft<B> {
         }
     }
 
-    fn on_write(&mut self, now: Instant, token: Token, request: &Request, effects: &mut Effects) {
+    fn on_write(
+        &mut self,
+        now: Instant,
+        token: Token,
+        request: &Request<A::Command>,
+        effects: &mut Effects<A>,
+    ) {
         let key = (request.session, request.sequence);
         if let Some(id) = self.pending_requests.get(&key) {
             self.writers.insert((id.index, token), id.term);
@@ -320,7 +328,7 @@ impl<B: Bugs> Raft<B> {
         now: Instant,
         token: Token,
         instruction: Instruction,
-        effects: &mut Effects,
+        effects: &mut Effects<A>,
     ) {
         match instruction {
             Instruction::ChangeMembership(changes) => {
@@ -335,7 +343,7 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// Steps the consensus and handles its events.
-    fn step_node(&mut self, now: Instant, input: input::Input, effects: &mut Effects) {
+    fn step_node(&mut self, now: Instant, input: input::Input, effects: &mut Effects<A>) {
         self.node.step(now, input, &mut self.effects);
         effects.writes.append(&mut self.effects.writes);
         effects.sends.append(&mut self.effects.sends);
@@ -375,7 +383,7 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// Applies the entries up to `commit` in order, but no more than one step may.
-    fn apply(&mut self, commit: LogIndex, effects: &mut Effects) {
+    fn apply(&mut self, commit: LogIndex, effects: &mut Effects<A>) {
         let end = LogIndex(commit.0.min(self.applied.0.saturating_add(self.max_apply_entries)));
         while self.applied < end {
             let index = self.applied.next();
@@ -410,7 +418,7 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// Answers the clients that wait for the entry at `id.index`.
-    fn answer_writers(&mut self, id: EntryId, outcome: Option<Outcome>, effects: &mut Effects) {
+    fn answer_writers(&mut self, id: EntryId, outcome: Option<Outcome<A::Answer>>, effects: &mut Effects<A>) {
         while let Some(writer) = self.writers.first_entry().filter(|writer| writer.key().0 <= id.index) {
             let (_, token) = *writer.key();
             let term = writer.remove();
@@ -424,17 +432,20 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// Answers the confirmed reads that wait for an index up to `applied`.
-    fn answer_reads(&mut self, applied: LogIndex, effects: &mut Effects) {
+    fn answer_reads(&mut self, applied: LogIndex, effects: &mut Effects<A>) {
         while let Some(read) = self.confirmed_reads.first_entry().filter(|read| read.key().0 <= applied) {
             let ((_, token), command) = read.remove_entry();
-            let answer = self.machine.query(&command).expect("only commands that change nothing are reads");
+            let answer = self
+                .machine
+                .query(&command)
+                .expect("`Application::read` answers a command in every state or in none");
             effects.replies.push(Reply { token, result: Ok(Outcome::Answer(answer)) });
         }
     }
 
     /// The leader has changed or is lost: answers all clients that still wait. Whether a write will take effect is
     /// unknown. A read that waits for its index is refused, because nothing says when this node will reach it.
-    fn refuse_waiting(&mut self, effects: &mut Effects) {
+    fn refuse_waiting(&mut self, effects: &mut Effects<A>) {
         let leader = self.leader;
         self.pending_requests.clear();
         while let Some(((_, token), _)) = self.writers.pop_first() {
@@ -446,7 +457,21 @@ impl<B: Bugs> Raft<B> {
     }
 }
 
-impl Effects {
+impl<A: Application> Default for Effects<A> {
+    fn default() -> Self {
+        Self {
+            writes: Vec::new(),
+            sends: Vec::new(),
+            replies: Vec::new(),
+            applied: Vec::new(),
+            nodes_with_lost_state: Vec::new(),
+            refused_snapshots: Vec::new(),
+            background_work: Vec::new(),
+        }
+    }
+}
+
+impl<A: Application> Effects<A> {
     /// Removes all effects, and keeps the memory for the next step.
     pub fn clear(&mut self) {
         self.writes.clear();

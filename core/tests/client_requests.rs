@@ -3,7 +3,7 @@
 use seaworthy_core::config::Config;
 use seaworthy_core::effect::{self, Record};
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
-use seaworthy_core::kv::{Answer, Command, Limits};
+use seaworthy_core::kv::{Answer, Command, Limits, Store};
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
 use seaworthy_core::raft::{Effects, Input, Instruction, Raft, ReadMode, Refusal, Reply, founding_disk};
@@ -24,7 +24,7 @@ impl Bench {
     fn start(nodes: u64) -> Self {
         let config = Config { pre_vote: false, ..Config::new(ME, 1) };
         let membership = Membership::new((1..=nodes).map(NodeId::new));
-        let raft = Raft::new(config, &founding_disk(membership, Limits::default()), Instant(0))
+        let raft = Raft::new(config, &founding_disk::<Store>(membership, Limits::default()), Instant(0))
             .expect("the configuration is valid");
         Self { raft, now: Instant(0), round: Round::ZERO }
     }
@@ -183,7 +183,8 @@ fn a_read_that_waits_for_its_index_is_refused_when_leadership_is_lost() {
 #[test]
 fn a_read_of_a_learner_that_waits_for_its_index_is_refused_when_the_leader_is_silent() {
     let membership = Membership { learners: vec![ME], ..Membership::new([OTHER]) };
-    let raft = Raft::new(Config::new(ME, 1), &founding_disk(membership, Limits::default()), Instant(0));
+    let raft =
+        Raft::new(Config::new(ME, 1), &founding_disk::<Store>(membership, Limits::default()), Instant(0));
     let mut bench =
         Bench { raft: raft.expect("the configuration is valid"), now: Instant(0), round: Round::ZERO };
     let heartbeat =
@@ -218,7 +219,7 @@ fn a_single_node_needs_only_its_disk() {
 #[test]
 fn each_step_applies_a_few_entries_and_a_restart_applies_them_again() {
     let config = Config { max_apply_entries: 2, pre_vote: false, ..Config::new(ME, 1) };
-    let mut durable = founding_disk(Membership::new([ME]), Limits::default());
+    let mut durable = founding_disk::<Store>(Membership::new([ME]), Limits::default());
     let mut effects = Effects::default();
     let start =
         |durable: &_| Raft::new(config.clone(), durable, Instant(0)).expect("the configuration is valid");

@@ -1,5 +1,6 @@
 //! The text and binary forms of commands: accepted lines, error messages, and the fixed binary format.
 
+use seaworthy_core::encoding::Encoding;
 use seaworthy_core::kv::state_machine::{Operation, Request};
 use seaworthy_core::kv::{Answer, Command, NAME_MAX, SYNOPSES, VALUE_MAX, ValueType};
 use seaworthy_core::types::{Bytes, SessionId};
@@ -262,7 +263,7 @@ fn golden_commands() {
         let mut bytes = vec![];
         command.encode(&mut bytes);
         assert_eq!(hexadecimal(&bytes), golden, "{line}");
-        assert_eq!(Command::decode(&bytes), Some((command, &[][..])), "{line}");
+        assert_eq!(Command::decode(&bytes).ok(), Some((command, &[][..])), "{line}");
     }
 }
 

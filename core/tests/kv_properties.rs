@@ -4,6 +4,7 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
+use seaworthy_core::encoding::Encoding;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request, StateMachine};
 use seaworthy_core::kv::{Answer, Command, Store, VALUE_MAX, Value, ValueType};
 use seaworthy_core::types::{Bytes, LogIndex, SessionId};
@@ -273,7 +274,7 @@ proptest! {
         let mut bytes = vec![];
         command.encode(&mut bytes);
         bytes.extend(&after);
-        prop_assert_eq!(Command::decode(&bytes), Some((command.clone(), &after[..])));
+        prop_assert_eq!(Command::decode(&bytes).ok(), Some((command.clone(), &after[..])));
         let request = Request { session: SessionId(session), sequence, operation: Operation::Command(command) };
         prop_assert_eq!(Request::decode(&request.encode()), Some(request));
     }
@@ -307,7 +308,7 @@ proptest! {
         prop_assert_eq!(&outcomes[0], &outcomes[1]);
         let malformed = outcomes[0].0.outcome == Outcome::Malformed;
         prop_assert_eq!(malformed, Request::decode(&bytes).is_none());
-        if let Some((_, rest)) = Command::decode(&bytes) {
+        if let Ok((_, rest)) = Command::decode(&bytes) {
             prop_assert!(rest.len() < bytes.len());
         }
     }

@@ -4,7 +4,7 @@
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::kv::state_machine::{Operation, Request};
-use seaworthy_core::kv::{Command, Limits};
+use seaworthy_core::kv::{Command, Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{Body, Entry, Message, Payload, SnapshotChunk};
 use seaworthy_core::raft::{Effects, Input, Instruction, Raft, founding_disk};
@@ -44,7 +44,7 @@ impl Follower {
     }
 
     fn with(config: Config) -> Self {
-        let disk = founding_disk(Membership::new([1, 2, 3].map(NodeId::new)), Limits::default());
+        let disk = founding_disk::<Store>(Membership::new([1, 2, 3].map(NodeId::new)), Limits::default());
         let raft = Raft::new(config.clone(), &disk, Instant(0)).expect("the configuration is valid");
         Self { config, raft, disk, effects: Effects::default() }
     }

@@ -1,7 +1,7 @@
 //! Three servers in one process: acknowledged writes survive the stop of any of them.
 
 use seaworthy_core::config::Config;
-use seaworthy_core::kv::{Command, Limits};
+use seaworthy_core::kv::{Command, Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{Instruction, founding_disk};
 use seaworthy_core::role::Role;
@@ -25,7 +25,7 @@ struct Cluster {
 impl Cluster {
     fn new() -> Self {
         let ids = [1, 2, 3].map(NodeId::new);
-        let disk = || MemoryStorage::new(founding_disk(Membership::new(ids), Limits::default()));
+        let disk = || MemoryStorage::new(founding_disk::<Store>(Membership::new(ids), Limits::default()));
         let disks = ids.map(|id| (id, disk())).into();
         let (network, faults, servers) = (InProcessNetwork::new(), NetworkFaults::new(), BTreeMap::new());
         let mut cluster = Self { network, faults, disks, servers };

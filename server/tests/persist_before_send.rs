@@ -3,7 +3,7 @@
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::Record;
-use seaworthy_core::kv::Limits;
+use seaworthy_core::kv::{Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{Body, Message};
 use seaworthy_core::raft::{Instruction, founding_disk};
@@ -67,7 +67,7 @@ struct Fixture {
 impl Fixture {
     fn new() -> Self {
         let members = Membership::new([1, 2, 3].map(NodeId::new));
-        let disk = MemoryStorage::new(founding_disk(members, Limits::default()));
+        let disk = MemoryStorage::new(founding_disk::<Store>(members, Limits::default()));
         let (started_in, started) = mpsc::unbounded_channel();
         let (go, go_out) = std_mpsc::channel();
         let (sender, sent) = mpsc::unbounded_channel();

@@ -4,7 +4,7 @@ use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{HardState, Record};
 use seaworthy_core::journal::Identity;
 use seaworthy_core::kv::state_machine::{Operation, Request};
-use seaworthy_core::kv::{Command, Limits};
+use seaworthy_core::kv::{Command, Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{Entry, Payload};
 use seaworthy_core::raft::founding_disk;
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 const IDENTITY: Identity = Identity { cluster: 7, node: NodeId::new(1) };
 
 fn founding() -> DurableState {
-    founding_disk(Membership::new([1, 2, 3].map(NodeId::new)), Limits::default())
+    founding_disk::<Store>(Membership::new([1, 2, 3].map(NodeId::new)), Limits::default())
 }
 
 /// Batches with records and entries of every type.

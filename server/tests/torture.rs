@@ -7,7 +7,7 @@ use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::Record;
 use seaworthy_core::journal::Identity;
-use seaworthy_core::kv::Limits;
+use seaworthy_core::kv::{Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{ReadMode, founding_disk};
 use seaworthy_core::types::NodeId;
@@ -75,7 +75,7 @@ async fn a_buggy_server() {
     let addresses: std::collections::BTreeMap<_, _> = peers.split(',').map(peer).collect();
     let identity = Identity { cluster: 1, node };
     if first == "first" {
-        let founding = founding_disk(Membership::new(addresses.keys().copied()), Limits::default());
+        let founding = founding_disk::<Store>(Membership::new(addresses.keys().copied()), Limits::default());
         FileStorage::create(data.as_ref(), identity, founding).expect("the directory is new");
     }
     let listener = tokio::net::TcpListener::bind(listen).await.expect("the port is free");

@@ -12,6 +12,7 @@ use seaworthy_core::injected_bug::{Bugs, InjectedBugs, NoBugs};
 use seaworthy_core::journal::{
     DiskOperation, File, Identity, Journal, JournalConfig, RecoveryError, write_snapshot_file,
 };
+use seaworthy_core::kv::Store;
 use seaworthy_core::log::Log;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
@@ -29,7 +30,7 @@ pub const SYSTEM: &str = "seaworthy-core";
 /// A [`Raft`] as a replica, without or with injected bugs.
 #[derive(Debug)]
 pub struct RaftReplica<F: Bugs = NoBugs> {
-    raft: Raft<F>,
+    raft: Raft<Store, F>,
     bugs: F,
     /// A buffer that is reused between steps.
     effects: raft::Effects,
@@ -67,7 +68,7 @@ impl<F: FromInjected> Replica for RaftReplica<F> {
 
     fn durable(initial: Option<&InitialState>) -> DurableState {
         let Some(initial) = initial else { return DurableState::default() };
-        let founding = founding_disk(initial.membership.clone(), initial.limits);
+        let founding = founding_disk::<Store>(initial.membership.clone(), initial.limits);
         let entry = |(position, term): (usize, _)| Entry {
             id: EntryId { term, index: LogIndex(position as u64 + 1) },
             payload: Payload::Noop,

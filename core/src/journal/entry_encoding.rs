@@ -5,7 +5,7 @@
 //! nodes and the byte 0 or 1. Numbers, lists and byte strings are encoded as in commands. Each value has exactly one
 //! encoding.
 
-use crate::kv::{DecodeError, Problem, Reader, put_bytes, put_list, put_varint};
+use crate::encoding::{DecodeError, Problem, Reader, put_bytes, put_list, put_varint};
 use crate::membership::Membership;
 use crate::message::{Entry, Payload};
 use crate::quorum::{JointMajority, Majority};

@@ -4,7 +4,7 @@ use super::entry_encoding::number;
 use super::segment_first_record::SegmentStart;
 use crate::durable_state::DurableState;
 use crate::effect::{HardState, Record};
-use crate::kv::{DecodeError, Reader, put_list, put_varint};
+use crate::encoding::{DecodeError, Reader, put_list, put_varint};
 use crate::log::Log;
 use crate::membership::Membership;
 use crate::message::Entry;

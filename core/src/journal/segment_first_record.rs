@@ -5,7 +5,7 @@ use super::entry_encoding::number;
 use super::record_body::{encode_hard_state, hard_state, snapshot};
 use crate::durable_state::DurableState;
 use crate::effect::HardState;
-use crate::kv::{DecodeError, Problem, Reader, put_bytes, put_varint};
+use crate::encoding::{DecodeError, Problem, Reader, put_bytes, put_varint};
 use crate::membership::Membership;
 use crate::snapshot::{EncodedState, Snapshot};
 use crate::types::EntryId;

@@ -1,9 +1,11 @@
 //! The binary form of commands, as in log entries. Disks hold these tags, so their meaning never changes.
 //!
-//! A command is a tag and its fields in order, encoded as `encoding_primitives` describes. Each command has exactly one encoding.
+//! A command is a tag and its fields in order, encoded as `encoding/primitives.rs` describes. Each command has exactly one encoding.
 
 use super::command::Command;
-use super::encoding_primitives::{DecodeError, Problem, Reader, put_bytes, put_list, put_option, put_pair};
+use crate::encoding::{
+    ByHand, DecodeError, Encoding, Problem, Reader, put_bytes, put_list, put_option, put_pair,
+};
 use alloc::vec::Vec;
 
 mod tag {
@@ -25,9 +27,10 @@ mod tag {
     pub(super) const KEYS: u8 = 16;
 }
 
-impl Command {
-    /// Appends the encoded command to `out`.
-    pub fn encode(&self, out: &mut Vec<u8>) {
+impl Encoding for Command {
+    type Method = ByHand;
+
+    fn encode(&self, out: &mut Vec<u8>) {
         let tag = match self {
             Self::Set { .. } => tag::SET,
             Self::Get { .. } => tag::GET,
@@ -77,18 +80,17 @@ impl Command {
         }
     }
 
-    /// Decodes the command at the start of `bytes` and returns it with the bytes after it; `None` if there is no
-    /// command. Accepts any input, at a cost in proportion to its length, whatever lengths it claims.
-    pub fn decode(bytes: &[u8]) -> Option<(Self, &[u8])> {
+    /// The cost is in proportion to the length of `bytes`, whatever lengths they claim.
+    fn decode(bytes: &[u8]) -> Result<(Self, &[u8]), DecodeError> {
         let mut reader = Reader::new(bytes);
-        let command = reader.command().ok()?;
-        Some((command, reader.rest()))
+        let command = reader.command()?;
+        Ok((command, reader.rest()))
     }
 }
 
 impl Reader<'_> {
     /// Reads a command.
-    pub(crate) fn command(&mut self) -> Result<Command, DecodeError> {
+    fn command(&mut self) -> Result<Command, DecodeError> {
         let unknown = self.problem(Problem::Tag);
         let tag = self.byte()?;
         let key = self.bytes()?;

@@ -1,33 +1,27 @@
-//! The binary form of the replicated state, as in snapshots (thesis §5.1), encoded as `encoding_primitives` describes.
+//! The binary form of the store and its answers, as in snapshots (thesis §5.1), encoded as `encoding/primitives.rs` describes.
 //!
 //! | item | parts, in order |
 //! |---|---|
-//! | state | version, limits, list of sessions, list of keys |
-//! | version | the byte 1 |
-//! | limits | maximum number of sessions, lifetime in entries |
-//! | session | id, index of its last use, option of its newest request that ran: sequence, answer |
+//! | store | list of keys |
 //! | key | the key, a byte for the kind of its value, the value |
 //! | value | 1 STRING: the byte string · 2 HASH: list of field and value · 3 SET: list of members |
 //! | answer | a byte for the kind, then the content: 1 OK · 2 nil · 3 value: the byte string · 4 integer: the number |
 //! | | 5 boolean: 0 or 1 · 6 pairs: list of field and value · 7 members: list of members |
 //! | | 8 type: option of the byte for a value's kind · 9 wrong type: the byte for the value's kind · 10 too large |
 //!
-//! Sessions, keys, fields and members ascend, so that each state has exactly one encoding, and snapshots of replicas
-//! can be compared by their bytes. Derived data, the order of last uses and the hashes, is not written. There are no
+//! Keys, fields and members ascend, so that each state has exactly one encoding, and snapshots of replicas
+//! can be compared by their bytes. The hash is not written. There are no
 //! limits on lengths: every state that a log can lead to must be restored from its snapshot.
 
 use super::answer::{Answer, ValueType};
-use super::encoding_primitives::{
-    DecodeError, Problem, Reader, put_bytes, put_list, put_option, put_pair, put_varint,
-};
-use super::piece_reader::PieceReader;
-use super::session::{LastRequest, Limits, Session, Sessions};
 use super::store::{Store, Value};
-use crate::types::{Bytes, LogIndex, SessionId};
-use alloc::sync::Arc;
+use crate::encoding::{
+    ByHand, DecodeError, Encoding, PieceReader, Problem, Reader, StateEncoding, put_bytes, put_list,
+    put_option, put_pair, put_varint,
+};
+use crate::types::Bytes;
 use alloc::vec::Vec;
 use core::iter;
-use core::num::{NonZeroU32, NonZeroU64};
 
 /// A piece of an encoded state ends with the first key that reaches this number of bytes.
 const PIECE: usize = 256 << 10;
@@ -51,62 +45,9 @@ mod answer {
     pub(super) const TOO_LARGE: u8 = 10;
 }
 
-impl Sessions {
-    /// Appends the limits and the session table.
-    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
-        let limits = self.limits();
-        put_varint(out, limits.max_sessions.get().into());
-        put_varint(out, limits.session_lifetime.get());
-        put_list(out, self.iter(), |out, (id, session)| {
-            put_varint(out, id.0);
-            put_varint(out, session.last_use.0);
-            put_option(out, session.last.as_ref(), |out, last| last.encode(out));
-        });
-    }
-
-    /// Reads the limits and the session table.
-    pub(crate) fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let wrong = reader.problem(Problem::Limit);
-        let max_sessions = u32::try_from(reader.varint()?).ok().and_then(NonZeroU32::new).ok_or(wrong)?;
-        let wrong = reader.problem(Problem::Limit);
-        let session_lifetime = NonZeroU64::new(reader.varint()?).ok_or(wrong)?;
-        let mut sessions = Self::new(Limits { max_sessions, session_lifetime });
-        let too_many = reader.problem(Problem::TooManySessions);
-        for (id, session) in reader.list_in_order(Session::decode, |(id, _), (before, _)| id > before)? {
-            if sessions.is_full() {
-                return Err(too_many);
-            }
-            sessions.insert(id, session);
-        }
-        Ok(sessions)
-    }
-}
-
-impl Session {
-    fn decode(reader: &mut Reader<'_>) -> Result<(SessionId, Self), DecodeError> {
-        let id = SessionId(reader.varint()?);
-        let unopened = reader.problem(Problem::UsedBeforeOpened);
-        let last_use = LogIndex(reader.varint()?);
-        if last_use.0 < id.0 {
-            return Err(unopened);
-        }
-        Ok((
-            id,
-            Self { last_use, last: reader.option(|reader| LastRequest::decode(reader, id).map(Arc::new))? },
-        ))
-    }
-}
-
-impl LastRequest {
-    fn decode(reader: &mut Reader<'_>, id: SessionId) -> Result<Self, DecodeError> {
-        let sequence = reader.varint()?;
-        Ok(Self::new(id, sequence, Answer::decode(reader)?))
-    }
-}
-
-impl Store {
-    /// The bytes of `start`, then the keys and values, in pieces.
-    pub(super) fn encode(&self, mut start: Vec<u8>) -> impl Iterator<Item = Vec<u8>> {
+impl StateEncoding for Store {
+    fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
+        let mut start = Vec::new();
         let mut entries = self.iter();
         put_varint(&mut start, entries.len() as u64);
         let mut next = Some(start);
@@ -124,8 +65,7 @@ impl Store {
         })
     }
 
-    /// Reads the keys and values.
-    pub(super) fn decode(pieces: &mut PieceReader<'_>) -> Result<Self, DecodeError> {
+    fn restore(pieces: &mut PieceReader<'_>) -> Result<Self, DecodeError> {
         let mut store = Self::default();
         let mut before: Option<Bytes> = None;
         for _ in 0..pieces.item(|reader| reader.varint())? {
@@ -189,9 +129,10 @@ impl ValueType {
     }
 }
 
-impl Answer {
-    /// Appends the encoded answer to `out`. Each answer has exactly one encoding.
-    pub fn encode(&self, out: &mut Vec<u8>) {
+impl Encoding for Answer {
+    type Method = ByHand;
+
+    fn encode(&self, out: &mut Vec<u8>) {
         out.push(match self {
             Self::Ok => answer::OK,
             Self::Nil => answer::NIL,
@@ -218,9 +159,10 @@ impl Answer {
         }
     }
 
-    fn decode(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+    fn decode(bytes: &[u8]) -> Result<(Self, &[u8]), DecodeError> {
+        let mut reader = Reader::new(bytes);
         let unknown = reader.problem(Problem::Tag);
-        Ok(match reader.byte()? {
+        let answer = match reader.byte()? {
             answer::OK => Self::Ok,
             answer::NIL => Self::Nil,
             answer::VALUE => Self::Value(reader.bytes()?),
@@ -229,9 +171,10 @@ impl Answer {
             answer::PAIRS => Self::Pairs(reader.list(Reader::pair)?),
             answer::MEMBERS => Self::Members(reader.list(Reader::bytes)?),
             answer::TYPE => Self::Type(reader.option(ValueType::decode)?),
-            answer::WRONG_TYPE => Self::WrongType { holds: ValueType::decode(reader)? },
+            answer::WRONG_TYPE => Self::WrongType { holds: ValueType::decode(&mut reader)? },
             answer::TOO_LARGE => Self::TooLarge,
             _ => return Err(unknown),
-        })
+        };
+        Ok((answer, reader.rest()))
     }
 }

@@ -2,8 +2,9 @@
 
 use super::answer::{Answer, ValueType};
 use super::command::{Command, KEYS_MAX, NAME_MAX, VALUE_MAX};
-use super::copy_on_write_map::CopyOnWriteMap;
-use super::digest::{Digest, Item};
+use crate::application::Application;
+use crate::copy_on_write_map::CopyOnWriteMap;
+use crate::digest::{Digest, Item};
 use crate::types::Bytes;
 use alloc::vec::Vec;
 
@@ -74,6 +75,27 @@ impl Value {
 pub struct Store {
     values: CopyOnWriteMap<Bytes, Value>,
     digest: Digest,
+}
+
+impl Application for Store {
+    type Command = Command;
+    type Answer = Answer;
+
+    fn apply(&mut self, command: &Command) -> Answer {
+        self.execute(command)
+    }
+
+    fn read(&self, command: &Command) -> Option<Answer> {
+        self.query(command)
+    }
+
+    fn is_read(command: &Command) -> bool {
+        command.is_read()
+    }
+
+    fn state_hash(&self) -> u64 {
+        self.hash()
+    }
 }
 
 impl Store {

@@ -2,16 +2,19 @@
 //! consensus, the right code runs, and the bugs deviate around it.
 
 use super::{Effects, Input, Raft, Reply};
+use crate::application::Application;
 use crate::config::{Config, StartError};
 use crate::durable_state::DurableState;
 use crate::injected_bug::{Bug, Bugs, InjectedBugs};
 use crate::input::ReadMode;
-use crate::kv::state_machine::{ApplyResult, Operation, Request, StateMachine};
+use crate::kv::{Command, Store};
 use crate::node::Node;
 use crate::role::Role;
+use crate::state_machine::{ApplyResult, Operation, Request, StateMachine};
 use crate::types::{Instant, LogIndex, Token};
+use core::any::Any;
 
-impl<B: Bugs> Raft<B> {
+impl<A: Application, B: Bugs> Raft<A, B> {
     /// As [`Raft::new`], with injected bugs.
     ///
     /// # Errors
@@ -25,7 +28,7 @@ impl<B: Bugs> Raft<B> {
         Self::start(&config, durable, Node::with_bugs(config.clone(), durable, now, bugs)?, bugs)
     }
 
-    pub(super) fn step_with_bugs(&mut self, now: Instant, mut input: Input, effects: &mut Effects) {
+    pub(super) fn step_with_bugs(&mut self, now: Instant, mut input: Input<A>, effects: &mut Effects<A>) {
         let bugs = self.bugs;
         if let Input::Request { token, request, mode } = &mut input {
             self.distort_request(*token, request, mode, effects);
@@ -41,18 +44,18 @@ impl<B: Bugs> Raft<B> {
     fn distort_request(
         &mut self,
         token: Token,
-        request: &mut Request,
+        request: &mut Request<A::Command>,
         mode: &mut ReadMode,
-        effects: &mut Effects,
+        effects: &mut Effects<A>,
     ) {
         let bugs = self.bugs;
         match &mut request.operation {
-            Operation::Command(command) if command.is_read() => {
+            Operation::Command(command) if A::is_read(command) => {
                 if bugs.has(Bug::FollowerReadsLocally) {
                     *mode = ReadMode::Stale;
                 }
                 if *mode == ReadMode::Stale && bugs.has(Bug::StaleGetSeeks) {
-                    self.machine.seek(command);
+                    seek(self.machine.application(), command);
                 }
             }
             Operation::Command(_) | Operation::Register => {
@@ -68,7 +71,7 @@ impl<B: Bugs> Raft<B> {
         }
     }
 
-    pub(super) fn apply_with_bugs(&mut self, index: LogIndex, data: &[u8]) -> ApplyResult {
+    pub(super) fn apply_with_bugs(&mut self, index: LogIndex, data: &[u8]) -> ApplyResult<A::Answer> {
         if self.node.role() != Role::Leader && self.bugs.has(Bug::DeduplicatesOnLeader) {
             self.machine.apply_with_bugs(InjectedBugs::new([Bug::NoDeduplication]), index, data)
         } else {
@@ -76,7 +79,17 @@ impl<B: Bugs> Raft<B> {
         }
     }
 
-    pub(super) fn freeze_with_bugs(&self) -> StateMachine {
+    pub(super) fn freeze_with_bugs(&self) -> StateMachine<A> {
         self.machine.freeze_with_bugs(self.bugs)
+    }
+}
+
+/// Changes a GET of the key-value store so that it asks for the first key that exists, from its own key on.
+fn seek(application: &dyn Any, command: &mut dyn Any) {
+    if let Some(store) = application.downcast_ref::<Store>()
+        && let Some(Command::Get { key }) = command.downcast_mut()
+        && let Some((found, _)) = store.iter().find(|(held, _)| *held >= key)
+    {
+        key.clone_from(found);
     }
 }

@@ -2,18 +2,19 @@
 //! are work beside the steps.
 
 use super::{Effects, Outcome, Raft, Reply};
+use crate::application::Application;
 use crate::background_work::{BackgroundWork, FinishedWork, WorkResult};
 use crate::config::StartError;
 use crate::injected_bug::Bugs;
 use crate::input::{Input, SnapshotCheck};
-use crate::kv::state_machine::StateMachine;
 use crate::message::SnapshotId;
 use crate::snapshot::EncodedState;
+use crate::state_machine::StateMachine;
 use crate::types::{EntryId, Instant, Token};
 use alloc::boxed::Box;
 use core::mem;
 
-impl<B: Bugs> Raft<B> {
+impl<A: Application, B: Bugs> Raft<A, B> {
     /// Whether enough has been applied since the last snapshot.
     fn is_snapshot_due(&mut self) -> bool {
         let Some(last) = self.node.snapshot() else { return false };
@@ -44,7 +45,7 @@ impl<B: Bugs> Raft<B> {
         (self.applied.0 >> turn) % count == 2 * position as u64
     }
 
-    pub(super) fn take_snapshot_if_due(&mut self, effects: &mut Effects) {
+    pub(super) fn take_snapshot_if_due(&mut self, effects: &mut Effects<A>) {
         if self.is_snapshot_due() {
             self.take_snapshot(effects);
         }
@@ -52,7 +53,7 @@ impl<B: Bugs> Raft<B> {
 
     /// Freezes the state as of what is applied, to be encoded beside the steps. Returns whether a state is being encoded
     /// now. There is one snapshot at a time, and none without a new entry.
-    fn take_snapshot(&mut self, effects: &mut Effects) -> bool {
+    fn take_snapshot(&mut self, effects: &mut Effects<A>) -> bool {
         let is_new = self.node.snapshot().is_some_and(|last| last.last.index < self.applied);
         if is_new && !self.encodes_state && !self.node.is_taking_snapshot() {
             self.encodes_state = true;
@@ -66,12 +67,12 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// A copy of the state, which takes constant time.
-    fn freeze(&self) -> StateMachine {
+    fn freeze(&self) -> StateMachine<A> {
         if B::INJECTED { self.freeze_with_bugs() } else { self.machine.clone() }
     }
 
     /// An operator asks for a snapshot. The answer follows once it is being written.
-    pub(super) fn on_take_snapshot(&mut self, token: Token, effects: &mut Effects) {
+    pub(super) fn on_take_snapshot(&mut self, token: Token, effects: &mut Effects<A>) {
         if self.take_snapshot(effects) {
             self.snapshot_requests.push(token);
         } else {
@@ -79,7 +80,12 @@ impl<B: Bugs> Raft<B> {
         }
     }
 
-    pub(super) fn on_finished_work(&mut self, now: Instant, finished: FinishedWork, effects: &mut Effects) {
+    pub(super) fn on_finished_work(
+        &mut self,
+        now: Instant,
+        finished: FinishedWork<A>,
+        effects: &mut Effects<A>,
+    ) {
         match finished.result {
             WorkResult::Encoded { index, data } => {
                 self.encodes_state = false;
@@ -96,8 +102,8 @@ impl<B: Bugs> Raft<B> {
         now: Instant,
         id: SnapshotId,
         check: SnapshotCheck,
-        state: Option<Box<StateMachine>>,
-        effects: &mut Effects,
+        state: Option<Box<StateMachine<A>>>,
+        effects: &mut Effects<A>,
     ) {
         self.decoded = state;
         self.step_node(now, Input::SnapshotChecked { id, check }, effects);
@@ -107,7 +113,7 @@ impl<B: Bugs> Raft<B> {
     }
 
     /// The log continues from a received snapshot, and so does the state.
-    pub(super) fn continue_from_snapshot(&mut self, last: EntryId, effects: &mut Effects) {
+    pub(super) fn continue_from_snapshot(&mut self, last: EntryId, effects: &mut Effects<A>) {
         let state = self.decoded.take().expect("only a decoded snapshot is installed");
         let before = mem::replace(&mut self.machine, *state);
         effects.background_work.push(BackgroundWork::drop_state(before));
@@ -117,7 +123,7 @@ impl<B: Bugs> Raft<B> {
 }
 
 /// Decodes the state from which a node starts.
-pub(super) fn read_state(data: &EncodedState) -> Result<StateMachine, StartError> {
+pub(super) fn read_state<A: Application>(data: &EncodedState) -> Result<StateMachine<A>, StartError> {
     let mut failed = false;
     let pieces = data.parts().map(|part| part.read()).inspect(|piece| failed |= piece.is_none());
     let state = StateMachine::decode_in_pieces(&mut pieces.map_while(|piece| piece));

@@ -2,7 +2,7 @@
 
 use super::{Backup, INDEX_GAP};
 use crate::client::Failure;
-use seaworthy_core::kv::DecodeError;
+use seaworthy_core::encoding::DecodeError;
 use seaworthy_core::snapshot::EncodedState;
 use seaworthy_core::types::{Bytes, EntryId};
 use std::fs::{self, File};

@@ -75,7 +75,7 @@ impl Backup {
     /// This version cannot read the state.
     pub fn summary(&self) -> Result<Summary, BackupError> {
         let state = StateMachine::decode(&self.encoded()).map_err(BackupError::State)?;
-        Ok(Summary { keys: state.store().iter().len(), state_hash: state.hash() })
+        Ok(Summary { keys: state.application().iter().len(), state_hash: state.hash() })
     }
 }
 

@@ -3,8 +3,8 @@
 use super::Backup;
 use crate::storage::{FileStorage, StorageError};
 use seaworthy_core::durable_state::DurableState;
+use seaworthy_core::encoding::DecodeError;
 use seaworthy_core::journal::Identity;
-use seaworthy_core::kv::DecodeError;
 use seaworthy_core::kv::state_machine::StateMachine;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::Payload;

@@ -5,7 +5,7 @@ use super::arguments::Serve;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::journal::{Identity, RecoveryError};
-use seaworthy_core::kv::Limits;
+use seaworthy_core::kv::{Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::founding_disk;
 use seaworthy_core::types::NodeId;
@@ -79,7 +79,7 @@ async fn create_data_directory(serve: &Serve, founder: Founder, listener: TcpLis
         )
     })?;
     directory.confirm(founders)?;
-    serve.storage.create(&serve.data, identity, founding_disk(members, Limits::default()))?;
+    serve.storage.create(&serve.data, identity, founding_disk::<Store>(members, Limits::default()))?;
     tracing::info!(node = %serve.id, "founded a new cluster");
     Ok(())
 }

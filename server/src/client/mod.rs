@@ -2,7 +2,7 @@
 //!
 //! ```
 //! use seaworthy_core::config::Config;
-//! use seaworthy_core::kv::{Command, Limits};
+//! use seaworthy_core::kv::{Command, Limits, Store};
 //! use seaworthy_core::raft::founding_disk;
 //! use seaworthy_core::membership::Membership;
 //! use seaworthy_core::types::NodeId;
@@ -14,7 +14,7 @@
 //! # #[tokio::main]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! let node = NodeId::new(1);
-//! let disk = MemoryStorage::new(founding_disk(Membership::new([node]), Limits::default()));
+//! let disk = MemoryStorage::new(founding_disk::<Store>(Membership::new([node]), Limits::default()));
 //! let network = InProcessNetwork::new();
 //! let server = Server::start(Config::new(node, 0), disk, network.sender())?;
 //! network.connect(server.handle());

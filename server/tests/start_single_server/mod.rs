@@ -2,7 +2,7 @@
 
 use seaworthy_core::config::Config;
 use seaworthy_core::journal::Identity;
-use seaworthy_core::kv::Limits;
+use seaworthy_core::kv::{Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::founding_disk;
 use seaworthy_core::types::NodeId;
@@ -39,7 +39,7 @@ pub(crate) async fn server_with_peers(
     let (listener, address) = listener().await;
     let peers = Peers::new(identity, address.clone(), addresses, tls);
     let founders = Membership::new((1..=members).map(NodeId::new));
-    let disk = MemoryStorage::new(founding_disk(founders, limits));
+    let disk = MemoryStorage::new(founding_disk::<Store>(founders, limits));
     let server =
         Server::start(Config::new(identity.node, 0), disk, peers.clone()).expect("the state is valid");
     let service = Service::new(server.handle(), peers);

@@ -11,7 +11,7 @@ use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{HardState, Record};
 use seaworthy_core::injected_bug::Bugs;
 use seaworthy_core::kv::state_machine::{Operation, Request, StateMachine};
-use seaworthy_core::kv::{Command, Limits};
+use seaworthy_core::kv::{Command, Limits, Store};
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload, SnapshotChunk, SnapshotId};
 use seaworthy_core::raft::{Input, Instruction, ReadMode, founding_disk};
@@ -90,7 +90,7 @@ impl Header {
         } else {
             Membership::new(nodes)
         };
-        let mut durable = founding_disk(membership, Limits::default());
+        let mut durable = founding_disk::<Store>(membership, Limits::default());
         let count = u64::from(self.log) % 8;
         let entry = |index| Entry {
             id: EntryId::new(1 + u64::from(self.log) / 64 * index / 8, index),

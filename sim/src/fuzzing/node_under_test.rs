@@ -5,6 +5,7 @@ use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{Record, Send};
 use seaworthy_core::injected_bug::Bugs;
+use seaworthy_core::kv::Store;
 use seaworthy_core::message::{AppendOutcome, Body, Message};
 use seaworthy_core::raft::{Effects, Input, Raft};
 use seaworthy_core::types::{Instant, LogIndex, NodeId, Term, Token, WriteSeq};
@@ -15,7 +16,7 @@ use std::collections::{BTreeSet, VecDeque};
 pub(super) struct Server<F: Bugs> {
     pub(super) config: Config,
     bugs: F,
-    pub(super) raft: Raft<F>,
+    pub(super) raft: Raft<Store, F>,
     pub(super) durable: DurableState,
     pub(super) now: Instant,
     /// The messages that were sent; the target `restart_equivalence` clears them.

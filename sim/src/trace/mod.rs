@@ -16,6 +16,7 @@ pub use trace_event::{InstructionName, Record};
 use crate::history::{Completion, HistoryEvent};
 use crate::time::Time;
 use fingerprint_hasher::FingerprintHasher;
+use seaworthy_core::encoding::Encoding;
 
 /// The trace of a run. Unless it is recorded, only its fingerprint is computed.
 #[derive(Clone, Debug, Default)]

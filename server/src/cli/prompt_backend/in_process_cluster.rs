@@ -8,7 +8,7 @@ use super::super::prompt_commands::{Fault, Target};
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::journal::Identity;
-use seaworthy_core::kv::{Answer, Command, Limits};
+use seaworthy_core::kv::{Answer, Command, Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{Instruction, founding_disk};
 use seaworthy_core::types::NodeId;
@@ -64,7 +64,7 @@ struct Running {
 impl LocalCluster {
     /// Creates the data directories, or opens those that exist, and starts the servers.
     pub(in super::super) async fn launch(start: &Start) -> Result<Self> {
-        let founding = founding_disk(Membership::new(start.nodes()), Limits::default());
+        let founding = founding_disk::<Store>(Membership::new(start.nodes()), Limits::default());
         let temporary =
             if start.data.is_none() { Some(TemporaryDirectory::new(&env::temp_dir())?) } else { None };
         let root = start.data.clone().or(temporary.as_ref().map(|root| root.path().to_owned()));

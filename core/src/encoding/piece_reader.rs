@@ -1,10 +1,10 @@
 //! Decodes bytes that arrive in pieces, so that a large state is never in memory twice.
 
-use super::encoding_primitives::{DecodeError, Problem, Reader};
+use super::{DecodeError, Encoding, Problem, Reader};
 use alloc::vec::Vec;
 
 /// Reads items from the front of a sequence of pieces. An item may span any number of them.
-pub(super) struct PieceReader<'a> {
+pub struct PieceReader<'a> {
     pieces: &'a mut dyn Iterator<Item = Vec<u8>>,
     buffer: Vec<u8>,
     /// The position of the next item in `buffer`.
@@ -14,12 +14,21 @@ pub(super) struct PieceReader<'a> {
 }
 
 impl<'a> PieceReader<'a> {
-    pub(super) fn new(pieces: &'a mut dyn Iterator<Item = Vec<u8>>) -> Self {
+    /// A reader at the start of the first piece.
+    pub fn new(pieces: &'a mut dyn Iterator<Item = Vec<u8>>) -> Self {
         Self { pieces, buffer: Vec::new(), start: 0, offset: 0 }
     }
 
+    /// Reads the next value.
+    ///
+    /// # Errors
+    /// The first problem, and its position in the whole input.
+    pub fn value<T: Encoding>(&mut self) -> Result<T, DecodeError> {
+        self.item(|reader| reader.value())
+    }
+
     /// Reads the next item. If it is incomplete, `decode` is called again with more bytes.
-    pub(super) fn item<T>(
+    pub(crate) fn item<T>(
         &mut self,
         decode: impl Fn(&mut Reader<'_>) -> Result<T, DecodeError>,
     ) -> Result<T, DecodeError> {
@@ -39,7 +48,7 @@ impl<'a> PieceReader<'a> {
     }
 
     /// Checks that no bytes are left.
-    pub(super) fn finish(mut self) -> Result<(), DecodeError> {
+    pub(crate) fn finish(mut self) -> Result<(), DecodeError> {
         if self.start < self.buffer.len() || self.refill() {
             return Err(DecodeError { offset: self.offset, problem: Problem::Trailing });
         }

@@ -1,11 +1,12 @@
 //! Injected bugs of the session table.
 
 use super::{LastRequest, Session, Sessions};
+use crate::encoding::Encoding;
 use crate::injected_bug::{Bug, Bugs};
 use crate::types::{LogIndex, SessionId};
 use alloc::sync::Arc;
 
-impl Sessions {
+impl<R: Clone + Encoding> Sessions<R> {
     /// Changes the table so that the request `sequence` of the session `id`, in the entry `now`, is treated wrongly.
     pub(crate) fn distort(&mut self, bugs: impl Bugs, id: SessionId, sequence: u64, now: LogIndex) {
         self.expire_unused(now);

@@ -3,6 +3,7 @@
 //! A byte string is its length and its bytes, a list its count and its elements, an option the byte 0, or the byte 1
 //! and the value. Numbers are little-endian base 128 (LEB128), in their shortest form.
 
+use super::Encoding;
 use crate::membership::MembershipError;
 use crate::types::Bytes;
 use alloc::vec::Vec;
@@ -23,7 +24,7 @@ pub(crate) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     out.extend_from_slice(bytes);
 }
 
-pub(super) fn put_pair(out: &mut Vec<u8>, (first, second): (&Bytes, &Bytes)) {
+pub(crate) fn put_pair(out: &mut Vec<u8>, (first, second): (&Bytes, &Bytes)) {
     put_bytes(out, first);
     put_bytes(out, second);
 }
@@ -69,7 +70,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a version, which must be `known`.
-    pub(super) fn version(&mut self, known: u8) -> Result<(), DecodeError> {
+    pub(crate) fn version(&mut self, known: u8) -> Result<(), DecodeError> {
         let offset = self.offset;
         match self.byte()? {
             version if version == known => Ok(()),
@@ -78,7 +79,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The number of bytes that have been read.
-    pub(super) fn offset(&self) -> usize {
+    pub(crate) fn offset(&self) -> usize {
         self.offset
     }
 
@@ -90,6 +91,14 @@ impl<'a> Reader<'a> {
     /// An error at the current position.
     pub(crate) fn problem(&self, problem: Problem) -> DecodeError {
         DecodeError { offset: self.offset, problem }
+    }
+
+    /// Reads a value of an application.
+    pub(crate) fn value<T: Encoding>(&mut self) -> Result<T, DecodeError> {
+        let moved = |error: DecodeError| DecodeError { offset: self.offset + error.offset, ..error };
+        let (value, rest) = T::decode(self.rest()).map_err(moved)?;
+        self.offset = self.bytes.len() - rest.len();
+        Ok(value)
     }
 
     /// Reads one byte.
@@ -139,7 +148,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads two byte strings.
-    pub(super) fn pair(&mut self) -> Result<(Bytes, Bytes), DecodeError> {
+    pub(crate) fn pair(&mut self) -> Result<(Bytes, Bytes), DecodeError> {
         Ok((self.bytes()?, self.bytes()?))
     }
 
@@ -217,6 +226,8 @@ pub enum Problem {
     EmptyCollection,
     /// There are bytes after the end.
     Trailing,
+    /// The bytes are no value of the type that the application expects.
+    Value,
     /// The configuration is invalid.
     Membership(MembershipError),
 }
@@ -236,6 +247,7 @@ impl fmt::Display for Problem {
             Self::UsedBeforeOpened => f.write_str("the session was used before it was opened"),
             Self::EmptyCollection => f.write_str("a HASH or SET must have elements"),
             Self::Trailing => f.write_str("there are bytes after the end"),
+            Self::Value => f.write_str("this is no value of the type that the application expects"),
             Self::Membership(error) => error.fmt(f),
         }
     }

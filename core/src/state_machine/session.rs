@@ -15,10 +15,9 @@
 
 mod injected_bugs;
 
-use super::answer::Answer;
-use super::copy_on_write_map::CopyOnWriteMap;
-use super::digest::{Digest, Item};
-use super::encoding_primitives::put_varint;
+use crate::copy_on_write_map::CopyOnWriteMap;
+use crate::digest::{Digest, Item};
+use crate::encoding::{Encoding, put_varint};
 use crate::types::{LogIndex, SessionId};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -46,57 +45,51 @@ impl Default for Limits {
     }
 }
 
-/// The open sessions. A clone takes constant time, whatever their number.
+/// The open sessions, with answers of the type `R`. A clone takes constant time, whatever their number.
 ///
 /// * There are at most `limits.max_sessions`.
 /// * `recency` holds each session of `open` with the index of its last use, and nothing else.
 /// * `digest` is the hash of the limits, and for each session, of its last use and of its newest answer.
 #[derive(Clone, Debug)]
-pub(crate) struct Sessions {
+pub(crate) struct Sessions<R: Clone> {
     limits: Limits,
-    open: CopyOnWriteMap<SessionId, Session>,
+    open: CopyOnWriteMap<SessionId, Session<R>>,
     recency: CopyOnWriteMap<(LogIndex, SessionId), ()>,
     digest: Digest,
 }
 
 /// The state of one session.
 #[derive(Clone, Debug)]
-pub(super) struct Session {
+pub(super) struct Session<R> {
     /// The index of the last entry that used the session.
     pub(super) last_use: LogIndex,
     /// The newest request that ran; `None` if none did. Shared, because its answer may be large.
-    pub(super) last: Option<Arc<LastRequest>>,
+    pub(super) last: Option<Arc<LastRequest<R>>>,
 }
 
 /// A request that ran.
 #[derive(Clone, Debug)]
-pub(super) struct LastRequest {
+pub(super) struct LastRequest<R> {
     sequence: u64,
-    answer: Answer,
+    answer: R,
     /// The item of this request in the table's hash.
     item: Item,
 }
 
 /// The decision about a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Admission {
+pub(crate) enum Admission<R> {
     /// Run the request, and [`Sessions::record`] its answer.
     Run,
     /// Do nothing: the request has run already, with this answer.
-    Answered(Answer),
+    Answered(R),
     /// Do nothing: a later request of the session has run already.
     Superseded,
     /// Do nothing: there is no such session.
     Unknown,
 }
 
-impl Default for Sessions {
-    fn default() -> Self {
-        Self::new(Limits::default())
-    }
-}
-
-impl Sessions {
+impl<R: Clone + Encoding> Sessions<R> {
     /// No sessions yet.
     pub(crate) fn new(limits: Limits) -> Self {
         let mut digest = Digest::default();
@@ -109,7 +102,7 @@ impl Sessions {
     }
 
     /// The open sessions, in order of their ids.
-    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = (SessionId, &Session)> {
+    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = (SessionId, &Session<R>)> {
         self.open.iter().map(|(id, session)| (*id, session))
     }
 
@@ -133,7 +126,7 @@ impl Sessions {
 
     /// Decides about the request `sequence` of the session `id` in the entry `now`, which counts as a use of the
     /// session if it is open. A client may give up on a request and send the next, so that the numbers may have gaps.
-    pub(crate) fn admit(&mut self, id: SessionId, sequence: u64, now: LogIndex) -> Admission {
+    pub(crate) fn admit(&mut self, id: SessionId, sequence: u64, now: LogIndex) -> Admission<R> {
         let Some(session) = self.open.get_mut(&id) else {
             return Admission::Unknown;
         };
@@ -148,7 +141,7 @@ impl Sessions {
     }
 
     /// Records the answer of the request `sequence` of the open session `id`, in place of the previous one.
-    pub(crate) fn record(&mut self, id: SessionId, sequence: u64, answer: Answer) {
+    pub(crate) fn record(&mut self, id: SessionId, sequence: u64, answer: R) {
         let session = self.open.get_mut(&id).expect("only requests of open sessions run");
         let last = LastRequest::new(id, sequence, answer);
         self.digest.add(last.item);
@@ -167,7 +160,7 @@ impl Sessions {
     }
 
     /// Inserts a session, in place of one with the same id.
-    pub(super) fn insert(&mut self, id: SessionId, session: Session) {
+    pub(super) fn insert(&mut self, id: SessionId, session: Session<R>) {
         self.remove(id);
         self.note_use(id, session.last_use);
         session.last.iter().for_each(|last| self.digest.add(last.item));
@@ -211,9 +204,9 @@ impl Limits {
 /// Initial capacity in bytes. Most answers fit, so that the buffer does not grow.
 const SMALL_ANSWER: usize = 64;
 
-impl LastRequest {
+impl<R: Clone + Encoding> LastRequest<R> {
     /// The newest request of the session `id`.
-    pub(super) fn new(id: SessionId, sequence: u64, answer: Answer) -> Self {
+    pub(super) fn new(id: SessionId, sequence: u64, answer: R) -> Self {
         let mut bytes = Vec::with_capacity(SMALL_ANSWER);
         encode_last(sequence, &answer, &mut bytes);
         Self { sequence, answer, item: Item::answered(id.0).part(&bytes) }
@@ -225,7 +218,7 @@ impl LastRequest {
 }
 
 /// Appends the number and the answer of a request, as encoded in a snapshot.
-fn encode_last(sequence: u64, answer: &Answer, out: &mut Vec<u8>) {
+fn encode_last(sequence: u64, answer: &impl Encoding, out: &mut Vec<u8>) {
     put_varint(out, sequence);
     answer.encode(out);
 }

@@ -10,22 +10,22 @@ pub(crate) struct Digest(u64);
 
 impl Digest {
     /// Adds an item.
-    pub(super) fn add(&mut self, item: Item) {
+    pub(crate) fn add(&mut self, item: Item) {
         self.0 = self.0.wrapping_add(item.0);
     }
 
     /// Removes an item.
-    pub(super) fn remove(&mut self, item: Item) {
+    pub(crate) fn remove(&mut self, item: Item) {
         self.0 = self.0.wrapping_sub(item.0);
     }
 
     /// Adds the items of another digest. Those that were only removed there are removed here.
-    pub(super) fn merge(&mut self, other: Self) {
+    pub(crate) fn merge(&mut self, other: Self) {
         self.0 = self.0.wrapping_add(other.0);
     }
 
     /// The hash.
-    pub(super) fn get(self) -> u64 {
+    pub(crate) fn get(self) -> u64 {
         self.0
     }
 }
@@ -33,46 +33,46 @@ impl Digest {
 /// The hash of an item, which is a sequence of parts. Each part is hashed with the hash of the parts before it as seed,
 /// so that the boundaries count: (`ab`, `c`) differs from (`a`, `bc`).
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Item(u64);
+pub(crate) struct Item(u64);
 
 impl Item {
     /// Begins the item of a STRING under `key`; the value follows.
-    pub(super) fn string(key: &Bytes) -> Self {
+    pub(crate) fn string(key: &Bytes) -> Self {
         Self(1).part(key)
     }
 
     /// Begins the item of a field of the HASH under `key`; the field and its value follow.
-    pub(super) fn hash(key: &Bytes) -> Self {
+    pub(crate) fn hash(key: &Bytes) -> Self {
         Self(2).part(key)
     }
 
     /// Begins the item of a member of the SET under `key`; the member follows.
-    pub(super) fn set(key: &Bytes) -> Self {
+    pub(crate) fn set(key: &Bytes) -> Self {
         Self(3).part(key)
     }
 
     /// Begins the item of a session; its last use follows.
-    pub(super) fn session(id: u64) -> Self {
+    pub(crate) fn session(id: u64) -> Self {
         Self(4).number(id)
     }
 
     /// Begins the item of a session's newest answer; sequence and answer follow.
-    pub(super) fn answered(id: u64) -> Self {
+    pub(crate) fn answered(id: u64) -> Self {
         Self(5).number(id)
     }
 
     /// Begins the item of the session limits; they follow.
-    pub(super) fn limits() -> Self {
+    pub(crate) fn limits() -> Self {
         Self(6)
     }
 
     /// Appends a part.
-    pub(super) fn part(self, bytes: &[u8]) -> Self {
+    pub(crate) fn part(self, bytes: &[u8]) -> Self {
         Self(xxh3_64_with_seed(bytes, self.0))
     }
 
     /// Appends a number as a part.
-    pub(super) fn number(self, number: u64) -> Self {
+    pub(crate) fn number(self, number: u64) -> Self {
         self.part(&number.to_le_bytes())
     }
 }
