@@ -1,77 +1,96 @@
 //! Sweeps as tests. A failure prints its seed and the command that replays it.
 //!
 //! ```
-//! use seaworthy_sim::cargo_test::Sweep;
+//! use seaworthy_sim::prelude::*;
 //!
 //! # /*
 //! #[test]
 //! # */
 //! fn a_leader_is_elected() {
-//!     Sweep::of_bundled("elections/first-election").expect("it is bundled").seeds(0..20).assert_holds();
+//!     Sweep::<Raft>::bundled("elections/first-election").seeds(0..20).assert_holds();
 //! }
 //! # a_leader_is_elected();
 //! ```
 //!
 //! `SEAWORTHY_SEED=7 cargo test NAME` runs a single seed, which need not be in the range. The recording of a failed run
-//! is written to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`.
+//! is written to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`. The program `seaworthy` cannot open a failure
+//! of your own system or property. So the test itself shrinks that one, and saves a regression test and a picture there.
 #![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
-use crate::artifact::{Capture, DEFAULT_OUT, Recorder, capture, next_commands};
+use crate::artifact::{Capture, capture, is_built_in, next_commands, out_of_environment, shell_quoted};
+use crate::custom_property::{Cluster, PropertyResult};
 use crate::explanation::explain;
-use crate::report::{RunReport, Verdict, headline, run_identity};
-use crate::run::{run, run_recorded};
+use crate::program::test_command;
+use crate::property::Property;
+use crate::report::{FoundViolation, RunReport, Verdict, headline, property_name, run_identity};
+use crate::run::Simulator;
 use crate::scenario::Scenario;
-use crate::sweep::{Batch, Options, Outcome, Runner, Seeds, Source, SourceError, difference, sweep};
-use std::fmt::Write;
+use crate::sweep::{
+    Batch, Options, Outcome, Seeds, Source, bundled_sources, difference, find_sources, runs, sweep,
+};
+use crate::system::{Simulated, System};
+use crate::{shrink, viewer};
+use std::fs;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
-/// A test that runs a scenario with many seeds.
-#[derive(Clone, Debug)]
+/// How long a failing test looks for a smaller scenario.
+const SHRINK_TIME: Duration = Duration::from_secs(10);
+
+/// A test that runs scenarios on the system `S` with many seeds. `S` is `Raft` for the key-value store, `Raft<A>` for the
+/// application `A`, or a [`Replica`](crate::Replica).
 #[must_use = "a sweep only runs when `assert_holds` is called"]
-pub struct Sweep {
-    source: Source,
+pub struct Sweep<S: Simulated> {
+    system: System<S>,
+    scenarios: Scenarios,
     seeds: Range<u64>,
 }
 
-impl Sweep {
-    /// A sweep of a scenario that was built in code.
-    pub fn new(scenario: Scenario) -> Self {
-        Self::of(Source::fixed(&scenario.name.clone(), scenario))
-    }
+/// The scenarios of a sweep. They are read when the system is complete.
+enum Scenarios {
+    Random(Source),
+    InCode(Box<Scenario>),
+    /// A file, a folder, or a bundled scenario.
+    Named(String),
+    AllBundled,
+}
 
-    /// A sweep of a scenario file.
-    ///
-    /// # Errors
-    /// If the file cannot be read or is not valid.
-    pub fn of_file(path: impl AsRef<Path>) -> Result<Self, SourceError> {
-        let path = path.as_ref();
-        let scenario = crate::scenario::load(path)?;
-        Ok(Self::of(Source::fixed(&path.to_string_lossy(), scenario)))
-    }
-
-    /// A sweep of a scenario that is bundled with this crate, by its name or path: `"elections/first-election"`.
-    ///
-    /// # Errors
-    /// If there is no such scenario.
-    pub fn of_bundled(name: &str) -> Result<Self, SourceError> {
-        Source::bundled(name).map(Self::of)
-    }
-
+impl<S: Simulated> Sweep<S> {
     /// A sweep of the swarm: each seed generates its own scenario.
-    pub fn of_swarm() -> Self {
-        Self::of(Source::SWARM)
+    pub fn swarm() -> Self {
+        Self::of(Scenarios::Random(Source::SWARM))
     }
 
     /// A sweep of small random scenarios, in which messages arrive in any order.
-    pub fn of_message_orders() -> Self {
-        Self::of(Source::MESSAGE_ORDERS)
+    pub fn message_orders() -> Self {
+        Self::of(Scenarios::Random(Source::MESSAGE_ORDERS))
     }
 
-    fn of(source: Source) -> Self {
-        Self { source, seeds: 0..10 }
+    /// A sweep of a scenario that was built in code.
+    pub fn scenario(scenario: Scenario) -> Self {
+        Self::of(Scenarios::InCode(Box::new(scenario)))
+    }
+
+    /// A sweep of a scenario file, or of all in a folder.
+    pub fn file(path: impl AsRef<Path>) -> Self {
+        Self::of(Scenarios::Named(path.as_ref().to_string_lossy().into_owned()))
+    }
+
+    /// A sweep of a scenario that is bundled with this crate, such as `"elections/first-election"`, or of a topic.
+    pub fn bundled(name: &str) -> Self {
+        Self::of(Scenarios::Named(name.to_owned()))
+    }
+
+    /// A sweep of all bundled scenarios that hold for the system.
+    pub fn all_bundled() -> Self {
+        Self::of(Scenarios::AllBundled)
+    }
+
+    fn of(scenarios: Scenarios) -> Self {
+        Self { system: System::new(), scenarios, seeds: 0..10 }
     }
 
     /// Sets the seeds. The default is 0..10. Seeds that the scenario itself lists are run as well.
@@ -79,84 +98,202 @@ impl Sweep {
         Self { seeds, ..self }
     }
 
+    /// Uses the commands and the model of `system`, and adds its properties.
+    pub fn system(mut self, mut system: System<S>) -> Self {
+        system.specification.properties.append(&mut self.system.specification.properties);
+        system.specification.unchecked.append(&mut self.system.specification.unchecked);
+        Self { system, ..self }
+    }
+
+    /// See [`System::always`].
+    pub fn always<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.always(name, check), ..self }
+    }
+
+    /// See [`System::eventually`].
+    pub fn eventually<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.eventually(name, check), ..self }
+    }
+
+    /// See [`System::at_end`].
+    pub fn at_end<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.at_end(name, check), ..self }
+    }
+
+    /// See [`System::without`].
+    #[track_caller]
+    pub fn without(self, property: Property) -> Self {
+        Self { system: self.system.without(property), ..self }
+    }
+
     /// Runs all seeds.
     ///
     /// # Panics
-    /// If a property does not hold, an expectation is missed, a run is undecided, or there are no seeds. The message
-    /// contains the seed, an explanation, and the command that replays the run.
+    /// If a property does not hold, an expectation is missed, a run is undecided, a scenario is not valid, or there are no
+    /// seeds. The message contains the seed, an explanation, and the command that replays the run.
     #[track_caller]
     pub fn assert_holds(self) {
-        let batch = match seed_of_environment() {
-            Some(seed) => Batch { source: self.source, seeds: Seeds::only(seed) },
-            None => Batch::new(self.source, &self.seeds, None),
-        };
-        let out = std::env::var("SEAWORTHY_OUT").map_or_else(|_| PathBuf::from(DEFAULT_OUT), PathBuf::from);
-        if let Err(failure) = check(batch, &run, &run_recorded, &out) {
+        let simulator = self.system.simulator();
+        let batches = batches(&simulator, self.scenarios, &self.seeds);
+        if let Err(failure) = batches.and_then(|batches| check(&simulator, &batches, &out_of_environment())) {
             panic!("{failure}");
+        }
+    }
+
+    /// Runs seeds until one violates `property`, and returns the violation: a test that a known bug is found.
+    ///
+    /// # Panics
+    /// If no seed does, or a scenario is not valid.
+    #[track_caller]
+    pub fn assert_violates(self, property: Property) -> FoundViolation {
+        let simulator = self.system.simulator();
+        let batches = batches(&simulator, self.scenarios, &self.seeds);
+        match batches.and_then(|batches| find_violation(&simulator, &batches, property)) {
+            Ok(found) => found,
+            Err(failure) => panic!("{failure}"),
         }
     }
 }
 
-/// Runs all seeds until one fails. The error is the message for the test.
-fn check(batch: Batch, runner: Runner<'_>, recorder: Recorder<'_>, out: &Path) -> Result<(), String> {
-    if batch.seeds.is_empty() {
+fn batches(simulator: &Simulator, scenarios: Scenarios, seeds: &Range<u64>) -> Result<Vec<Batch>, String> {
+    let system = simulator.system();
+    let sources = match scenarios {
+        Scenarios::Random(source) => Ok(vec![source.for_system(system)]),
+        Scenarios::Named(name) => find_sources(&name, system),
+        Scenarios::AllBundled => bundled_sources(system),
+        Scenarios::InCode(scenario) => {
+            system
+                .validate(&scenario)
+                .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
+            Ok(vec![Source::fixed(&scenario.name.clone(), *scenario)])
+        }
+    };
+    let batch = |source| match seed_of_environment() {
+        Some(seed) => Batch { source, seeds: Seeds::only(seed) },
+        None => Batch::new(source, seeds, None),
+    };
+    Ok(sources.map_err(|error| error.to_string())?.into_iter().map(batch).collect())
+}
+
+/// The first run whose report is `wanted`, with its scenario.
+fn first_run(
+    simulator: &Simulator,
+    batches: &[Batch],
+    mut wanted: impl FnMut(&RunReport) -> bool,
+) -> Result<Option<(Scenario, RunReport)>, String> {
+    if runs(batches) == 0 {
         return Err("no seed to run: the range is empty".to_owned());
     }
     let interrupt = AtomicBool::new(false);
     // The tests of a crate already run in parallel.
     let options = Options { jobs: NonZeroUsize::MIN, verify_determinism: false, interrupt: &interrupt };
-    let batches = [batch];
-    let mut failure = Ok(());
-    sweep(&batches, options, runner, &mut |_, seed, outcome| {
-        failure = match outcome {
-            Outcome::Finished(report) if report.verdict == Verdict::Ok => {
-                return ControlFlow::Continue(());
-            }
+    let mut first = Ok(None);
+    sweep(batches, options, &|scenario, seed| simulator.run(scenario, seed), &mut |batch, seed, outcome| {
+        first = match outcome {
+            Outcome::Finished(report) if !wanted(&report) => return ControlFlow::Continue(()),
             Outcome::Finished(report) => {
-                let scenario = batches[0].source.scenario(seed);
-                Err(failure_message(&report, capture(out, &scenario, &report, recorder)))
+                Ok(Some((batches[batch].source.scenario(seed).into_owned(), report)))
             }
             Outcome::Differed { first, second } => Err(difference(&first, &second)),
-            Outcome::Panicked(panic) => Err(format!(
-                "seed {seed}: the simulator or the core panicked: {panic}\n{}",
-                replay_command(seed)
-            )),
+            Outcome::Panicked(panic) => {
+                Err(format!("seed {seed}: a panic before the run: {panic}\n{}", replay_command(seed)))
+            }
         };
         ControlFlow::Break(())
     });
-    failure
+    first
 }
 
-/// The message of a failing test.
-fn failure_message(report: &RunReport, capture: Capture) -> String {
-    let (word, rest) = headline(report);
-    let mut text = format!("{word} {rest}\n{}\n", run_identity(report));
-    let (recording, artifact) = match capture {
-        Capture::Same { recording, artifact } => (recording, artifact),
-        Capture::Differed { report: again, .. } => {
-            return format!("{text}not deterministic: {}", difference(report, &again));
+fn find_violation(
+    simulator: &Simulator,
+    batches: &[Batch],
+    property: Property,
+) -> Result<FoundViolation, String> {
+    let mut other = String::new();
+    let first = first_run(simulator, batches, |report| {
+        if let Some(found) = &report.violation {
+            other = format!("; seed {} violates {found}", report.seed);
         }
+        report.violated() == Some(property)
+    })?;
+    first
+        .and_then(|(_, report)| report.violation)
+        .ok_or_else(|| format!("no run violates {}{other}", property_name(property)))
+}
+
+/// Runs all seeds until one fails. The error is the message for the test.
+fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
+    let Some((scenario, report)) = first_run(simulator, batches, |report| report.verdict != Verdict::Ok)?
+    else {
+        return Ok(());
     };
-    for line in explain(report, &recording) {
-        writeln!(text, "{line}").expect("a string takes everything");
-    }
-    match artifact {
-        Ok(dir) => {
-            let dir = dir.canonicalize().unwrap_or(dir);
-            for (what, command) in next_commands(&dir, report) {
-                writeln!(text, "{what:8} {command}").expect("a string takes everything");
-            }
+    let (word, rest) = headline(&report);
+    let mut lines = vec![format!("{word} {rest}"), run_identity(&report)];
+    match capture(out, &scenario, &report, &|scenario, seed| simulator.run_recorded(scenario, seed)) {
+        Capture::Differed { report: again, .. } => {
+            lines.push(format!("not deterministic: {}", difference(&report, &again)))
         }
-        Err(_) => text.push_str(&replay_command(report.seed)),
+        Capture::Same { recording, artifact: Err(_) } => {
+            lines.extend(explain(&report, &recording));
+            lines.push(replay_command(report.seed));
+        }
+        Capture::Same { recording, artifact: Ok(dir) } => {
+            let dir = dir.canonicalize().unwrap_or(dir);
+            let shrunk =
+                (!is_built_in(&report)).then(|| save_shrunk(simulator, &scenario, report.seed, &dir));
+            lines.extend(shrunk.flatten().unwrap_or_else(|| explain(&report, &recording)));
+            lines.extend(
+                next_commands(&dir, &report).iter().map(|(what, command)| format!("{what:8} {command}")),
+            );
+        }
     }
-    text
+    Err(lines.join("\n"))
 }
 
-/// The command that runs a seed of this test again.
+/// Shrinks a failure, and saves it as a regression test and as a page. Returns its explanation; `None` if it cannot be
+/// shrunk or saved.
+#[allow(clippy::disallowed_types, reason = "the clock ends the search, and no run sees it")]
+fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path) -> Option<Vec<String>> {
+    let started = std::time::Instant::now();
+    let options = shrink::Options {
+        simulator,
+        jobs: NonZeroUsize::MIN,
+        candidates: shrink::CANDIDATES.get(),
+        stop: &|| SHRINK_TIME <= started.elapsed(),
+        progress: &|_| {},
+    };
+    let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
+    let regression = shrunk.regression(simulator);
+    let (report, recording) = simulator.run_recorded(&regression, shrunk.seed);
+    let save = |name: &str, text: String| {
+        fs::write(dir.join(name), text).ok().map(|()| shell_quoted(&dir.join(name).to_string_lossy()))
+    };
+    let mut lines =
+        vec![String::new(), format!("Shrunk to {}:", shrunk.size), report.violation.as_ref()?.to_string()];
+    lines.extend(explain(&report, &recording));
+    lines.push(format!("View:    {}", save("shrunk.html", viewer::page(&regression, &report, &recording))?));
+    lines.push(format!(
+        "Keep:    copy {}, and test it with Sweep::file",
+        save("shrunk.json", regression.to_short_json())?
+    ));
+    Some(lines)
+}
+
+/// The line that says how to run a seed of this test again.
 fn replay_command(seed: u64) -> String {
-    let thread = std::thread::current();
-    let test = thread.name().filter(|name| *name != "main").unwrap_or("");
-    format!("Replay:  SEAWORTHY_SEED={seed} cargo test {test}").trim_end().to_owned()
+    test_command(seed).map(|command| format!("Replay:  {command}")).unwrap_or_default()
 }
 
 fn seed_of_environment() -> Option<u64> {
@@ -194,19 +331,18 @@ mod tests {
         Batch::new(Source::fixed("sample", scenario()), &seeds, None)
     }
 
-    fn fails_from(seed: u64) -> impl Fn(&Scenario, u64) -> RunReport + Sync {
-        move |_, at| sample(at, if at < seed { Verdict::Ok } else { Verdict::Violation })
-    }
-
-    fn recorder(_: &Scenario, seed: u64) -> (RunReport, Recording) {
-        let trace = vec![line(11, Some(2), "n2@3 ⇨ leader"), line(12, Some(1), "n1@3 ⇨ leader")];
-        (sample(seed, Verdict::Violation), Recording { trace, ..Recording::default() })
+    /// A system whose runs all end with this verdict.
+    fn stub(verdict: Verdict) -> Simulator {
+        Simulator::new(Default::default(), move |_, _, _| {
+            let trace = vec![line(11, Some(2), "n2@3 ⇨ leader"), line(12, Some(1), "n1@3 ⇨ leader")];
+            (sample(5, verdict), Recording { trace, ..Recording::default() })
+        })
     }
 
     #[test]
     fn a_failure_names_the_property_the_seed_and_the_command() {
         let out = tempfile::tempdir().unwrap();
-        let failure = check(batch(0..9), &fails_from(5), &recorder, out.path()).unwrap_err();
+        let failure = check(&stub(Verdict::Violation), &[batch(5..9)], out.path()).unwrap_err();
         let shown = failure.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT");
         insta::assert_snapshot!(shown, @r#"
             VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
@@ -225,7 +361,7 @@ mod tests {
     #[test]
     fn without_an_artifact_the_command_names_the_seed() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let failure = check(batch(0..10), &fails_from(5), &recorder, file.path()).unwrap_err();
+        let failure = check(&stub(Verdict::Violation), &[batch(5..9)], file.path()).unwrap_err();
         let last = failure.lines().last().unwrap();
         assert!(
             last.starts_with("Replay:  SEAWORTHY_SEED=5 cargo test cargo_test::tests::without_an_artifact"),
@@ -234,17 +370,17 @@ mod tests {
     }
 
     #[test]
-    fn a_panic_of_the_core_is_reported_with_its_seed() {
+    fn a_panic_before_the_run_is_reported_with_its_seed() {
         let out = tempfile::tempdir().unwrap();
-        let runner = |_: &Scenario, seed| -> RunReport { panic!("future match index at {seed}") };
-        let failure = check(batch(0..10), &runner, &recorder, out.path()).unwrap_err();
-        assert!(failure.starts_with("seed 0: the simulator or the core panicked: future match index at 0"));
+        let runner = Simulator::new(Default::default(), |_, _, _| panic!("no disk"));
+        let failure = check(&runner, &[batch(0..10)], out.path()).unwrap_err();
+        assert!(failure.starts_with("seed 0: a panic before the run: no disk"));
     }
 
     #[test]
     fn an_empty_sweep_is_an_error() {
         let out = tempfile::tempdir().unwrap();
-        let check = |seeds| check(batch(seeds), &fails_from(5), &recorder, out.path());
+        let check = |seeds| check(&stub(Verdict::Ok), &[batch(seeds)], out.path());
         assert_eq!(check(0..5), Ok(()));
         assert_eq!(check(3..3), Err("no seed to run: the range is empty".to_owned()));
         assert_eq!(std::fs::read_dir(out.path()).unwrap().count(), 0);

@@ -1,13 +1,14 @@
 //! The events of the simulation.
 
 use crate::history::ClientId;
-use seaworthy_core::kv::state_machine::{Outcome, Request};
-use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
+use crate::replica::{Replica, ReplyOf};
+use seaworthy_core::Application;
+use seaworthy_core::raft::{Instruction, ReadMode};
+use seaworthy_core::state_machine::Request;
 use seaworthy_core::types::{NodeId, SessionId, Token};
 
-/// One event. `M` is the type of the messages between replicas.
-#[derive(Clone, Debug)]
-pub enum Event<M> {
+/// One event.
+pub enum Event<R: Replica> {
     /// The run starts: all nodes boot, clients and nemeses begin.
     Start,
     /// A message between nodes arrives.
@@ -17,7 +18,7 @@ pub enum Event<M> {
         /// The receiver.
         to: NodeId,
         /// The message.
-        message: M,
+        message: R::Message,
     },
     /// A client's request arrives.
     Request {
@@ -28,7 +29,7 @@ pub enum Event<M> {
         /// The id of this attempt; the reply carries it.
         token: Token,
         /// The request.
-        request: Request,
+        request: Request<<R::Application as Application>::Command>,
         /// How it is to be answered if it is a read.
         mode: ReadMode,
     },
@@ -52,7 +53,7 @@ pub enum Event<M> {
         /// The session and the sequence number of the request; `None` for a read.
         writes: Option<(SessionId, u64)>,
         /// The answer, or why there is none.
-        result: Result<Outcome, Refusal>,
+        result: ReplyOf<R>,
     },
     /// A node's timer fires.
     Timeout {

@@ -3,6 +3,7 @@
 use crate::time::Time;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
+use seaworthy_history::Outcome;
 
 /// An operation of a run, numbered from 0 in order of invocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -12,9 +13,9 @@ pub struct OperationId(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClientId(pub u32);
 
-/// The start or the end of an operation, as seen by its client.
+/// The start or the end of an operation, as seen by its client. `C` is the type of commands, `R` that of answers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum HistoryEvent {
+pub enum HistoryEvent<C = Command, R = Answer> {
     /// A client begins an operation.
     Invoked {
         /// The operation.
@@ -22,7 +23,7 @@ pub enum HistoryEvent {
         /// The client.
         client: ClientId,
         /// The command.
-        command: Command,
+        command: C,
         /// How it is to be answered if it is a read.
         mode: ReadMode,
         /// The time of the invocation.
@@ -35,7 +36,7 @@ pub enum HistoryEvent {
         /// The client.
         client: ClientId,
         /// How it ended.
-        completion: Completion,
+        completion: Completion<R>,
         /// The time of the completion.
         at: Time,
     },
@@ -43,11 +44,74 @@ pub enum HistoryEvent {
 
 /// How an operation ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Completion {
+pub enum Completion<R = Answer> {
     /// It took effect once, between its invocation and its completion, with this answer.
-    Ok(Answer),
+    Ok(R),
     /// It did not take effect and never will.
     Failed,
     /// Unknown: it may take effect at any time after its invocation, or never. A checker must not ignore it.
     Unknown,
+}
+
+/// An event of any application, as text.
+pub type RecordedEvent = HistoryEvent<CommandText, String>;
+
+/// A command of any application, as text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CommandText {
+    /// Its key; empty if the application has no keys.
+    pub key: String,
+    /// The command as in scenario files.
+    pub text: String,
+}
+
+impl HistoryEvent {
+    /// An event of the key-value store as text.
+    pub fn recorded(&self) -> RecordedEvent {
+        let text = |command: &Command| CommandText { key: key_text(command), text: command.to_string() };
+        self.map(text, ToString::to_string)
+    }
+}
+
+pub(crate) fn key_text(command: &Command) -> String {
+    command.key().escape_ascii().to_string()
+}
+
+impl<C, R> HistoryEvent<C, R> {
+    /// The same event with its command or answer converted.
+    pub(crate) fn map<D, S>(
+        &self,
+        of_command: impl Fn(&C) -> D,
+        of_answer: impl Fn(&R) -> S,
+    ) -> HistoryEvent<D, S> {
+        match *self {
+            Self::Invoked { operation, client, ref command, mode, at } => {
+                HistoryEvent::Invoked { operation, client, command: of_command(command), mode, at }
+            }
+            Self::Completed { operation, client, ref completion, at } => {
+                HistoryEvent::Completed { operation, client, completion: completion.map(of_answer), at }
+            }
+        }
+    }
+}
+
+impl<R> Completion<R> {
+    /// The same completion with its answer converted.
+    pub(crate) fn map<S>(&self, convert: impl Fn(&R) -> S) -> Completion<S> {
+        match self {
+            Self::Ok(answer) => Completion::Ok(convert(answer)),
+            Self::Failed => Completion::Failed,
+            Self::Unknown => Completion::Unknown,
+        }
+    }
+}
+
+impl<R> From<Completion<R>> for Outcome<R> {
+    fn from(completion: Completion<R>) -> Self {
+        match completion {
+            Completion::Ok(answer) => Self::Ok(answer),
+            Completion::Failed => Self::Failed,
+            Completion::Unknown => Self::Unknown,
+        }
+    }
 }

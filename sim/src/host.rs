@@ -21,7 +21,7 @@ pub(crate) struct Host<R: Replica> {
     /// The node crashes in the middle of its next step that has effects.
     pub(crate) crash_mid_step: bool,
     /// Events that arrived during a pause and are not handled yet, in order.
-    pub(crate) backlog: VecDeque<Event<R::Message>>,
+    pub(crate) backlog: VecDeque<Event<R>>,
     pub(crate) disk: Disk<R>,
     /// When the current or the latest sync ends.
     pub(crate) sync_due: Time,
@@ -32,11 +32,13 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) clock: Clock,
     pub(crate) timer: Timer,
     /// Messages whose write is not durable yet, oldest first.
-    pub(crate) held: Vec<(WriteSeq, R::Message)>,
+    pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
     /// The last index of its log when it last became leader. Entries after it are of its own term.
     pub(crate) log_end_when_elected: LogIndex,
     /// The replica's state after its last step.
     pub(crate) view: View,
+    /// The incarnation and the applied index that custom properties have seen last.
+    pub(crate) checked_state: (u32, LogIndex),
     /// The requests that the replica has not answered yet.
     pub(crate) pending_requests: BTreeMap<Token, PendingRequest>,
     /// The number of pieces of work that the node does beside its steps.

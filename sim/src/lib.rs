@@ -2,7 +2,7 @@
 //! of disks, clocks and hosts, and checks every step.
 //!
 //! A run is a function of (binary, scenario, seed). A [`World`](world::World) contains the same
-//! [`Raft`](seaworthy_core::raft::Raft) that a real server drives. It handles one event after the other and passes the
+//! [`Raft`] that a real server drives. It handles one event after the other and passes the
 //! resulting facts to the checkers. The first fact that violates a property ends the run. The binary `seaworthy` is a
 //! thin layer over this library.
 //!
@@ -44,21 +44,14 @@
 //! all operations must be answered, and all replicas must converge.
 //!
 //! # Testing your own system
-//! Implement [`Replica`](replica::Replica) and pass it to [`run_replica`](run::run_replica). Scenarios, faults,
-//! checkers, traces and fingerprints work as for `seaworthy-core`. The trait requires:
+//! | you have | implement | the system `S` is |
+//! |---|---|---|
+//! | a state machine to replicate | [`Application`], with the [derives](specification::TestedApplication) | `Raft<YourApplication>` |
+//! | a replication protocol or a consensus library | [`Replica`] | your type |
 //!
-//! - `durable` and `persist`: the durable state, and the effect of a write on it;
-//! - `boot`, `step` and `deadline`: start from a durable state, handle one input, return the time of the next timeout;
-//! - `view`: role, term, commit index and so on, for the checkers; also `lease_until` for systems with leases;
-//! - `describe_message`, `describe_write` and `describe_durable`: the meaning of messages, writes and durable states,
-//!   in terms that do not depend on the system.
-//!
-//! `format` is optional: how writes are stored in files. Without it disks store whole records, and faults of files have
-//! no effect.
-//!
-//! Clients send the commands of [`seaworthy_core::kv`] in requests of [`seaworthy_core::kv::state_machine`], so a replica
-//! must execute those. [`raft_replica`] implements the trait for `seaworthy-core`. `adapters/` in the repository
-//! implements it for raft-rs, with a guide.
+//! Then `seaworthy_sim::main::<S>()` is the whole command line for it, and [`Sweep::<S>`](Sweep) runs it in `cargo test`.
+//! A [`System`] adds properties, commands or a model of your own. The [`prelude`] imports all of this. In the repository,
+//! `docs/your-application.md` and `docs/your-protocol.md` are the guides, and `examples/` has complete programs.
 //!
 //! # Modules
 //! In the order in which to read them. Modules do not import each other in a circle.
@@ -68,16 +61,18 @@
 //! | [`randomness`], [`time`], `nearest_name`, `serialized_name` | random numbers in independent streams; virtual time; names in files |
 //! | [`fault`], [`scenario`], [`swarm`] | the tables of faults; scenarios from files; scenarios drawn from a seed |
 //! | [`event_queue`], [`event`], [`world`] | the event loop |
-//! | [`replica`], [`raft_replica`] | the trait of a system under test, and its implementation for `seaworthy-core` |
+//! | [`capabilities`], [`replica`], [`raft_replica`] | the trait of a system under test, and its implementation for `seaworthy-core` |
 //! | `host`, [`cpu`], [`node_clock`], [`disk`], [`network`], [`duration_sampler`] | the simulated environment of a replica |
 //! | [`workload`], [`history`] | clients and their operations |
 //! | [`nemesis`] | faults at random times |
 //! | [`observation`], [`property`], [`check`], [`linearizability`] | facts, the properties that must hold, and the checkers that judge them |
+//! | [`custom_property`], [`specification`], [`system`] | properties of a user; how an application is tested; both with a replica |
 //! | [`bug_catalogue`] | injected bugs, which test the checkers |
 //! | [`trace`], [`report`], [`run`], [`explanation`] | the events of a run, its result, and the causes of a violation |
 //! | [`sweep`], [`protocol_coverage`], [`artifact`], [`shrink`] | many runs, what they covered, recordings of failures, smaller scenarios |
 //! | [`injected_bug_search`] | how soon the checkers find injected bugs |
 //! | [`viewer`], [`cargo_test`] | a run as an interactive page; sweeps in `cargo test` |
+//! | `fuzzing`, `cli` | fuzz targets; the command line |
 //!
 //! # Words
 //! | word | meaning |
@@ -114,12 +109,16 @@ pub mod randomness;
 pub mod time;
 mod nearest_name;
 mod serialized_name;
+mod short_text;
+mod catch_panic;
+mod program;
 pub mod fault;
 pub mod scenario;
 pub mod swarm;
 pub mod event_queue;
 pub mod event;
 pub mod world;
+pub mod capabilities;
 pub mod replica;
 pub mod raft_replica;
 mod host;
@@ -135,10 +134,13 @@ pub mod observation;
 pub mod property;
 pub mod check;
 pub mod linearizability;
+pub mod custom_property;
+pub mod specification;
 pub mod bug_catalogue;
 pub mod trace;
 pub mod report;
 pub mod run;
+pub mod system;
 pub mod explanation;
 pub mod sweep;
 pub mod protocol_coverage;
@@ -149,3 +151,16 @@ pub mod viewer;
 pub mod cargo_test;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
+#[cfg(feature = "cli")]
+mod cli;
+pub mod prelude;
+
+pub use capabilities::{Capabilities, Feature, Shows};
+pub use cargo_test::Sweep;
+#[cfg(feature = "cli")]
+pub use cli::main;
+pub use custom_property::Cluster;
+pub use property::Property;
+pub use replica::{Replica, Service};
+pub use seaworthy_core::{Application, Raft};
+pub use system::System;

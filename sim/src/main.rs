@@ -1,9 +1,7 @@
-//! `seaworthy`: parses, runs, exits.
+//! `seaworthy`: the command line for the built-in system.
 
 #![forbid(unsafe_code)]
 
-mod cli;
-
 fn main() -> std::process::ExitCode {
-    cli::main()
+    seaworthy_sim::run::Simulator::default().main()
 }

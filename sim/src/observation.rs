@@ -1,12 +1,11 @@
 //! The facts that checkers see, in the order in which they became true. They do not depend on the implementation:
 //! every [`Replica`](crate::replica::Replica) yields the same kinds of facts.
 
-use crate::history::HistoryEvent;
 use crate::time::Time;
 use seaworthy_core::journal::File;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, SessionId, Term, Token};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term, Token};
 use seaworthy_core::{config::Usage, role::Role};
 use std::sync::Arc;
 
@@ -63,7 +62,7 @@ pub enum Fact<'a> {
     Appended {
         /// The node.
         node: NodeId,
-        /// The entries, contiguous and never empty.
+        /// The entries, contiguous. If there are none, the log is only truncated after `log.base`.
         log: &'a LogFacts,
     },
     /// A node replaced its log up to `compacted` by a snapshot, or all of it if the log lacks the snapshot's last
@@ -90,7 +89,7 @@ pub enum Fact<'a> {
     DurableAppend {
         /// The node.
         node: NodeId,
-        /// The entries, contiguous and never empty.
+        /// The entries, contiguous. If there are none, the log is only truncated after `log.base`.
         log: &'a LogFacts,
     },
     /// The next write of a node's queue is durable: a snapshot, which replaces the log up to `compacted`.
@@ -171,14 +170,10 @@ pub enum Fact<'a> {
         /// The sequence number of the request.
         sequence: u64,
     },
-    /// A client began an operation, or learned its result.
-    Client(&'a HistoryEvent),
-    /// No operation on a key is open, and none will follow: checkers may forget the key. The workload guarantees this;
-    /// it is no part of the history.
-    KeyRetired {
-        /// The key.
-        key: &'a Bytes,
-    },
+    /// A client began an operation.
+    OperationBegan,
+    /// An operation ended, with or without an answer.
+    OperationEnded,
     /// A fault began or ended, or an operator sent an instruction. Until the next such fact the environment of the nodes
     /// stays as it is.
     EnvironmentChanged {
@@ -246,6 +241,11 @@ pub struct LogFacts {
 }
 
 impl LogFacts {
+    /// The first index that a write of these entries replaces.
+    pub(crate) fn first_index(&self) -> LogIndex {
+        self.entries.first().map_or(self.base.index.next(), |entry| entry.id.index)
+    }
+
     /// Removes all entries and keeps the allocated memory.
     pub fn clear(&mut self) {
         self.base = EntryId::ZERO;
@@ -342,10 +342,57 @@ pub struct View {
     /// the node's clock.
     pub lease_until: Option<Time>,
     /// The resources that it uses and that must stay bounded.
-    pub usage: Usage,
+    pub usage: ReportedUsage,
+}
+
+/// The resources that a node uses. `None` stands for a figure that is unknown, and is not checked. A known figure must
+/// stay within its limit in [`Config`](seaworthy_core::config::Config), and that of a Raft must not be below what its
+/// writes and messages show.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ReportedUsage {
+    /// Entries in the log: at least those after the snapshot, and at most `trailing_entries` more.
+    pub log_entries: Option<usize>,
+    /// Bytes that a leader has accepted and not committed, each entry counted as in [`EntryFact::bytes`].
+    pub uncommitted_bytes: Option<usize>,
+    /// Unacknowledged messages with entries, to the follower that has the most of them.
+    pub inflight_messages: Option<usize>,
+    /// Reads that wait for their confirmation.
+    pub pending_reads: Option<usize>,
+}
+
+impl From<Usage> for ReportedUsage {
+    fn from(usage: Usage) -> Self {
+        Self {
+            log_entries: Some(usage.log_entries),
+            uncommitted_bytes: Some(usage.uncommitted_bytes),
+            inflight_messages: Some(usage.inflight_messages),
+            pending_reads: Some(usage.pending_reads),
+        }
+    }
 }
 
 impl View {
+    /// A follower with a blank disk.
+    pub fn new(node: NodeId, membership: Arc<Membership>) -> Self {
+        Self {
+            node,
+            role: Role::Follower,
+            term: Term::ZERO,
+            vote: None,
+            leader: None,
+            commit: LogIndex::ZERO,
+            applied: LogIndex::ZERO,
+            last: EntryId::ZERO,
+            snapshot: None,
+            state_hash: 0,
+            followers: Vec::new(),
+            membership,
+            membership_index: LogIndex::ZERO,
+            lease_until: None,
+            usage: ReportedUsage::default(),
+        }
+    }
+
     /// Sets the configuration in force. If it has not changed, the `Arc` stays the same, so that checkers can compare
     /// pointers.
     pub fn show_membership(&mut self, membership: &Membership) {

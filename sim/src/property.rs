@@ -1,6 +1,8 @@
 //! The properties that checkers verify, and their violations.
 
 use seaworthy_core::types::NodeId;
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
 
 /// The properties that checkers verify, by their names in files and reports.
 #[derive(
@@ -77,6 +79,65 @@ pub enum Property {
     /// A leader keeps its leadership if no fault, no operator and no change of the membership has disturbed any node for
     /// a while, however busy the nodes and however slow their disks are.
     LeaderStability,
+    /// No code panics during a run.
+    NoPanic,
+    /// In equal states, a command gives the same answer and the same next state, on every node and at any time.
+    DeterministicApplication,
+    /// The state of an application is restored from its snapshot, and its commands and answers from their bytes.
+    CompleteEncoding,
+    /// A property that the program under test defines, by its name.
+    Custom(#[schemars(with = "String")] PropertyName),
+}
+
+/// The name of a custom property. Each name is stored once for the whole process, so that a [`Property`] is `Copy`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
+pub struct PropertyName(pub &'static str);
+
+impl PropertyName {
+    fn new(name: &str) -> Self {
+        static NAMES: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+        let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+        let name = names.get(name).copied().unwrap_or_else(|| name.to_owned().leak());
+        names.insert(name);
+        Self(name)
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for PropertyName {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Self::new(&String::deserialize(deserializer)?))
+    }
+}
+
+impl Property {
+    /// The custom property with this name.
+    pub fn custom(name: &str) -> Self {
+        Self::Custom(PropertyName::new(name))
+    }
+
+    /// Whether the other checkers can go on after a violation.
+    pub(crate) fn can_be_switched_off(self) -> bool {
+        !matches!(self, Self::Order | Self::StateMachineSafety | Self::NoPanic)
+    }
+}
+
+/// The properties that are switched off.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Unchecked(pub(crate) Vec<Property>);
+
+impl Unchecked {
+    pub(crate) fn contains(&self, property: Property) -> bool {
+        self.0.contains(&property) && property.can_be_switched_off()
+    }
+
+    /// Drops a violation of one of them.
+    #[inline]
+    pub(crate) fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        match verdict {
+            Err(violation) if !self.contains(violation.property) => Err(violation),
+            _ => Ok(()),
+        }
+    }
 }
 
 /// The violation of a property, as a checker reports it.
@@ -88,4 +149,11 @@ pub struct Violation {
     pub node: Option<NodeId>,
     /// The facts that contradict each other, in one or two sentences in the notation (`n1@3`, `7@2`).
     pub detail: String,
+}
+
+impl Violation {
+    /// A violation that is not that of a single node.
+    pub(crate) fn new(property: Property, detail: String) -> Self {
+        Self { property, node: None, detail }
+    }
 }

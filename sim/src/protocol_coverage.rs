@@ -3,7 +3,6 @@
 
 use crate::replica::{MessageFacts, MessageKind};
 use crate::report::RunReport;
-use crate::serialized_name::serialized_name;
 use crate::trace::Record;
 use crate::trace::Recording;
 use seaworthy_core::role::Role;
@@ -86,7 +85,7 @@ impl Coverage {
     }
 
     fn deliver(&mut self, message: &MessageFacts, receiver: NodeState) {
-        let by_role = self.deliveries.entry(serialized_name(&message.kind)).or_default();
+        let by_role = self.deliveries.entry(message.kind.to_string()).or_default();
         let counts = by_role.entry(ROLES[receiver.role].name()).or_default();
         counts[(message.term.cmp(&receiver.term) as i8 + 1) as usize] += 1;
         if message.kind == MessageKind::AppendEntries {

@@ -1,10 +1,12 @@
 //! `seaworthy-core` as a [`Replica`]: the simulator runs the same code as the real server.
 
+use crate::capabilities::Capabilities;
 use crate::observation::{EntryFact, FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact, View};
 use crate::replica::{
-    BackgroundWork, Boot, Effects, InitialState, Input, MessageFacts, MessageKind, Replica, StorageFormat,
-    Work, WriteFacts,
+    BackgroundWork, Boot, Effects, InitialState, Input, InputOf, MessageFacts, MessageKind, Replica,
+    StorageFormat, Work, WriteFacts,
 };
+use seaworthy_core::Application;
 use seaworthy_core::background_work::FinishedWork;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{HardState, Record};
@@ -18,7 +20,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
 use seaworthy_core::raft::{self, Raft, founding_disk};
 use seaworthy_core::snapshot::Snapshot;
-use seaworthy_core::types::{EntryId, Instant, LogIndex, WriteSeq};
+use seaworthy_core::types::{EntryId, Instant, LogIndex, NodeId, WriteSeq};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -28,15 +30,14 @@ use xxhash_rust::xxh3::xxh3_64;
 pub const SYSTEM: &str = "seaworthy-core";
 
 /// A [`Raft`] as a replica, without or with injected bugs.
-#[derive(Debug)]
-pub struct RaftReplica<F: Bugs = NoBugs> {
-    raft: Raft<Store, F>,
+pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
+    raft: Raft<A, F>,
     bugs: F,
     /// A buffer that is reused between steps.
-    effects: raft::Effects,
+    effects: raft::Effects<A>,
     /// The results of work that the world has not reported as done yet, by id. The work is a function of the state, so
     /// that it can be done at once.
-    finished_work: BTreeMap<u64, FinishedWork>,
+    finished_work: BTreeMap<u64, FinishedWork<A>>,
     /// The number of pieces of work so far.
     work_count: u64,
 }
@@ -59,16 +60,17 @@ impl FromInjected for InjectedBugs {
     }
 }
 
-impl<F: FromInjected> Replica for RaftReplica<F> {
+impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     const SYSTEM: &'static str = SYSTEM;
+    const CAPABILITIES: Capabilities = Capabilities::FULL_RAFT;
 
+    type Application = A;
     type Message = Message;
     type Write = Record;
     type DurableState = DurableState;
 
-    fn durable(initial: Option<&InitialState>) -> DurableState {
-        let Some(initial) = initial else { return DurableState::default() };
-        let founding = founding_disk::<Store>(initial.membership.clone(), initial.limits);
+    fn founding_disk(initial: &InitialState) -> DurableState {
+        let founding = founding_disk::<A>(initial.membership.clone(), initial.limits);
         let entry = |(position, term): (usize, _)| Entry {
             id: EntryId { term, index: LogIndex(position as u64 + 1) },
             payload: Payload::Noop,
@@ -95,7 +97,7 @@ impl<F: FromInjected> Replica for RaftReplica<F> {
         Some(Box::new(JournalFormat { identity, journal_config, bugs, journal }))
     }
 
-    fn boot(boot: &Boot<'_>, now: Instant, durable: &DurableState) -> Self {
+    fn boot(boot: &Boot<'_>, now: Instant, durable: &DurableState, _: &mut Effects<Self>) -> Self {
         let bugs = F::from_injected(boot.bugs);
         let raft = Raft::with_bugs(boot.config.clone(), durable, now, bugs);
         Self {
@@ -107,23 +109,23 @@ impl<F: FromInjected> Replica for RaftReplica<F> {
         }
     }
 
-    fn step(&mut self, now: Instant, input: Input<Message>, effects: &mut Effects<Self>) {
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         let input = match input {
-            Input::Timeout => raft::Input::Timeout,
-            Input::Message(message) => raft::Input::Message(message),
-            Input::Request { token, request, mode } => raft::Input::Request { token, request, mode },
-            Input::Instruct { token, instruction } => raft::Input::Instruct { token, instruction },
-            Input::Persisted { seq } => raft::Input::Persisted { seq },
-            Input::WorkFinished { id } => {
+            Input::Timeout => Input::Timeout,
+            Input::Message(message) => Input::Message(message),
+            Input::Request { token, request, mode } => Input::Request { token, request, mode },
+            Input::Instruct { token, instruction } => Input::Instruct { token, instruction },
+            Input::Persisted { seq } => Input::Persisted { seq },
+            Input::WorkFinished(id) => {
                 let finished = self.finished_work.remove(&id).expect("work is done once");
-                raft::Input::WorkFinished(finished)
+                Input::WorkFinished(finished)
             }
-            Input::Campaign => raft::Input::Campaign,
+            Input::Campaign => Input::Campaign,
         };
         let out = &mut self.effects;
         self.raft.step(now, input, out);
         move_all(&mut out.writes, &mut effects.writes, |write| (write.seq, write.record));
-        move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message));
+        move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
         move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
         effects.applied.append(&mut out.applied);
         for mut finished in out.background_work.drain(..).filter_map(|work| work.run(|| true)) {
@@ -142,6 +144,10 @@ impl<F: FromInjected> Replica for RaftReplica<F> {
 
     fn deadline(&self) -> Instant {
         self.raft.deadline()
+    }
+
+    fn application(&self) -> Option<&A> {
+        Some(self.raft.machine().application())
     }
 
     fn view(&self, view: &mut View) {
@@ -168,7 +174,7 @@ impl<F: FromInjected> Replica for RaftReplica<F> {
             view.membership = Arc::clone(membership);
         }
         view.membership_index = ours.membership_index;
-        view.usage = ours.usage;
+        view.usage = ours.usage.into();
     }
 
     fn lease_until(&self) -> Instant {
@@ -193,10 +199,10 @@ impl<F: FromInjected> Replica for RaftReplica<F> {
         durable.snapshot.as_ref().map_or(0, |snapshot| snapshot.data.size())
     }
 
-    fn describe_message(message: &Message) -> MessageFacts {
+    fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
         let facts = |kind, promise, about, entries, granted| MessageFacts {
-            from: message.from,
-            to: message.to,
+            from,
+            to,
             term: message.term,
             kind,
             promise,
@@ -285,7 +291,7 @@ struct JournalFormat<F: Bugs> {
     journal: Journal<F>,
 }
 
-impl<F: FromInjected> StorageFormat<RaftReplica<F>> for JournalFormat<F> {
+impl<A: Application, F: FromInjected> StorageFormat<RaftReplica<A, F>> for JournalFormat<F> {
     fn append(&mut self, write: Record) {
         self.journal.append(write);
     }

@@ -1,58 +1,113 @@
-//! Functions that run one scenario with one seed.
+//! Runs one scenario with one seed: [`Simulator`] for any system, and functions for the built-in one.
 
 use crate::raft_replica::RaftReplica;
 use crate::randomness::Randomness;
 use crate::replica::Replica;
 use crate::report::RunReport;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, SystemDescription};
+use crate::specification::{Specification, TestedApplication};
 use crate::trace::Recording;
 use crate::world::{Options, World};
-use seaworthy_core::injected_bug::{InjectedBugs, NoBugs};
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::kv::Store;
+use std::sync::Arc;
 
 /// The default limit of steps. The longest runs of the swarm take some hundred thousand.
 pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
 
-/// Runs `scenario`, which must be valid (see [`crate::scenario`]), with the random numbers of `seed`.
-pub fn run(scenario: &Scenario, seed: u64) -> RunReport {
-    run_with(scenario, Randomness::seeded(seed), seed, false).0
+type Run = dyn Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording) + Send + Sync;
+
+/// Runs scenarios on one system, whose types it hides: sweeps, shrinking and the command line are compiled once for all
+/// systems. [`System::simulator`](crate::System::simulator) makes one. The default runs `seaworthy-core` with the
+/// key-value store.
+#[derive(Clone)]
+pub struct Simulator {
+    system: SystemDescription,
+    run: Arc<Run>,
 }
 
-/// The same run as [`run`], with its trace, history and actions.
-pub fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-    run_with(scenario, Randomness::seeded(seed), seed, true)
+impl Default for Simulator {
+    fn default() -> Self {
+        let specification = Store::specification();
+        Self::new(SystemDescription::default(), move |scenario, random, options| {
+            if scenario.injected.is_empty() {
+                run_world::<RaftReplica>(&specification, scenario, random, options)
+            } else {
+                run_world::<RaftReplica<Store, InjectedBugs>>(&specification, scenario, random, options)
+            }
+        })
+    }
 }
 
-/// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
-/// The recording is empty unless `record` is true.
-pub fn run_with(
-    scenario: &Scenario,
-    mut random: Randomness,
-    seed: u64,
-    record: bool,
-) -> (RunReport, Recording) {
-    let (report, recording) = if scenario.injected.is_empty() {
-        run_replica::<RaftReplica<NoBugs>>(scenario, &mut random, record)
-    } else {
-        run_replica::<RaftReplica<InjectedBugs>>(scenario, &mut random, record)
-    };
-    (RunReport { seed, ..report }, recording)
+impl Simulator {
+    pub(crate) fn new(
+        system: SystemDescription,
+        run: impl Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording) + Send + Sync + 'static,
+    ) -> Self {
+        Self { system, run: Arc::new(run) }
+    }
+
+    /// The system, to read and validate scenarios for it.
+    pub fn system(&self) -> &SystemDescription {
+        &self.system
+    }
+
+    /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
+    pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        self.run_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
+    }
+
+    /// The same run with its trace, history and actions.
+    pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        self.run_with(
+            scenario,
+            Randomness::seeded(seed),
+            seed,
+            Options { record: true, ..Options::default() },
+        )
+    }
+
+    /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
+    pub fn run_with(
+        &self,
+        scenario: &Scenario,
+        mut random: Randomness,
+        seed: u64,
+        options: Options,
+    ) -> (RunReport, Recording) {
+        let (report, recording) = (self.run)(scenario, &mut random, options);
+        (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
+    }
 }
 
-/// Runs `scenario` on any implementation of [`Replica`]. If `random` records its draws, it holds them afterwards. The
-/// seed in the report is 0.
-pub fn run_replica<R: Replica>(
+impl Default for Options {
+    /// All checkers, and no recording.
+    fn default() -> Self {
+        Self { record: false, check: true, max_steps: DEFAULT_MAX_STEPS }
+    }
+}
+
+pub(crate) fn run_world<R: Replica>(
+    specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    record: bool,
+    options: Options,
 ) -> (RunReport, Recording) {
-    let options = Options { record, check: true, max_steps: DEFAULT_MAX_STEPS };
-    World::<R>::new(scenario, random, options).run()
+    World::<R>::with_specification(specification, scenario, random, options).run()
+}
+
+/// [`Simulator::run`] for the built-in system.
+pub fn run(scenario: &Scenario, seed: u64) -> RunReport {
+    Simulator::default().run(scenario, seed)
+}
+
+/// [`Simulator::run_recorded`] for the built-in system.
+pub fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+    Simulator::default().run_recorded(scenario, seed)
 }
 
 /// The same run as [`run`] without checkers, to measure the cost of the simulation alone.
 pub fn run_unchecked(scenario: &Scenario, seed: u64) -> RunReport {
-    let options = Options { record: false, check: false, max_steps: DEFAULT_MAX_STEPS };
-    let (report, _) =
-        World::<RaftReplica<NoBugs>>::new(scenario, &mut Randomness::seeded(seed), options).run();
-    RunReport { seed, ..report }
+    let options = Options { check: false, ..Options::default() };
+    Simulator::default().run_with(scenario, Randomness::seeded(seed), seed, options).0
 }

@@ -1,5 +1,6 @@
 //! Runs each bundled scenario with a few seeds, to check its claim. `seaworthy sweep` does the same with many seeds.
 
+use seaworthy_sim::Raft;
 use seaworthy_sim::cargo_test::Sweep;
 use seaworthy_sim::scenario::{Scenario, bundled};
 use seaworthy_tests::{expected_violation, scenario, topic};
@@ -35,7 +36,8 @@ fn assert_holds(name: &str, seeds: u64) {
 /// The failure of a scenario, with its claim; `None` if it holds.
 fn failure(path: &str, scenario: Scenario, seeds: u64) -> Option<String> {
     let claim = scenario.claim.clone();
-    let outcome = std::panic::catch_unwind(|| Sweep::new(scenario).seeds(0..seeds).assert_holds());
+    let outcome =
+        std::panic::catch_unwind(|| Sweep::<Raft>::scenario(scenario).seeds(0..seeds).assert_holds());
     let problem = outcome.err()?;
     let text = problem.downcast_ref::<String>().map_or("it panicked", String::as_str);
     Some(format!("scenarios/{path} claims: {claim}\n{text}"))

@@ -16,7 +16,7 @@ const SEEDS: Range<u64> = 0..24;
 
 /// The outcomes of the swarm and of all bundled scenarios.
 fn outcomes(jobs: usize, verify_determinism: bool) -> Vec<(usize, u64, Outcome)> {
-    let sources = bundled_sources().expect("bundled scenarios are valid");
+    let sources = bundled_sources(&Default::default()).expect("bundled scenarios are valid");
     let mut batches: Vec<Batch> =
         sources.into_iter().map(|source| Batch { source, seeds: (0..1).into() }).collect();
     batches.push(Batch { source: Source::SWARM, seeds: SEEDS.into() });

@@ -21,6 +21,9 @@ pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
 pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare, compare_traces};
 
 use crate::explanation::explain;
+use crate::program::{program, test_command};
+use crate::property::Property;
+use crate::raft_replica::SYSTEM;
 use crate::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
 use crate::scenario::{Diagnostics, Scenario};
 use crate::trace::Recording;
@@ -31,6 +34,11 @@ use std::path::{Path, PathBuf};
 
 /// The default folder for saved runs.
 pub const DEFAULT_OUT: &str = "seaworthy.out";
+
+/// The folder in `SEAWORTHY_OUT`, or else the default.
+pub(crate) fn out_of_environment() -> PathBuf {
+    std::env::var_os("SEAWORTHY_OUT").map_or_else(|| DEFAULT_OUT.into(), PathBuf::from)
+}
 
 const SCENARIO: &str = "scenario.json";
 pub(crate) const RESULT: &str = "result.json";
@@ -70,15 +78,15 @@ pub enum ArtifactError {
         /// The limit, in bytes.
         limit: u64,
     },
-    /// The run is that of a system which this program does not contain.
-    #[error("{} is a run of {system}, which this program does not contain: run the test that saved it again, with SEAWORTHY_SEED={seed}", .path.display())]
-    OtherSystem {
+    /// The run needs a system or a property that this program does not contain.
+    #[error("{} {what}, which this program does not contain. It was made by: {program}", .path.display())]
+    OtherProgram {
         /// Path of the artifact.
         path: PathBuf,
-        /// The system.
-        system: String,
-        /// The seed of the run.
-        seed: u64,
+        /// What is missing, as in `is a run of raft-rs 0.7`.
+        what: String,
+        /// The command of the program or test that made it.
+        program: String,
     },
     /// The saved scenario is not valid.
     #[error(transparent)]
@@ -110,7 +118,8 @@ pub enum Capture {
 /// Repeats a failing run with recording, and saves it below `out`.
 pub fn capture(out: &Path, scenario: &Scenario, report: &RunReport, recorder: Recorder<'_>) -> Capture {
     let (again, recording) = recorder(scenario, report.seed);
-    if again != *report {
+    // This violation says that the run cannot be repeated, and why.
+    if again != *report && report.violated() != Some(Property::DeterministicApplication) {
         return Capture::Differed { report: Box::new(again), recording };
     }
     let artifact = write(out, scenario, report, &recording);
@@ -147,7 +156,8 @@ fn write_files(
     report: &RunReport,
     recording: &Recording,
 ) -> Result<(), ArtifactError> {
-    let result = ResultRecord { version: VERSION.to_owned(), run: RunRecord::new(report, None) };
+    let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
+    let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
     let result = serde_json::to_string_pretty(&result).expect("a record has no keys but strings");
     let write_text = |name: &str, text: &str| {
         let path = dir.join(name);
@@ -207,13 +217,22 @@ fn repro(target: &Path, report: &RunReport, recording: &Recording) -> String {
 
 /// The commands with which to examine a saved failure, each with a label.
 pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, String)> {
+    if let Some(test) = test_command(report.seed).filter(|_| !is_built_in(report)) {
+        return vec![("Replay:", test)];
+    }
+    let program = program();
     let artifact = shell_quoted(&artifact.to_string_lossy());
-    let shrink = report.violation.is_some().then(|| ("Shrink:", format!("seaworthy shrink {artifact}")));
+    let shrink = report.violation.is_some().then(|| ("Shrink:", format!("{program} shrink {artifact}")));
     let others = [
-        ("View:", format!("seaworthy replay {artifact} --html run.html")),
-        ("Keep:", format!("seaworthy keep {artifact}")),
+        ("View:", format!("{program} replay {artifact} --html run.html")),
+        ("Keep:", format!("{program} keep {artifact}")),
     ];
-    [("Replay:", format!("seaworthy replay {artifact}"))].into_iter().chain(shrink).chain(others).collect()
+    [("Replay:", format!("{program} replay {artifact}"))].into_iter().chain(shrink).chain(others).collect()
+}
+
+/// Whether the program `seaworthy` contains the system of a run, and the property that it violates.
+pub(crate) fn is_built_in(report: &RunReport) -> bool {
+    report.system == SYSTEM && !matches!(report.violated(), Some(Property::Custom(_)))
 }
 
 /// Quotes `text`, if necessary, so that a shell reads it as one word.

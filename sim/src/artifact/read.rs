@@ -3,9 +3,9 @@
 use super::{
     ArtifactError, HISTORY, HistoryRecord, JsonLines, RESULT, ResultRecord, SCENARIO, TRACE, TraceRecord, at,
 };
-use crate::raft_replica::SYSTEM;
-use crate::report::{RunRecord, SCHEMA_VERSION, VERSION};
-use crate::scenario::{Scenario, load};
+use crate::property::Property;
+use crate::report::{SCHEMA_VERSION, VERSION};
+use crate::scenario::{Scenario, SystemDescription};
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -39,7 +39,7 @@ pub fn find_artifact(path: &Path) -> Option<PathBuf> {
 
 /// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
 /// rest.
-pub fn read(dir: &Path) -> Result<Artifact, ArtifactError> {
+pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
     let path = dir.join(RESULT);
     let bytes = bounded(&path)?;
     let malformed = |error: serde_json::Error| ArtifactError::Malformed {
@@ -54,8 +54,25 @@ pub fn read(dir: &Path) -> Result<Artifact, ArtifactError> {
         return Err(ArtifactError::Malformed { path, line: 1, reason });
     }
     let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
-    let scenario = load(&dir.join(SCENARIO))?;
+    check_program(dir, &result, system)?;
+    let (scenario, _) = system.load(&dir.join(SCENARIO))?;
     Ok(Artifact { dir: dir.to_owned(), scenario, result })
+}
+
+/// Refuses a run that this program cannot repeat, or cannot judge.
+fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) -> Result<(), ArtifactError> {
+    let what = match result.run.violation.as_ref().map(|found| found.property) {
+        _ if result.run.system != system.name => format!("is a run of {}", result.run.system.escape_debug()),
+        Some(property @ Property::Custom(name)) if system.when(property).is_none() => {
+            format!("violates the property {:?}", name.0)
+        }
+        _ => return Ok(()),
+    };
+    let program = match result.program.as_str() {
+        "" => format!("a test, with SEAWORTHY_SEED={}", result.run.seed),
+        program => program.replace(char::is_control, " "),
+    };
+    Err(ArtifactError::OtherProgram { path: dir.to_owned(), what, program })
 }
 
 /// The field that is read first, since it determines the meaning of all others.
@@ -75,18 +92,6 @@ fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
 }
 
 impl Artifact {
-    /// Whether this program can repeat the run.
-    ///
-    /// # Errors
-    /// [`ArtifactError::OtherSystem`], if it cannot.
-    pub fn check_system(&self) -> Result<(), ArtifactError> {
-        let RunRecord { system, seed, .. } = &self.result.run;
-        if system == SYSTEM {
-            return Ok(());
-        }
-        Err(ArtifactError::OtherSystem { path: self.dir.clone(), system: system.clone(), seed: *seed })
-    }
-
     /// A warning if another version made the run, so that a comparison may be misleading.
     pub fn warning(&self) -> Option<String> {
         let version = &self.result.version;

@@ -1,11 +1,10 @@
 //! The JSON objects in the files of an artifact.
 
-use crate::history::{Completion, HistoryEvent, OperationId};
+use crate::history::{CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
 use crate::report::RunRecord;
 use crate::scenario::model::ReadModeName;
 use crate::time::{Span, Time};
 use crate::trace::TraceLine;
-use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
@@ -16,6 +15,9 @@ use std::collections::BTreeMap;
 pub struct ResultRecord {
     /// The version of the simulator that made the run.
     pub version: String,
+    /// The command that runs the program or the test which made the run; empty in files of earlier versions.
+    #[serde(default)]
+    pub program: String,
     /// Seed, verdict and counts of the run.
     #[serde(flatten)]
     pub run: RunRecord,
@@ -101,8 +103,8 @@ impl TryFrom<TraceRecord> for TraceLine {
 
 impl HistoryRecord {
     /// The records of a history. The end of an operation repeats its command, so that each line is complete.
-    pub fn all(history: &[HistoryEvent]) -> impl Iterator<Item = Self> {
-        let mut open: BTreeMap<OperationId, (&Command, ReadMode)> = BTreeMap::new();
+    pub fn all(history: &[RecordedEvent]) -> impl Iterator<Item = Self> {
+        let mut open: BTreeMap<OperationId, (&CommandText, ReadMode)> = BTreeMap::new();
         history.iter().map(move |event| match event {
             HistoryEvent::Invoked { operation, client, command, mode, at } => {
                 open.insert(*operation, (command, *mode));
@@ -125,18 +127,18 @@ impl HistoryRecord {
         process: u32,
         operation: OperationId,
         kind: HistoryKind,
-        (command, mode): (&Command, ReadMode),
-        answer: Option<&Answer>,
+        (command, mode): (&CommandText, ReadMode),
+        answer: Option<&String>,
         at: Time,
     ) -> Self {
         Self {
             process,
             op: operation.0,
             kind,
-            key: command.key().escape_ascii().to_string(),
-            command: command.to_string(),
+            key: command.key.clone(),
+            command: command.text.clone(),
             read: ReadModeName::non_default(mode),
-            answer: answer.map(ToString::to_string),
+            answer: answer.cloned(),
             time: at.0,
         }
     }

@@ -1,6 +1,7 @@
 //! Compares a saved run with a repetition of it.
 
 use super::{Artifact, ArtifactError, TraceRecord};
+use crate::property::Property;
 use crate::report::{RunRecord, RunReport, Verdict};
 use crate::trace::TraceLine;
 use std::convert::Infallible;
@@ -25,6 +26,8 @@ pub enum ReplayOutcome {
     OtherFailure,
     /// The run does not fail any more.
     Fixed,
+    /// The run does not fail this time, which proves little: the saved failure is that runs differ.
+    NotRepeated,
     /// The run is the same, event for event, but nothing that is checked here fails: the saved failure is that of a
     /// property of the user's own test.
     NotJudged,
@@ -72,7 +75,12 @@ fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
         return ReplayOutcome::Same;
     }
     match now.verdict {
-        Verdict::Ok if now.fingerprint == saved.fingerprint => ReplayOutcome::NotJudged,
+        Verdict::Ok if now.fingerprint == saved.fingerprint && !is_checked_at_end(property(saved)) => {
+            ReplayOutcome::NotJudged
+        }
+        Verdict::Ok if property(saved) == Some(Property::DeterministicApplication) => {
+            ReplayOutcome::NotRepeated
+        }
         Verdict::Ok => ReplayOutcome::Fixed,
         Verdict::Cutoff => ReplayOutcome::Undecided,
         verdict
@@ -112,6 +120,10 @@ fn first_difference<E>(
     Ok(None)
 }
 
+/// Whether a violation may be found after the last event, so that a fix need not change the fingerprint.
+fn is_checked_at_end(property: Option<Property>) -> bool {
+    matches!(property, Some(Property::Custom(_) | Property::DeterministicApplication))
+}
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -22,7 +22,7 @@ fn recording() -> Recording {
     let (client, at) = (ClientId(1), |nanos| Time(nanos));
     let get = Command::Get { key: Bytes::from("x") };
     let del = Command::Del { key: Bytes::from("y") };
-    let history = vec![
+    let history = [
         HistoryEvent::Invoked {
             operation: OperationId(0),
             client,
@@ -50,7 +50,7 @@ fn recording() -> Recording {
             at: at(12),
         },
     ];
-    Recording { trace, history, ..Recording::default() }
+    Recording { trace, history: history.iter().map(HistoryEvent::recorded).collect(), ..Recording::default() }
 }
 
 /// An artifact of the sample in a temporary folder.
@@ -68,7 +68,7 @@ fn trace_of(artifact: &Artifact) -> Result<Vec<TraceRecord>, ArtifactError> {
 fn an_artifact_reads_back_as_it_was_written() {
     let (out, dir) = written();
     assert_eq!(dir, out.path().join("00c0ffee00000007"));
-    let artifact = read(&dir).unwrap();
+    let artifact = read(&dir, &Default::default()).unwrap();
     assert_eq!(artifact.scenario, scenario());
     assert_eq!(artifact.result.run, RunRecord::new(&sample(7, Verdict::Violation), None));
     assert_eq!(artifact.warning(), None);
@@ -133,10 +133,10 @@ fn an_artifact_of_another_version_leads_to_a_warning_that_names_both() {
     let path = dir.join(RESULT);
     let text = fs::read_to_string(&path).unwrap();
     fs::write(&path, text.replace(&format!("\"version\": {VERSION:?}"), "\"version\": \"0.0.9\"")).unwrap();
-    let warning = read(&dir).unwrap().warning().unwrap();
+    let warning = read(&dir, &Default::default()).unwrap().warning().unwrap();
     assert!(warning.starts_with("this run was saved by seaworthy 0.0.9; in seaworthy "), "{warning}");
     fs::write(&path, text.replace("\"schema_version\": 1", "\"schema_version\": 99")).unwrap();
-    let error = read(&dir).unwrap_err().to_string();
+    let error = read(&dir, &Default::default()).unwrap_err().to_string();
     assert!(error.contains("result.json, line 1: schema_version is 99"), "{error}");
 }
 
@@ -161,7 +161,7 @@ fn a_damaged_artifact_is_an_error_and_never_a_panic() {
 }
 
 fn read_all(dir: &Path) -> Result<(), ArtifactError> {
-    let artifact = read(dir)?;
+    let artifact = read(dir, &Default::default())?;
     trace_of(&artifact)?;
     artifact.history()?.try_for_each(|record| record.map(drop))
 }
@@ -190,7 +190,7 @@ fn a_decompression_bomb_is_refused() {
     let bomb = zstd::encode_all(io::Read::take(io::repeat(b'x'), 64 << 20), 1).unwrap();
     assert!(bomb.len() < 64 << 10);
     fs::write(dir.join(TRACE), bomb).unwrap();
-    let error = trace_of(&read(&dir).unwrap()).unwrap_err().to_string();
+    let error = trace_of(&read(&dir, &Default::default()).unwrap()).unwrap_err().to_string();
     assert!(error.ends_with("line 1: the line is longer than 1048576 bytes"), "{error}");
 }
 

@@ -113,18 +113,13 @@ pub(super) fn on_step(
         let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term));
         Err(violation(Property::BoundedResources, view.node, detail))
     };
-    if usage.inflight_messages > limits.inflight_messages {
-        let (held, limit) = (usage.inflight_messages, limits.inflight_messages);
-        return failure(format!("has {held} messages in flight to one follower, but the limit is {limit}"));
-    }
-    if usage.pending_reads > limits.pending_reads {
-        let (held, limit) = (usage.pending_reads, limits.pending_reads);
-        return failure(format!("has {held} pending reads, but the limit is {limit}"));
+    if let Some(detail) = too_many_waiting(limits, view) {
+        return failure(detail);
     }
     if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
         return failure(format!("reports {reported} {what}, but has at least {held}"));
     }
-    let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes);
+    let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
     let limit = match before {
         0 => limits.uncommitted_bytes.max(limits.entry_bytes),
         _ => limits.uncommitted_bytes,
@@ -139,6 +134,35 @@ pub(super) fn on_step(
     }
 }
 
+/// A node that shows no log has taken a step. Only its own figures can be checked.
+pub(super) fn check_reported(limits: &Limits, view: &View) -> Result<(), Violation> {
+    let bytes = limits.uncommitted_bytes.max(limits.entry_bytes);
+    // The next snapshot may be due before the last one is durable.
+    let entries = limits.snapshot_interval.map_or(u64::MAX, |interval| {
+        let unapplied = view.last.index.0.saturating_sub(view.applied.0);
+        [interval.get(), interval.get(), limits.trailing_entries]
+            .into_iter()
+            .fold(unapplied, u64::saturating_add)
+    });
+    let detail = too_many_waiting(limits, view)
+        .or_else(|| above(view.usage.uncommitted_bytes, bytes, "uncommitted bytes"))
+        .or_else(|| above(view.usage.log_entries, entries.try_into().unwrap_or(usize::MAX), "log entries"));
+    detail.map_or(Ok(()), |detail| {
+        Err(violation(Property::BoundedResources, view.node, format!("{} {detail}", view.node)))
+    })
+}
+
+#[inline]
+fn too_many_waiting(limits: &Limits, view: &View) -> Option<String> {
+    above(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
+        .or_else(|| above(view.usage.pending_reads, limits.pending_reads, "pending reads"))
+}
+
+#[inline]
+fn above(held: Option<usize>, limit: usize, what: &str) -> Option<String> {
+    held.filter(|held| limit < *held).map(|held| format!("has {held} {what}, but the limit is {limit}"))
+}
+
 /// The first figure in a node's reported usage that is less than what the facts show: the reported number, the least
 /// possible number, and its name. A report may be higher than the facts: they do not show everything.
 fn underreported_usage(
@@ -148,8 +172,9 @@ fn underreported_usage(
     view: &View,
 ) -> Option<(u64, u64, &'static str)> {
     let (node, usage) = (observed.node(view.node), &view.usage);
-    let less = |reported: usize, held: u64, what| {
-        ((reported as u64) < held).then_some((reported as u64, held, what))
+    let less = |reported: Option<usize>, held: u64, what| {
+        let reported = reported? as u64;
+        (reported < held).then_some((reported, held, what))
     };
     let entries = view.last.index.0.saturating_sub(view.snapshot?.index.0);
     let wrong = less(usage.log_entries, entries, "log entries");
@@ -166,12 +191,12 @@ fn underreported_usage(
     let reads = if up_to_date { requests.reads(view.node) } else { 0 };
     // When the window is full, a leader may count one message as lost, so that replication continues.
     let window = limits.inflight_messages.saturating_sub(1);
-    let reported = usage.inflight_messages;
+    let reported = usage.inflight_messages.unwrap_or(usize::MAX);
     let more = || inflight.count_if_more_than(reported, view, |node| !observed.node(node).has_lost_disk());
     let sent = if reported < window { more().unwrap_or(0).min(window) } else { 0 };
     less(usage.uncommitted_bytes, uncommitted, "uncommitted bytes")
         .or_else(|| less(usage.pending_reads, reads as u64, "pending reads"))
-        .or_else(|| less(reported, sent as u64, "messages in flight"))
+        .or_else(|| less(usage.inflight_messages, sent as u64, "messages in flight"))
 }
 
 /// Describes a snapshot that is overdue, or a log that keeps too much of what the snapshot covers; `None` if neither.
@@ -193,7 +218,7 @@ fn excess(
              and one is due every {interval} entries"
         ));
     }
-    let held = view.usage.log_entries as u64;
+    let held = view.usage.log_entries.map_or(view.last.index.0 - covered.0, |held| held as u64);
     let long_log = outside.long_log_base.map_or(0, |base| view.last.index.0 - base.0);
     let kept = (view.last.index.0 - covered.0 + limits.trailing_entries).max(long_log);
     if held > kept {

@@ -2,7 +2,7 @@
 //! equal if one pair of integers is.
 
 use super::per_index::PerIndex;
-use crate::observation::EntryFact;
+use crate::observation::{EntryFact, LogFacts};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 use std::fmt;
 
@@ -128,15 +128,22 @@ impl HashChain {
         self.get(index).map_or(index < self.base(), |link| link.hash == hash)
     }
 
-    /// Like [`HashChain::replace`], but never replaces entries that `snapshot` covers.
+    /// Like [`HashChain::replace`], but never replaces entries that `snapshot` covers. Without entries it only
+    /// truncates.
     ///
     /// # Errors
     /// The first entry that does not continue the log.
-    pub(super) fn append(&mut self, entries: &[EntryFact], snapshot: Option<EntryId>) -> Result<(), Gap> {
-        let next = entries[0].id;
+    pub(super) fn append(&mut self, log: &LogFacts, snapshot: Option<EntryId>) -> Result<(), Gap> {
+        let next =
+            log.entries.first().map_or(EntryId { index: log.first_index(), ..log.base }, |entry| entry.id);
         match snapshot.filter(|base| next.index <= base.index) {
             Some(base) => Err(Gap { base, after: self.last(), next }),
-            None => self.replace(entries),
+            None if !log.entries.is_empty() => self.replace(&log.entries),
+            None if next.index <= self.base() || self.links.next() < next.index => Err(self.gap(next)),
+            None => {
+                self.links.truncate(next.index);
+                Ok(())
+            }
         }
     }
 

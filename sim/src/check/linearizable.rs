@@ -1,50 +1,46 @@
-//! Linearizability (Herlihy & Wing 1990): the answers that clients got agree with some order of all operations, in
-//! which an operation that ended before another one began comes first.
+//! Linearizability (Herlihy & Wing 1990) of the key-value store: the answers that clients got agree with some order of
+//! all operations, in which an operation that ended before another one began comes first.
 //!
 //! The events of this run are given to the [checker of histories](crate::linearizability) as they happen. It reports
 //! the first answer that no order of the operations gives.
 
+use super::ApplicationChecker;
+use super::stale_read_mode::StaleReads;
 use crate::history::HistoryEvent;
 use crate::linearizability::Checker;
 use crate::property::{Property, Violation};
-use seaworthy_core::kv::{Answer, Command};
+use seaworthy_core::kv::Store;
 use seaworthy_core::types::Bytes;
 
 /// The checker of this run's history.
 #[derive(Debug)]
-pub(super) struct Linearizable(Checker);
+pub(crate) struct LinearizableStore {
+    checker: Checker,
+    stale_reads: StaleReads,
+}
 
-impl Linearizable {
-    pub(super) fn new() -> Self {
-        Self(Checker::default())
+impl LinearizableStore {
+    /// Stale reads cost memory: the past states of all keys are kept.
+    pub(crate) fn new(has_stale_reads: bool) -> Self {
+        let checker =
+            if has_stale_reads { Checker::default().with_past_states() } else { Checker::default() };
+        Self { checker, stale_reads: StaleReads::default() }
+    }
+}
+
+impl ApplicationChecker<Store> for LinearizableStore {
+    fn on_client(&mut self, event: &HistoryEvent) -> Result<(), Violation> {
+        self.checker
+            .observe(event)
+            .map_err(|found| Violation::new(Property::Linearizability, found.explanation))?;
+        self.stale_reads.on_client(&mut self.checker, event)
     }
 
-    /// Also keeps the past states of each key, for [`Linearizable::could_have_answered`].
-    pub(super) fn with_past_states(self) -> Self {
-        Self(self.0.with_past_states())
+    fn on_retired(&mut self, key: &Bytes) {
+        self.checker.retire(key);
     }
 
-    /// Whether the key may have been, at some time up to now, in a state in which `command` gives `answer`.
-    pub(super) fn could_have_answered(&mut self, command: &Command, answer: &Answer) -> bool {
-        self.0.could_have_answered(command, answer)
-    }
-
-    /// A client started an operation, or one ended.
-    pub(super) fn on_client(&mut self, event: &HistoryEvent) -> Result<(), Violation> {
-        self.0.observe(event).map_err(|violation| Violation {
-            property: Property::Linearizability,
-            node: None,
-            detail: violation.explanation,
-        })
-    }
-
-    /// No client will use this key again.
-    pub(super) fn on_retired(&mut self, key: &Bytes) {
-        self.0.retire(key);
-    }
-
-    /// Whether the budget ran out for a key, which is no longer checked.
-    pub(super) fn is_undecided(&self) -> bool {
-        self.0.is_undecided()
+    fn is_undecided(&self) -> bool {
+        self.checker.is_undecided()
     }
 }

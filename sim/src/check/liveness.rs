@@ -10,7 +10,6 @@
 
 use super::node_and_membership_text::NodeAtTerm;
 use super::observed_cluster::{ObservedCluster, ObservedNode};
-use crate::history::HistoryEvent;
 use crate::property::{Property, Violation};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 use std::fmt;
@@ -35,13 +34,12 @@ pub(super) enum Missing<'a> {
 }
 
 impl Liveness {
-    pub(super) fn on_client(&mut self, event: &HistoryEvent) {
-        match event {
-            HistoryEvent::Invoked { .. } => self.open += 1,
-            HistoryEvent::Completed { .. } => {
-                self.open = self.open.checked_sub(1).expect("an operation ends once, after it has begun");
-            }
-        }
+    pub(super) fn on_operation_began(&mut self) {
+        self.open += 1;
+    }
+
+    pub(super) fn on_operation_ended(&mut self) {
+        self.open = self.open.checked_sub(1).expect("an operation ends once, after it has begun");
     }
 
     pub(super) fn on_healed(&mut self) {

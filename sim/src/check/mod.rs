@@ -31,6 +31,9 @@ mod open_requests;
 mod inflight_messages;
 mod node_and_membership_text;
 mod what_checkers_see;
+mod step_checks;
+mod without_raft_state;
+mod application_checker;
 
 mod availability;
 mod bounded_resources;
@@ -46,6 +49,9 @@ mod leader_quorum;
 mod leader_stability;
 mod lease_exclusivity;
 mod linearizable;
+mod linearizable_in_applied_order;
+mod linearizable_by_search;
+mod application_mistakes;
 mod liveness;
 mod log_matching;
 mod lost_disks;
@@ -66,18 +72,23 @@ mod vote_once;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use application_checker::ApplicationChecker;
+pub(crate) use application_mistakes::ApplicationMistakes;
 pub use availability::Patience;
 pub use bounded_resources::Limits;
+pub(crate) use linearizable::LinearizableStore;
+pub(crate) use linearizable_by_search::LinearizableBySearch;
+pub(crate) use linearizable_in_applied_order::LinearizableInAppliedOrder;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::observation::{Fact, HardStateFact, LogFacts, SnapshotFact, View};
-use crate::property::{Property, Violation};
-use crate::time::{Span, Time};
+use crate::capabilities::Shows;
+use crate::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
+use crate::property::{Property, Unchecked, Violation};
+use crate::time::Span;
 use availability::Availability;
 use crash_consistency::{CrashConsistency, DiskState};
 use exactly_once::ExactlyOnce;
 use inflight_messages::InflightMessages;
-use linearizable::Linearizable;
 use liveness::Liveness;
 use log_matching::LogMatching;
 use log_size_after_snapshots::LogCompaction;
@@ -86,16 +97,19 @@ use open_requests::OpenRequests;
 use replicas_agree::ReplicasAgree;
 use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::role::Role;
+use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Token};
 use session_lifetime::SessionLifetime;
-use stale_read_mode::StaleReads;
 use state_machine_safety::StateMachineSafety;
+use without_raft_state::WithoutRaftState;
 
 /// All checkers of one run.
 #[derive(Debug)]
 pub struct Checkers {
     visibility: Visibility,
+    unchecked: Unchecked,
+    /// Replaces the checkers of nodes if the system shows no Raft state.
+    without_raft_state: Option<WithoutRaftState>,
     limits: Limits,
     observed: ObservedCluster,
     requests: OpenRequests,
@@ -107,8 +121,6 @@ pub struct Checkers {
     exactly_once: ExactlyOnce,
     session_lifetime: SessionLifetime,
     replicas_agree: ReplicasAgree,
-    linearizable: Linearizable,
-    stale_reads: StaleReads,
     liveness: Liveness,
     availability: Availability,
     /// How long a cluster may still change its leader after a disturbance; `None` if leader stability is not checked.
@@ -125,6 +137,8 @@ impl Checkers {
         let count = observed.nodes().count();
         Self {
             visibility: Visibility::All,
+            unchecked: Unchecked::default(),
+            without_raft_state: None,
             limits,
             requests: OpenRequests::new(count),
             inflight_messages: InflightMessages::new(count),
@@ -135,8 +149,6 @@ impl Checkers {
             exactly_once: ExactlyOnce::new(),
             session_lifetime: SessionLifetime::new(),
             replicas_agree: ReplicasAgree::new(),
-            linearizable: Linearizable::new(),
-            stale_reads: StaleReads::default(),
             liveness: Liveness::default(),
             availability: Availability::new(count),
             settling: None,
@@ -144,11 +156,13 @@ impl Checkers {
         }
     }
 
-    /// Also checks stale reads, which costs memory: the past states of all keys are kept. Without this, stale reads
-    /// are accepted without a check.
-    #[must_use]
-    pub fn with_stale_read_checks(self) -> Self {
-        Self { linearizable: self.linearizable.with_past_states(), ..self }
+    /// Checks only the properties that apply to a system, and are not switched off.
+    pub(crate) fn for_system(mut self, shows: Shows, unchecked: Unchecked) -> Self {
+        if shows != Shows::RaftState {
+            self.visibility = Visibility::Clients;
+            self.without_raft_state = Some(WithoutRaftState::new(shows));
+        }
+        Self { unchecked, ..self }
     }
 
     /// Also checks when sessions expire. `limits` are those with which the cluster starts.
@@ -173,7 +187,10 @@ impl Checkers {
 
     /// Restricts the facts that the checkers use.
     #[must_use]
-    pub fn with_visibility(self, visibility: Visibility) -> Self {
+    pub fn with_visibility(mut self, visibility: Visibility) -> Self {
+        if let Visibility::AllExcept(property) = visibility {
+            self.unchecked.0.push(property);
+        }
         Self { visibility, ..self }
     }
 
@@ -183,6 +200,9 @@ impl Checkers {
     /// The property that the fact contradicts. The checkers must not be used after that.
     pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         if self.visibility == Visibility::Clients {
+            if let Some(checkers) = &mut self.without_raft_state {
+                checkers.observe(fact, &self.limits, &self.unchecked)?;
+            }
             return self.observe_as_client(fact);
         }
         match *fact {
@@ -209,9 +229,15 @@ impl Checkers {
                 Ok(())
             }
             Fact::SnapshotWritten { node, ref snapshot, compacted } => {
-                let link = snapshot_matches_log::on_written(&self.observed, node, snapshot)?;
+                let link = snapshot_matches_log::on_written(&self.observed, &self.unchecked, node, snapshot)?;
                 let last = snapshot.last.index;
-                self.snapshot_progress.on_snapshot(&self.observed, &self.limits, node, last, compacted)?;
+                self.unchecked.filter(self.snapshot_progress.on_snapshot(
+                    &self.observed,
+                    &self.limits,
+                    node,
+                    last,
+                    compacted,
+                ))?;
                 self.observed.write_snapshot(node, snapshot, link);
                 self.crash_consistency.on_snapshot_written(&self.observed, node, snapshot.last);
                 Ok(())
@@ -227,7 +253,7 @@ impl Checkers {
             }
             Fact::Requested { node, token, asks } => {
                 self.requests.ask(node, token, asks);
-                self.availability.on_request(&self.observed, node, asks)
+                self.unchecked.filter(self.availability.on_request(&self.observed, node, asks))
             }
             Fact::Replied { node, token, granted } => {
                 self.on_reply(node, token, granted);
@@ -238,28 +264,21 @@ impl Checkers {
                 Ok(())
             }
             Fact::Applied { node, id, request, executed, state_hash } => {
-                index_order::on_applied(&self.observed, node, id)?;
-                self.state_machine_safety.on_applied(&self.observed, node, id)?;
-                self.replicas_agree.on_applied(node, id, state_hash)?;
-                if let Some(request) = request {
-                    if executed {
-                        self.exactly_once.on_executed(node, id, request)?;
-                    }
-                    self.session_lifetime.on_applied(node, id, request, executed)?;
-                }
-                self.observed.apply(node, id.index);
-                Ok(())
+                self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
             }
             Fact::Stepped { at, view } => self.on_step(at, view),
-            Fact::Acknowledged { session, sequence } => {
-                durability::on_acknowledged(&self.observed, &self.exactly_once, session, sequence)
-            }
+            Fact::Acknowledged { session, sequence } => self.unchecked.filter(durability::on_acknowledged(
+                &self.observed,
+                &self.exactly_once,
+                session,
+                sequence,
+            )),
             Fact::EnvironmentChanged { at, environment } => {
                 self.observed.environment.change(at, environment);
                 Ok(())
             }
-            Fact::Client(_) | Fact::KeyRetired { .. } | Fact::Healed => self.observe_as_client(fact),
-            Fact::Ended => self.liveness.on_end(Some(&self.observed)),
+            Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
+            Fact::Ended => self.unchecked.filter(self.liveness.on_end(Some(&self.observed))),
         }
     }
 
@@ -283,27 +302,18 @@ impl Checkers {
     /// Checks the next fact if clients can see it, and ignores it otherwise.
     fn observe_as_client(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         match *fact {
-            Fact::Client(event) => {
-                self.liveness.on_client(event);
-                self.linearizable.on_client(event)?;
-                self.stale_reads.on_client(&mut self.linearizable, event)
-            }
-            Fact::KeyRetired { key } => {
-                self.linearizable.on_retired(key);
-                Ok(())
-            }
-            Fact::Healed => {
-                self.liveness.on_healed();
-                Ok(())
-            }
-            Fact::Ended => self.liveness.on_end(None),
-            _ => Ok(()),
+            Fact::OperationBegan => self.liveness.on_operation_began(),
+            Fact::OperationEnded => self.liveness.on_operation_ended(),
+            Fact::Healed => self.liveness.on_healed(),
+            Fact::Ended => self.unchecked.filter(self.liveness.on_end(None))?,
+            _ => {}
         }
+        Ok(())
     }
 
     /// Drops the `verdict` of a checker that looks at disks, unless disks are visible.
     fn if_disks_are_visible(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
-        if self.visibility.includes_disks() { self.visibility.filter(verdict) } else { Ok(()) }
+        if self.visibility.includes_disks() { self.unchecked.filter(verdict) } else { Ok(()) }
     }
 
     /// The nodes as the liveness checker may see them; `None` if only clients are visible.
@@ -314,17 +324,14 @@ impl Checkers {
     /// What the cluster still lacks to have converged, as text for a report: a leader, answers to clients, or a replica
     /// that has caught up. `None` once [`Checkers::has_converged`], which is cheaper.
     pub fn missing_for_convergence(&self) -> Option<String> {
-        self.liveness.missing(self.visible_cluster()).map(|missing| missing.to_string())
+        let missing = self.liveness.missing(self.visible_cluster()).map(|missing| missing.to_string());
+        missing.or_else(|| self.without_raft_state.as_ref()?.missing_for_convergence())
     }
 
     /// Whether there is a leader, every operation has ended and all running members are caught up.
     pub fn has_converged(&self) -> bool {
         self.liveness.missing(self.visible_cluster()).is_none()
-    }
-
-    /// Whether the linearizability checker ran out of its budget for some key, which it then no longer checks.
-    pub fn is_undecided(&self) -> bool {
-        self.linearizable.is_undecided()
+            && self.without_raft_state.as_ref().is_none_or(|nodes| nodes.missing_for_convergence().is_none())
     }
 
     /// The number of items that the checkers keep about the nodes. If every node compacts its log, the length of the
@@ -356,7 +363,7 @@ impl Checkers {
         let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
         self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
         if let Some(snapshot) = &snapshot {
-            let link = snapshot_matches_log::on_boot(&self.observed, node, snapshot)?;
+            let link = snapshot_matches_log::on_boot(&self.observed, &self.unchecked, node, snapshot)?;
             self.observed.snapshots.insert(node, snapshot, link);
         }
         let booted = self.observed.boot(node, &BootState { hard_state, snapshot, log, base });
@@ -385,7 +392,7 @@ impl Checkers {
         let consistent = self.crash_consistency.on_durable(&self.observed, node);
         self.if_disks_are_visible(consistent)?;
         self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        if log.entries[0].id.index <= end.min(self.observed.committed_log.end()) {
+        if log.first_index() <= end.min(self.observed.committed_log.end()) {
             self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
         }
         Ok(())
@@ -425,58 +432,6 @@ impl Checkers {
         self.replicas_agree.forget_before(floor);
         self.exactly_once.forget_before(floor);
         self.session_lifetime.forget_before(floor);
-    }
-
-    fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
-        let observed = &self.observed;
-        let node = observed.node(view.node);
-        assert!(node.up, "{} took a step while it was down", view.node);
-        leader_append_only::on_step(observed, view)?;
-        self.visibility.filter(monotonicity::on_step(observed, view))?;
-        index_order::on_step(observed, view)?;
-        if observed.becomes_leader(view) {
-            election_safety::on_election(observed, view)?;
-            self.visibility.filter(leader_quorum::on_election(observed, view))?;
-            leader_completeness::on_election(observed, view)?;
-            lease_exclusivity::on_election(observed, view, at)?;
-        }
-        if node.appended_from.is_some() || node.log_was_replaced {
-            self.log_matching.on_step(observed, view)?;
-            leader_completeness::on_log(observed, view.node)?;
-        }
-        if view.role == Role::Leader {
-            self.if_disks_are_visible(match_soundness::on_step(observed, view))?;
-            lost_disks::on_step(observed, view)?;
-            lease_exclusivity::on_step(observed, view, at)?;
-            lease_exclusivity::on_answer(&self.requests, view, at)?;
-            self.inflight_messages.step(view, |node| self.observed.node(node).is_blank());
-        }
-        if view.commit > node.last_view.commit || node.has_replaced_entries() {
-            state_machine_safety::on_commit(observed, view)?;
-        }
-        if view.commit > observed.committed_log.end() {
-            let term = observed.leading_term(view).expect("only a leader commits new entries");
-            commit_justified::on_commit(observed, view, term)?;
-            self.if_disks_are_visible(commit_justified::check_quorum(observed, view, term))?;
-            leader_completeness::on_commit(observed, view, term)?;
-        }
-        if let Some(settling) = self.settling {
-            leader_stability::on_step(observed, view, at, settling)?;
-        }
-        membership_safety::on_step(observed, view)?;
-        snapshot_matches_log::on_step(observed, &self.replicas_agree, view)?;
-        self.replicas_agree.on_step(observed, view)?;
-        let outside = bounded_resources::Outside {
-            requests: &self.requests,
-            inflight: &self.inflight_messages,
-            works: self.snapshot_progress.may_be_under_way(view.node),
-            long_log_base: self.snapshot_progress.long_log_base(view),
-        };
-        bounded_resources::on_step(observed, &self.limits, &outside, view)?;
-        self.requests.step(view.node);
-        self.snapshot_progress.on_step(view);
-        self.observed.step(view, at);
-        Ok(())
     }
 }
 

@@ -277,8 +277,8 @@ impl ObservedCluster {
             self.environment.reconfigured_at = self.environment.now;
         }
         let observed = self.node_mut(node);
-        observed.log.append(&log.entries, observed.snapshot)?;
-        let first = log.entries[0].id.index;
+        observed.log.append(log, observed.snapshot)?;
+        let first = log.first_index();
         observed.reconfigured |= observed.configurations.replace(first, &log.memberships);
         observed.appended_from = Some(observed.appended_from.map_or(first, |earlier| earlier.min(first)));
         Ok(())
@@ -294,7 +294,7 @@ impl ObservedCluster {
 
     pub(super) fn persist_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
         let observed = self.node_mut(node);
-        observed.disk_log.append(&log.entries, observed.disk_snapshot)
+        observed.disk_log.append(log, observed.disk_snapshot)
     }
 
     /// `voter` granted its vote in `term` to `candidate`. A grant is kept while the voter could vote again in that
@@ -374,7 +374,7 @@ impl ObservedCluster {
             last: view.last,
             last_hash: observed.log.tip().hash,
             lease_until: view.lease_until,
-            uncommitted_bytes: view.usage.uncommitted_bytes,
+            uncommitted_bytes: view.usage.uncommitted_bytes.unwrap_or(0),
         };
         observed.appended_from = None;
         observed.log_was_replaced = false;

@@ -54,9 +54,12 @@ impl ReplicasAgree {
     /// A node has taken a step: its state must be that of its applied index, so only applied entries change it. Blank
     /// nodes are skipped: they have no state yet.
     pub(super) fn on_step(&mut self, observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
-        if observed.node(view.node).is_blank() {
-            return Ok(());
-        }
+        if observed.node(view.node).is_blank() { Ok(()) } else { self.check_state(view) }
+    }
+
+    /// Checks that a node is in the state of its applied index.
+    #[inline]
+    pub(super) fn check_state(&mut self, view: &View) -> Result<(), Violation> {
         match self.record_or_compare(view.node, view.applied, view.state_hash) {
             None => Ok(()),
             Some((other, first)) => {

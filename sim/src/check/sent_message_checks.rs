@@ -38,7 +38,7 @@ impl Checkers {
                     term,
                 ))?;
             }
-            Promise::Lead => self.visibility.filter(leader_quorum::on_lead(&self.observed, from, term))?,
+            Promise::Lead => self.unchecked.filter(leader_quorum::on_lead(&self.observed, from, term))?,
             Promise::Nothing => {}
         }
         Ok(())
@@ -52,7 +52,7 @@ impl Checkers {
         candidate: NodeId,
         persisted: Result<(), Violation>,
     ) -> Result<(), Violation> {
-        vote_once::on_grant(&self.observed, voter, term, candidate)?;
+        self.unchecked.filter(vote_once::on_grant(&self.observed, voter, term, candidate))?;
         self.if_disks_are_visible(persisted)?;
         self.if_disks_are_visible(durability::on_vote_or_acknowledge(
             &self.observed,
@@ -77,7 +77,13 @@ impl Checkers {
             return Ok(());
         }
         let last = LogIndex(previous.0 + u64::from(count));
-        bounded_resources::on_send(&self.observed, &self.limits, (from, term), previous, last)?;
+        self.unchecked.filter(bounded_resources::on_send(
+            &self.observed,
+            &self.limits,
+            (from, term),
+            previous,
+            last,
+        ))?;
         self.inflight_messages.send(from, to, term, previous, last);
         Ok(())
     }

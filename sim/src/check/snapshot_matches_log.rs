@@ -11,7 +11,7 @@ use super::observed_cluster::ObservedCluster;
 use super::replicas_agree::ReplicasAgree;
 use super::violation;
 use crate::observation::{SnapshotFact, View};
-use crate::property::{Property, Violation};
+use crate::property::{Property, Unchecked, Violation};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, NodeId};
 
@@ -19,6 +19,7 @@ use seaworthy_core::types::{EntryId, NodeId};
 /// at the end of the step, because it may apply it in the same step.
 pub(super) fn on_written(
     observed: &ObservedCluster,
+    unchecked: &Unchecked,
     node: NodeId,
     snapshot: &SnapshotFact<'_>,
 ) -> Result<Link, Violation> {
@@ -30,18 +31,19 @@ pub(super) fn on_written(
         let link = writer.log.get(index).expect("a log that is not replaced holds the last entry");
         (link, Some(writer.configurations.at(index)))
     };
-    compare(observed, node, snapshot, membership)?;
+    unchecked.filter(compare(observed, node, snapshot, membership))?;
     Ok(link)
 }
 
 /// A node starts from a snapshot.
 pub(super) fn on_boot(
     observed: &ObservedCluster,
+    unchecked: &Unchecked,
     node: NodeId,
     snapshot: &SnapshotFact<'_>,
 ) -> Result<Link, Violation> {
     let link = committed_base(observed, node, snapshot.last)?;
-    compare(observed, node, snapshot, committed(observed, snapshot))?;
+    unchecked.filter(compare(observed, node, snapshot, committed(observed, snapshot)))?;
     Ok(link)
 }
 

@@ -5,8 +5,8 @@
 //! moment up to now. Later answers may have ruled that state out; this is not checked, because it would need the past
 //! of every state. Nor must a client's stale reads be in order: one may return an older value than the one before.
 
-use super::linearizable::Linearizable;
 use crate::history::{Completion, HistoryEvent, OperationId};
+use crate::linearizability::Checker;
 use crate::property::{Property, Violation};
 use seaworthy_core::kv::Command;
 use seaworthy_core::raft::ReadMode;
@@ -20,7 +20,7 @@ impl StaleReads {
     /// A client started an operation, or one ended. `linearizable` must have observed the event before.
     pub(super) fn on_client(
         &mut self,
-        linearizable: &mut Linearizable,
+        linearizable: &mut Checker,
         event: &HistoryEvent,
     ) -> Result<(), Violation> {
         match event {

@@ -1,7 +1,7 @@
 //! How much of a run the checkers may see. Less than everything is for studies: which bugs are found, and how soon,
 //! with less information.
 
-use crate::property::{Property, Violation};
+use crate::property::Property;
 use serde::Serialize;
 
 /// The part of a run that the checkers see.
@@ -23,14 +23,6 @@ pub enum Visibility {
 impl Visibility {
     pub(super) fn includes_disks(self) -> bool {
         matches!(self, Self::All | Self::AllExcept(_))
-    }
-
-    /// Drops a violation of the ignored property.
-    pub(super) fn filter(self, verdict: Result<(), Violation>) -> Result<(), Violation> {
-        match verdict {
-            Err(violation) if self == Self::AllExcept(violation.property) => Ok(()),
-            verdict => verdict,
-        }
     }
 }
 

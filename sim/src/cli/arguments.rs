@@ -1,13 +1,13 @@
 //! The commands and options of the command line, and their help.
 
 use super::check_arguments::CheckArguments;
+use crate::artifact::DEFAULT_OUT;
+use crate::shrink::CANDIDATES;
+use crate::sweep::Shard;
+use crate::time::Span;
 use clap::builder::styling::{AnsiColor, Styles};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use seaworthy_core::types::NodeId;
-use seaworthy_sim::artifact::DEFAULT_OUT;
-use seaworthy_sim::shrink::CANDIDATES;
-use seaworthy_sim::sweep::Shard;
-use seaworthy_sim::time::Span;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -34,7 +34,7 @@ Exit codes:
     3  undecided: a run exceeded a limit
     4  nothing was run
     5  two runs of the same seed differed
-   70  internal error, such as a panic
+   70  internal error
   130  interrupted";
 
 const RUN_EXAMPLES: &str = "\
@@ -138,7 +138,7 @@ Examples:
 const KEEP_EXAMPLES: &str = "\
 Shrinks the failure, and writes a scenario in which the property must hold. It
 fails until the bug is fixed, and then guards against its return: run it with
-`seaworthy sweep scenarios/regressions`, or in cargo test with Sweep::of_file.
+`seaworthy sweep scenarios/regressions`, or in cargo test with Sweep::file.
 If it fails only with some seeds, it lists them, and every sweep runs them.
 
 Examples:
@@ -146,7 +146,7 @@ Examples:
   seaworthy keep seaworthy.out/9c1f0a3e00c0ffee -o tests/two-leaders.json
   seaworthy keep my.json --seed 7";
 
-/// Finds bugs in Raft: simulates clusters with faults, and checks every step.
+/// Finds bugs in replicated systems: simulates faults, and checks every step.
 #[derive(Debug, Parser)]
 #[command(
     name = "seaworthy",
@@ -179,7 +179,7 @@ pub(super) enum Command {
     Check(CheckArguments),
     /// Print the JSON Schema of scenario files, for editors
     Schema,
-    /// Create a scenario file
+    /// Create a scenario file, or a crate to test your own protocol
     New(NewArguments),
     /// Print a completion script for your shell
     Completions(CompletionsArguments),
@@ -364,6 +364,9 @@ pub(super) struct NewArguments {
     /// File to create; it must not exist yet
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
+    /// Create a crate of this name instead, with a small protocol under test
+    #[arg(long, conflicts_with = "random")]
+    pub(super) system: bool,
     /// Write the random scenario of this seed
     #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
     pub(super) swarm: Option<u64>,

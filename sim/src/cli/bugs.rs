@@ -5,15 +5,15 @@ use super::human_output::{counted, grouped};
 use super::output::{BAD, FAINT, GOOD, UNSURE};
 use super::parallel_bug_searches::search_all;
 use super::{Error, Exit, Output, bugs_detection_study, bugs_shrink, interrupt, json_output, threads};
+use crate::bug_catalogue::{self, InjectedBug};
+use crate::injected_bug_search::BugSearch;
+use crate::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
+use crate::report::property_name;
+use crate::sweep::SWARM;
 use anstyle::Style;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use cpu_time::ThreadTime;
-use seaworthy_sim::bug_catalogue::{self, InjectedBug};
-use seaworthy_sim::injected_bug_search::BugSearch;
-use seaworthy_sim::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
-use seaworthy_sim::report::property_name;
-use seaworthy_sim::sweep::SWARM;
 use std::io;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -77,7 +77,7 @@ fn all_named(names: &[String]) -> Result<Vec<&'static InjectedBug>, Error> {
 }
 
 /// The bug with this name.
-pub(super) fn named(name: &str) -> Result<&'static InjectedBug, Error> {
+fn named(name: &str) -> Result<&'static InjectedBug, Error> {
     bug_catalogue::find(name).ok_or_else(|| {
         let right = bug_catalogue::nearest(name).map_or_else(
             || "`seaworthy bugs` lists all".to_owned(),

@@ -4,12 +4,12 @@ use super::arguments::{BugsArguments, BugsFormat};
 use super::human_output::{counted, grouped};
 use super::parallel_bug_searches::search_all;
 use super::{Exit, Output, interrupt, json_output, threads};
-use cpu_time::ThreadTime;
-use seaworthy_sim::injected_bug_search::BugSearch;
-use seaworthy_sim::injected_bug_search::detection_study::{
+use crate::injected_bug_search::BugSearch;
+use crate::injected_bug_search::detection_study::{
     BugStudy, ControlRuns, Study, VisibilityResult, search_by_visibility,
 };
-use seaworthy_sim::sweep::run_parallel_ordered;
+use crate::sweep::run_parallel_ordered;
+use cpu_time::ThreadTime;
 use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::Ordering;

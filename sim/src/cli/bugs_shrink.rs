@@ -4,11 +4,12 @@ use super::arguments::BugsArguments;
 use super::human_output::counted;
 use super::progress::Progress;
 use super::threads;
-use seaworthy_sim::injected_bug_search::BugSearch;
-use seaworthy_sim::injected_bug_search::results::{BugResult, BugVerdict, BugsReport};
-use seaworthy_sim::injected_bug_search::shrunk_sizes::{FEW, ShrinkResult, ShrinkSummary};
-use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::shrink::{CANDIDATES, Options, shrink};
+use crate::injected_bug_search::BugSearch;
+use crate::injected_bug_search::results::{BugResult, BugVerdict, BugsReport};
+use crate::injected_bug_search::shrunk_sizes::{FEW, ShrinkResult, ShrinkSummary};
+use crate::run::Simulator;
+use crate::scenario::Scenario;
+use crate::shrink::{CANDIDATES, Options, shrink};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -53,6 +54,7 @@ fn shrink_run(
     let started = Instant::now();
     let budget = Duration::from(arguments.budget);
     let options = Options {
+        simulator: &Simulator::default(),
         jobs: threads(arguments.jobs),
         candidates: CANDIDATES.get(),
         stop: &|| interrupt.load(Ordering::Relaxed) || budget <= started.elapsed(),

@@ -4,14 +4,14 @@ use super::check_arguments::{CheckArguments, CheckFormat};
 use super::check_input_files::{RecordedFile, find_files};
 use super::check_output::{self, CheckedHistory, HistoryVerdict};
 use super::{Error, Exit, Output, json_output, output};
+use crate::linearizability::Store;
+use crate::scenario::Diagnostics;
+use crate::viewer;
 use seaworthy_history::Budget;
 use seaworthy_history::formats::{Data, Events, Function, ReadError};
 use seaworthy_history::report::{
     CheckOptions, ReportedVerdict, StandardModel, check_events, check_while_reading,
 };
-use seaworthy_sim::linearizability::Store;
-use seaworthy_sim::scenario::Diagnostics;
-use seaworthy_sim::viewer;
 use std::fs;
 
 /// The number of files with each result.

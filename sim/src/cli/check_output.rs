@@ -3,8 +3,8 @@
 use super::check::Tally;
 use super::human_output::{counted, grouped};
 use super::output::{BAD, FAINT, GOOD, Output, UNSURE};
+use crate::report::SCHEMA_VERSION;
 use seaworthy_history::report::{Counterexample, Report, ReportedVerdict, ShownOperation, timeline};
-use seaworthy_sim::report::SCHEMA_VERSION;
 use serde::Serialize;
 use std::io;
 

@@ -1,8 +1,8 @@
 //! The exit codes, on which scripts may rely.
 
-use seaworthy_sim::injected_bug_search::results::BugVerdict;
-use seaworthy_sim::report::Verdict;
-use seaworthy_sim::sweep::Summary;
+use crate::injected_bug_search::results::BugVerdict;
+use crate::report::Verdict;
+use crate::sweep::Summary;
 use std::process::ExitCode;
 
 /// How a command ended, in ascending order of severity. If several apply, the most severe one is reported.
@@ -20,7 +20,7 @@ pub(super) enum Exit {
     BadInput,
     /// Two runs of the same seed differed.
     NotDeterministic,
-    /// The simulator or the core panicked, or the output could not be written.
+    /// The simulator panicked outside of a run, or the output could not be written.
     Internal,
     /// The user pressed Ctrl-C.
     Interrupted,

@@ -2,14 +2,14 @@
 
 use super::output::{BAD, FAINT, Output};
 use super::{Exit, human_output};
-use seaworthy_sim::artifact::{Capture, capture, compare_traces, next_commands};
-use seaworthy_sim::explanation::{EXPLANATION_LINES, explanation_lines, statement};
-use seaworthy_sim::report::{RunReport, run_identity};
-use seaworthy_sim::run::run_recorded;
-use seaworthy_sim::sweep::{
+use crate::artifact::{Capture, capture, compare_traces, next_commands};
+use crate::explanation::{EXPLANATION_LINES, explanation_lines, statement};
+use crate::report::{RunReport, run_identity};
+use crate::run::Simulator;
+use crate::sweep::{
     Failure, Outcome, Panic, Source, Summary, catch_panic, difference, replay_command, verify_command,
 };
-use seaworthy_sim::trace::Recording;
+use crate::trace::Recording;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -25,6 +25,7 @@ pub(super) struct ProcessedOutcome {
 /// Counts an outcome of the batch at `position`. A failing run is repeated with recording, and saved below `out`; with
 /// `record` every run is repeated. If the repeated run differs or panics, that is the outcome that counts.
 pub(super) fn process_outcome(
+    simulator: &Simulator,
     summary: &mut Summary,
     (position, source, seed): (usize, &Source, u64),
     outcome: Outcome,
@@ -34,8 +35,8 @@ pub(super) fn process_outcome(
     let (mut outcome, mut recording, mut artifact) = (outcome, None, None);
     if let Outcome::Finished(report) = &outcome {
         let again = match Exit::from(report.verdict) {
-            Exit::Failed => Some(save(out, source, report)),
-            _ => record.then(|| recorded(source, report).map(|recording| (recording, None))),
+            Exit::Failed => Some(save(simulator, out, source, report)),
+            _ => record.then(|| recorded(simulator, source, report).map(|recording| (recording, None))),
         };
         match again {
             Some(Ok((recorded, saved))) => (recording, artifact) = (Some(recorded), saved),
@@ -52,11 +53,16 @@ pub(super) fn process_outcome(
 
 /// Repeats a failing run with recording, and saves it. If it cannot be saved, the reason is printed to stderr.
 fn save(
+    simulator: &Simulator,
     out: &Path,
     source: &Source,
     report: &RunReport,
 ) -> Result<(Recording, Option<PathBuf>), Box<Outcome>> {
-    match catch_panic(|| capture(out, &source.scenario(report.seed), report, &run_recorded)) {
+    match catch_panic(|| {
+        capture(out, &source.scenario(report.seed), report, &|scenario, seed| {
+            simulator.run_recorded(scenario, seed)
+        })
+    }) {
         Err(panic) => Err(Box::new(Outcome::Panicked(panic))),
         Ok(Capture::Differed { report: second, .. }) => Err(differed(report, second)),
         Ok(Capture::Same { recording, artifact }) => {
@@ -69,8 +75,8 @@ fn save(
 }
 
 /// Repeats a run with recording.
-fn recorded(source: &Source, report: &RunReport) -> Result<Recording, Box<Outcome>> {
-    match catch_panic(|| run_recorded(&source.scenario(report.seed), report.seed)) {
+fn recorded(simulator: &Simulator, source: &Source, report: &RunReport) -> Result<Recording, Box<Outcome>> {
+    match catch_panic(|| simulator.run_recorded(&source.scenario(report.seed), report.seed)) {
         Err(panic) => Err(Box::new(Outcome::Panicked(panic))),
         Ok((second, _)) if second != *report => Err(differed(report, Box::new(second))),
         Ok((_, recording)) => Ok(recording),
@@ -101,6 +107,7 @@ pub(super) fn print_explanation(
 /// Prints the commands with which to examine a failure. If the run panicked or was not deterministic, prints that
 /// first.
 pub(super) fn advise(
+    simulator: &Simulator,
     output: &mut Output,
     source: &Source,
     seed: u64,
@@ -114,7 +121,9 @@ pub(super) fn advise(
         (Outcome::Finished(_), None) => {
             output.line(format_args!("Replay:  {}", replay_command(source.argument(), seed)))?;
         }
-        (Outcome::Differed { first, second }, _) => not_deterministic(output, source, first, second)?,
+        (Outcome::Differed { first, second }, _) => {
+            not_deterministic(simulator, output, source, first, second)?
+        }
         (Outcome::Panicked(panic), _) => panicked(output, source, seed, panic)?,
     }
     output.flush()
@@ -129,6 +138,7 @@ pub(super) fn panicked(output: &mut Output, source: &Source, seed: u64, panic: &
 
 /// Prints that a run is not deterministic, and the first event at which two recorded runs differ.
 fn not_deterministic(
+    simulator: &Simulator,
     output: &mut Output,
     source: &Source,
     first: &RunReport,
@@ -139,7 +149,7 @@ fn not_deterministic(
     let seed = first.seed;
     let traces = catch_panic(|| {
         let scenario = source.scenario(seed);
-        let [one, other] = [(); 2].map(|()| run_recorded(&scenario, seed).1.trace);
+        let [one, other] = [(); 2].map(|()| simulator.run_recorded(&scenario, seed).1.trace);
         compare_traces(&one, &other)
     });
     match traces {

@@ -2,10 +2,12 @@
 
 use super::arguments::{Arguments, CompletionsArguments, NewArguments};
 use super::{Error, Exit, Output};
+use crate::artifact::shell_quoted;
+use crate::program::program;
+use crate::run::Simulator;
+use crate::scenario::{self, Scenario};
+use crate::sweep::Source;
 use clap::CommandFactory;
-use seaworthy_sim::artifact::shell_quoted;
-use seaworthy_sim::scenario::{self, Scenario};
-use seaworthy_sim::swarm;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 
@@ -17,16 +19,26 @@ pub(super) fn schema(output: &mut Output) -> Result<Exit, Error> {
 }
 
 /// Creates a scenario file. An existing file is not changed.
-pub(super) fn new(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
+pub(super) fn new(
+    simulator: &Simulator,
+    arguments: &NewArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
     let path = &arguments.file;
     let random = match (arguments.swarm, arguments.message_orders) {
-        (Some(seed), _) => Some((swarm::generate(seed), seed)),
-        (None, Some(seed)) => Some((swarm::random_message_order::generate(seed), seed)),
+        (Some(seed), _) => Some((Source::SWARM, seed)),
+        (None, Some(seed)) => Some((Source::MESSAGE_ORDERS, seed)),
         (None, None) => None,
     };
     let seed = random.as_ref().map_or_else(String::new, |(_, seed)| format!(" --seed {seed}"));
     let text = match random {
-        Some((scenario, _)) => inject(scenario, &arguments.inject)?,
+        Some((source, seed)) => {
+            let scenario = source.for_system(simulator.system()).scenario(seed).into_owned();
+            inject(simulator, scenario, &arguments.inject)?
+        }
+        None if !simulator.system().capabilities.shows_raft_state() => {
+            scenario::template_for_any_system(&path.to_string_lossy())
+        }
         None => scenario::template(&path.to_string_lossy()),
     };
     let shown = path.display();
@@ -38,23 +50,25 @@ pub(super) fn new(arguments: &NewArguments, output: &mut Output) -> Result<Exit,
     })?;
     writeln!(file, "{}", text.trim_end())?;
     let name = shell_quoted(&path.to_string_lossy());
-    output.line(format_args!("wrote {shown}; to run it: seaworthy run {name}{seed}"))?;
+    output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
     output.flush()?;
     Ok(Exit::Ok)
 }
 
 /// The text of a scenario with these bugs injected.
-fn inject(mut scenario: Scenario, names: &[String]) -> Result<String, Error> {
+fn inject(simulator: &Simulator, mut scenario: Scenario, names: &[String]) -> Result<String, Error> {
     for name in names {
-        scenario.injected.push(super::bugs::named(name)?.name.to_owned());
+        super::bugs_of_other_systems::check_name(simulator, name)?;
+        scenario.injected.push(name.clone());
     }
     Ok(scenario.to_json())
 }
 
 /// Prints a completion script for a shell.
 pub(super) fn completions(arguments: &CompletionsArguments, output: &mut Output) -> Result<Exit, Error> {
+    let name = program().rsplit('/').next().unwrap_or_default();
     let mut script = Vec::new();
-    clap_complete::generate(arguments.shell, &mut Arguments::command(), "seaworthy", &mut script);
+    clap_complete::generate(arguments.shell, &mut Arguments::command(), name, &mut script);
     output.text(&script)?;
     output.flush()?;
     Ok(Exit::Ok)

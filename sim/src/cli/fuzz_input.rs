@@ -4,11 +4,12 @@ use super::arguments::{Format, ReplayArguments};
 use super::output::{BAD, GOOD};
 use super::run::{print_trace, write_page};
 use super::{Error, Exit, Output, failure, human_output};
-use seaworthy_sim::fuzzing::{FuzzTarget, TARGETS, read_schedule};
-use seaworthy_sim::randomness::Randomness;
-use seaworthy_sim::report::Verdict;
-use seaworthy_sim::run::run_with;
-use seaworthy_sim::sweep::catch_panic;
+use crate::fuzzing::{FuzzTarget, TARGETS, read_schedule};
+use crate::randomness::Randomness;
+use crate::report::Verdict;
+use crate::run::Simulator;
+use crate::sweep::catch_panic;
+use crate::world::Options;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -17,7 +18,15 @@ use std::path::Path;
 const MOST_BYTES: u64 = 1 << 20;
 
 /// Runs the input at `path`. The name of its folder selects the fuzz target.
-pub(super) fn replay(arguments: &ReplayArguments, path: &Path, output: &mut Output) -> Result<Exit, Error> {
+pub(super) fn replay(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    path: &Path,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    if !simulator.system().is_built_in() {
+        return run(simulator, arguments, &read(path)?, output);
+    }
     let folder = path.parent().and_then(Path::file_name).unwrap_or_default();
     let target = TARGETS.iter().find(|target| folder == target.name).ok_or_else(|| {
         let names: Vec<_> = TARGETS.iter().map(|target| target.name).collect();
@@ -29,7 +38,7 @@ pub(super) fn replay(arguments: &ReplayArguments, path: &Path, output: &mut Outp
     })?;
     let bytes = read(path)?;
     if target.name.ends_with("schedule") {
-        run(arguments, &bytes, output)
+        run(simulator, arguments, &bytes, output)
     } else {
         check(target, &bytes, output)
     }
@@ -48,10 +57,19 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
 }
 
 /// Runs a schedule, as any other run, but with the input as its randomness.
-fn run(arguments: &ReplayArguments, bytes: &[u8], output: &mut Output) -> Result<Exit, Error> {
+fn run(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    bytes: &[u8],
+    output: &mut Output,
+) -> Result<Exit, Error> {
     let (scenario, randomness) = read_schedule(bytes);
+    let unsupported =
+        || Error::Input("the fuzz target skips this input: the system does not support it".into());
+    let scenario = simulator.system().adapt(scenario, 0).ok_or_else(unsupported)?;
+    let options = Options { record: true, ..Options::default() };
     let (report, recording) =
-        match catch_panic(|| run_with(&scenario, Randomness::from_bytes(randomness), 0, true)) {
+        match catch_panic(|| simulator.run_with(&scenario, Randomness::from_bytes(randomness), 0, options)) {
             Ok(run) => run,
             Err(panic) => {
                 output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;

@@ -1,7 +1,7 @@
 //! `--format github`: workflow commands, which GitHub Actions shows as annotations of files.
 
 use super::{Output, human_output};
-use seaworthy_sim::sweep::{Failure, Source, Summary};
+use crate::sweep::{Failure, Source, Summary};
 use std::io;
 
 /// Prints a failure as an error at the scenario's file, if there is one.
@@ -33,8 +33,8 @@ fn property(text: &str) -> String {
 mod tests {
     use super::super::output::tests::printed;
     use super::*;
-    use seaworthy_sim::scenario::parse;
-    use seaworthy_sim::sweep::{Batch, Outcome, Panic, Seeds};
+    use crate::scenario::parse;
+    use crate::sweep::{Batch, Outcome, Panic, Seeds};
 
     #[test]
     fn no_text_can_end_a_command_or_a_property_of_it() {
@@ -51,7 +51,7 @@ mod tests {
         let failure = summary.count(0, 7, &Outcome::Panicked(panic)).unwrap();
         let text = printed(|output| {
             error(output, &batches[0].source, &failure)?;
-            error(output, &Source::bundled("first-election").unwrap(), &failure)?;
+            error(output, &Source::bundled("first-election", &Default::default()).unwrap(), &failure)?;
             verdict(output, &summary)
         });
         insta::assert_snapshot!(text, @r#"

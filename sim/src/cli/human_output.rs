@@ -1,16 +1,16 @@
 //! Text for people, in at most 80 columns.
 
 use super::output::{BAD, FAINT, GOOD, Output, UNSURE};
+use crate::artifact::Difference;
+use crate::report::{RunReport, headline, run_identity};
+use crate::scenario::Scenario;
+use crate::swarm::describe;
+use crate::sweep::{Summary, Tally};
+use crate::time::Span;
+use crate::trace::TraceLine;
 use anstyle::Style;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
-use seaworthy_sim::artifact::Difference;
-use seaworthy_sim::report::{RunReport, headline, run_identity};
-use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::swarm::describe;
-use seaworthy_sim::sweep::{Summary, Tally};
-use seaworthy_sim::time::Span;
-use seaworthy_sim::trace::TraceLine;
 use std::io;
 use std::time::Duration;
 
@@ -302,11 +302,11 @@ pub(super) fn short_duration(time: Duration) -> String {
 pub(super) mod tests {
     use super::super::output::tests::printed;
     use super::*;
-    use seaworthy_sim::fault::FaultKind;
-    use seaworthy_sim::property::Property;
-    use seaworthy_sim::report::{Cutoff, FoundViolation, MessageCounts, OperationCounts, Verdict};
-    use seaworthy_sim::sweep::{Batch, Outcome, Source};
-    use seaworthy_sim::time::Time;
+    use crate::fault::FaultKind;
+    use crate::property::Property;
+    use crate::report::{Cutoff, FoundViolation, MessageCounts, OperationCounts, Verdict};
+    use crate::sweep::{Batch, Outcome, Source};
+    use crate::time::Time;
     use std::collections::{BTreeMap, BTreeSet};
 
     pub(in super::super) fn report(verdict: Verdict) -> RunReport {
@@ -318,7 +318,7 @@ pub(super) mod tests {
             detail: "n1@3 and n2@3 both lead".to_owned(),
         };
         RunReport {
-            system: "seaworthy-core",
+            system: "seaworthy-core".to_owned(),
             scenario: "stormy".to_owned(),
             seed: 7,
             verdict,
@@ -365,7 +365,7 @@ pub(super) mod tests {
     fn a_sweep_is_a_table_of_at_most_80_columns_and_a_verdict() {
         let batches = ["calm", "a-follower-with-an-empty-log-never-wins-an-election"].map(|name| {
             let text = format!(r#"{{"name": "{name}", "claim": "Something."}}"#);
-            let scenario = seaworthy_sim::scenario::parse("x.json", &text).unwrap();
+            let scenario = crate::scenario::parse("x.json", &text).unwrap();
             Batch { source: Source::fixed(name, scenario), seeds: (0..100).into() }
         });
         let mut summary = Summary::new(&batches);
@@ -391,7 +391,7 @@ pub(super) mod tests {
     }
 
     fn batches() -> [Batch; 1] {
-        let scenario = seaworthy_sim::scenario::parse("x.json", r#"{"name": "x", "claim": "Something."}"#);
+        let scenario = crate::scenario::parse("x.json", r#"{"name": "x", "claim": "Something."}"#);
         let source = Source::fixed("x.json", scenario.unwrap());
         [Batch { source, seeds: (0..2_000).into() }]
     }
@@ -449,7 +449,7 @@ pub(super) mod tests {
             untested faults: clock_jump (enabled in 1,234 runs),
                              wipe (enabled in 1,234 runs)
         "#);
-        let kinds = seaworthy_sim::fault::FAULT_KINDS.iter().copied();
+        let kinds = crate::fault::FAULT_KINDS.iter().copied();
         let all = RunReport { enabled_faults: kinds.collect(), ..one };
         summary.count(0, 0, &Outcome::Finished(all));
         assert!(text(&summary).lines().all(|line| line.chars().count() <= 80), "{}", text(&summary));

@@ -3,12 +3,12 @@
 use super::Output;
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::failure::ProcessedOutcome;
-use seaworthy_sim::artifact::TraceRecord;
-use seaworthy_sim::injected_bug_search::detection_study::Study;
-use seaworthy_sim::injected_bug_search::results::BugsReport;
-use seaworthy_sim::report::{RunRecord, SCHEMA_VERSION};
-use seaworthy_sim::sweep::{Failure, Outcome, Summary};
-use seaworthy_sim::trace::TraceLine;
+use crate::artifact::TraceRecord;
+use crate::injected_bug_search::detection_study::Study;
+use crate::injected_bug_search::results::BugsReport;
+use crate::report::{RunRecord, SCHEMA_VERSION};
+use crate::sweep::{Failure, Outcome, Summary};
+use crate::trace::TraceLine;
 use serde::Serialize;
 use std::io;
 use std::time::Duration;

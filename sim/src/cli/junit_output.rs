@@ -4,7 +4,7 @@
 //! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds.
 
 use super::{Output, human_output};
-use seaworthy_sim::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
+use crate::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use std::fmt::{self, Write};
 use std::io;
 
@@ -150,8 +150,8 @@ impl fmt::Display for Xml<'_> {
 mod tests {
     use super::super::output::tests::printed;
     use super::*;
-    use seaworthy_sim::scenario::parse;
-    use seaworthy_sim::sweep::{Batch, Outcome, Panic, Source};
+    use crate::scenario::parse;
+    use crate::sweep::{Batch, Outcome, Panic, Source};
 
     #[test]
     fn any_text_is_escaped_for_xml_1_0() {
@@ -175,13 +175,9 @@ mod tests {
                 2_007 => {
                     Outcome::Panicked(Panic { message: "\u{1b}<&>".into(), location: "a.rs:1:2".into() })
                 }
-                2_008 => {
-                    Outcome::Finished(human_output::tests::report(seaworthy_sim::report::Verdict::Violation))
-                }
-                2_009 => {
-                    Outcome::Finished(human_output::tests::report(seaworthy_sim::report::Verdict::Cutoff))
-                }
-                _ => Outcome::Finished(human_output::tests::report(seaworthy_sim::report::Verdict::Ok)),
+                2_008 => Outcome::Finished(human_output::tests::report(crate::report::Verdict::Violation)),
+                2_009 => Outcome::Finished(human_output::tests::report(crate::report::Verdict::Cutoff)),
+                _ => Outcome::Finished(human_output::tests::report(crate::report::Verdict::Ok)),
             };
             let failure = summary.count(usize::from(seed >= 2_000), seed % 2_000, &outcome);
             summary.failures.extend(failure);

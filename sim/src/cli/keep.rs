@@ -4,12 +4,13 @@ use super::arguments::KeepArguments;
 use super::output::{GOOD, UNSURE};
 use super::shrink::{FailedRun, find_failure, shrink_failure};
 use super::{Error, Exit, Output, interrupt};
-use seaworthy_sim::artifact::shell_quoted;
-use seaworthy_sim::report::Verdict;
-use seaworthy_sim::run::run;
-use seaworthy_sim::scenario::{Scenario, name_for, schema_for};
-use seaworthy_sim::shrink::ShrinkError;
-use seaworthy_sim::sweep::catch_panic;
+use crate::artifact::shell_quoted;
+use crate::program::program;
+use crate::report::Verdict;
+use crate::run::Simulator;
+use crate::scenario::{Scenario, name_for, schema_for};
+use crate::shrink::ShrinkError;
+use crate::sweep::catch_panic;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -19,38 +20,50 @@ use std::sync::atomic::Ordering;
 const FOLDER: &str = "scenarios/regressions";
 
 /// Shrinks a failure, and writes it as a scenario that must hold.
-pub(super) fn keep(arguments: &KeepArguments, output: &mut Output) -> Result<Exit, Error> {
-    let failure = find_failure("keep", &arguments.failure)?;
-    let scenario = match regression(&failure, arguments)? {
+pub(super) fn keep(
+    simulator: &Simulator,
+    arguments: &KeepArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let failure = find_failure(simulator, "keep", &arguments.failure)?;
+    let scenario = match regression(simulator, &failure, arguments)? {
         Some(scenario) => scenario,
         None => return Ok(Exit::Interrupted),
     };
     let path = create(arguments.output.as_deref(), scenario)?;
+    let system = if simulator.system().is_built_in() { "Raft" } else { "YourSystem" };
     let file = shell_quoted(&path.to_string_lossy());
     output.line(format_args!("{GOOD}kept{GOOD:#} as {file}: it fails until the bug is fixed"))?;
-    output.line(format_args!("Run:     seaworthy sweep {file}"))?;
-    output.line(format_args!("Test:    Sweep::of_file({:?})?.assert_holds()", path.to_string_lossy()))?;
+    output.line(format_args!("Run:     {} sweep {file}", program()))?;
+    output.line(format_args!(
+        "Test:    Sweep::<{system}>::file({:?}).assert_holds()",
+        path.to_string_lossy()
+    ))?;
     output.flush()?;
     Ok(Exit::Ok)
 }
 
 /// The smallest scenario with this failure; `None` if the user has interrupted the search. What cannot be shrunk, a missed
 /// expectation or a panic, is kept as it is.
-fn regression(failure: &FailedRun, arguments: &KeepArguments) -> Result<Option<Scenario>, Error> {
+fn regression(
+    simulator: &Simulator,
+    failure: &FailedRun,
+    arguments: &KeepArguments,
+) -> Result<Option<Scenario>, Error> {
     let FailedRun { scenario, seed } = failure;
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
     let interrupted = interrupt::watch();
-    match shrink_failure(failure, &arguments.limits, interrupted) {
+    match shrink_failure(simulator, failure, &arguments.limits, interrupted) {
         Ok(shrunk) => {
             if !shrunk.scenario.injected.is_empty() {
                 anstream::eprintln!(
                     "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, and fails as long as it does: see `injected`"
                 );
             }
-            Ok(Some(shrunk.regression()))
+            Ok(Some(shrunk.regression(simulator)))
         }
         Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
-        Err(ShrinkError::Holds { .. }) => match catch_panic(|| run(scenario, *seed)) {
+        Err(ShrinkError::Holds { .. }) => match catch_panic(|| simulator.run(scenario, *seed)) {
             Ok(report) if report.verdict == Verdict::Expectation => Ok(Some(whole())),
             _ => {
                 Err(Error::Input(format!("there is nothing to keep: the run with seed {seed} does not fail")))

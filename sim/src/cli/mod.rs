@@ -9,6 +9,8 @@ mod arguments;
 mod bugs;
 mod parallel_bug_searches;
 mod bugs_shrink;
+mod bugs_of_other_systems;
+mod new_system_crate;
 mod check;
 mod check_arguments;
 mod check_output;
@@ -32,12 +34,15 @@ mod shrink;
 mod bugs_detection_study;
 mod sweep;
 
+use crate::artifact::{ArtifactError, shell_quoted};
+use crate::program::{program, set_program};
+use crate::run::Simulator;
+use crate::sweep::{Source, SourceError};
+use crate::system::{Simulated, System};
 use arguments::{Arguments, Command};
-use clap::Parser;
+use clap::{CommandFactory, FromArgMatches};
 use exit_code::Exit;
 use output::Output;
-use seaworthy_sim::artifact::{ArtifactError, shell_quoted};
-use seaworthy_sim::sweep::{Source, SourceError};
 use std::io;
 use std::num::NonZeroUsize;
 use std::process::ExitCode;
@@ -65,46 +70,76 @@ fn threads(jobs: Option<NonZeroUsize>) -> NonZeroUsize {
     jobs.or_else(|| available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
 }
 
-/// Parses the arguments, runs the command, and returns its exit code.
-pub(crate) fn main() -> ExitCode {
-    let exit = match Arguments::try_parse() {
-        Ok(arguments) => dispatch(arguments.command).unwrap_or_else(|error| report_error(&error)),
-        Err(error) => {
-            // If the reader has closed the pipe, the help cannot be printed; that is no failure.
-            let _ = error.print();
-            if error.use_stderr() { Exit::BadInput } else { Exit::Ok }
-        }
-    };
-    exit.into()
+/// The whole command line for the system `S`: `run`, `sweep`, `replay`, `shrink`, `keep` and the rest. With properties of
+/// your own, use [`System::main`].
+pub fn main<S: Simulated>() -> ExitCode {
+    System::<S>::new().main()
 }
 
-fn dispatch(command: Command) -> Result<Exit, Error> {
+impl<S: Simulated> System<S> {
+    /// The whole command line for this system.
+    pub fn main(self) -> ExitCode {
+        self.simulator().main()
+    }
+}
+
+impl Simulator {
+    /// Parses the arguments of the process, runs the command, and returns its exit code.
+    pub fn main(&self) -> ExitCode {
+        // The program of a user is rarely installed, so that suggested commands need its path.
+        let is_own = !self.system().is_built_in() || !self.system().properties.is_empty();
+        let path = std::env::args_os().next().filter(|_| is_own);
+        set_program(path.map_or_else(|| "seaworthy".into(), |path| shell_quoted(&path.to_string_lossy())));
+        let matches = with_program_name(Arguments::command()).try_get_matches();
+        let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
+            Ok(arguments) => dispatch(self, arguments.command).unwrap_or_else(|error| report_error(&error)),
+            Err(error) => {
+                // If the reader has closed the pipe, the help cannot be printed; that is no failure.
+                let _ = error.print();
+                if error.use_stderr() { Exit::BadInput } else { Exit::Ok }
+            }
+        };
+        exit.into()
+    }
+}
+
+/// Puts the name of this program into the examples of the help.
+fn with_program_name(mut command: clap::Command) -> clap::Command {
+    if let Some(help) = command.get_after_help().map(ToString::to_string) {
+        command = command.after_help(help.replace("seaworthy ", &format!("{} ", program())));
+    }
+    command.mut_subcommands(with_program_name)
+}
+
+fn dispatch(simulator: &Simulator, command: Command) -> Result<Exit, Error> {
     let mut output = Output::stdout();
     match command {
-        Command::Run(arguments) => run::run(&arguments, &mut output),
-        Command::Sweep(arguments) => sweep::sweep(&arguments, &mut output),
-        Command::Bugs(arguments) => bugs::bugs(&arguments, &mut output),
-        Command::Replay(arguments) => replay::replay(&arguments, &mut output),
-        Command::Shrink(arguments) => shrink::shrink(&arguments, &mut output),
-        Command::Keep(arguments) => keep::keep(&arguments, &mut output),
+        Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
+        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
+        Command::Bugs(arguments) if simulator.system().is_built_in() => bugs::bugs(&arguments, &mut output),
+        Command::Bugs(arguments) => bugs_of_other_systems::bugs(simulator, &arguments, &mut output),
+        Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
+        Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
+        Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         Command::Check(arguments) => check::check(&arguments, &mut output),
         Command::Schema => file_generators::schema(&mut output),
-        Command::New(arguments) => file_generators::new(&arguments, &mut output),
+        Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
+        Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => file_generators::completions(&arguments, &mut output),
     }
 }
 
 /// The scenario that `argument` names. Prints the warnings about its file.
-fn find_source(argument: &str) -> Result<Source, SourceError> {
-    Source::find(argument).inspect(print_warnings)
+fn find_source(simulator: &Simulator, argument: &str) -> Result<Source, SourceError> {
+    Source::find(argument, simulator.system()).inspect(print_warnings)
 }
 
 /// The error for `target`, which is no saved failure and has no seed. If it names no scenario either, that is the error.
-fn no_failure(command: &str, target: &str) -> Error {
-    if let Err(error) = Source::find(target) {
+fn no_failure(simulator: &Simulator, command: &str, target: &str) -> Error {
+    if let Err(error) = Source::find(target, simulator.system()) {
         return error.into();
     }
-    let right = format!("seaworthy {command} {} --seed N", shell_quoted(target));
+    let right = format!("{} {command} {} --seed N", program(), shell_quoted(target));
     Error::Input(format!("{target:?} is not a saved failure; a scenario needs a seed: {right}"))
 }
 

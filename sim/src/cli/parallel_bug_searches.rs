@@ -1,8 +1,8 @@
 //! Runs several searches for injected bugs in parallel.
 
 use super::progress::Progress;
-use seaworthy_sim::injected_bug_search::BugSearch;
-use seaworthy_sim::sweep::run_parallel_ordered;
+use crate::injected_bug_search::BugSearch;
+use crate::sweep::run_parallel_ordered;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;

@@ -4,38 +4,48 @@ use super::arguments::{Format, ReplayArguments};
 use super::output::{BAD, GOOD, UNSURE};
 use super::run::{print_trace, write_page};
 use super::{Error, Exit, Output, failure, find_source, fuzz_input, human_output, no_failure};
-use seaworthy_sim::artifact::{ReplayOutcome, compare, find_artifact, read};
-use seaworthy_sim::report::{RunRecord, RunReport, Verdict, property_name};
-use seaworthy_sim::run::run_recorded;
-use seaworthy_sim::sweep::{Source, catch_panic};
+use crate::artifact::{ReplayOutcome, compare, find_artifact, read};
+use crate::report::{RunRecord, RunReport, Verdict, property_name};
+use crate::run::Simulator;
+use crate::sweep::{Source, catch_panic};
 use std::path::Path;
 
 /// Runs a saved failure, a scenario with a seed, or the input of a fuzz target.
-pub(super) fn replay(arguments: &ReplayArguments, output: &mut Output) -> Result<Exit, Error> {
+pub(super) fn replay(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
     let exit = match (&arguments.fuzz_input, &arguments.target) {
-        (Some(path), _) => fuzz_input::replay(arguments, path, output)?,
-        (None, Some(target)) => replay_target(arguments, target, output)?,
+        (Some(path), _) => fuzz_input::replay(simulator, arguments, path, output)?,
+        (None, Some(target)) => replay_target(simulator, arguments, target, output)?,
         (None, None) => unreachable!("clap requires one of them"),
     };
     output.flush()?;
     Ok(exit)
 }
 
-fn replay_target(arguments: &ReplayArguments, target: &str, output: &mut Output) -> Result<Exit, Error> {
+fn replay_target(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    target: &str,
+    output: &mut Output,
+) -> Result<Exit, Error> {
     match (arguments.seed, find_artifact(Path::new(target))) {
-        (Some(seed), _) => by_seed(arguments, &find_source(target)?, seed, output),
-        (None, Some(dir)) => by_artifact(arguments, &dir, output),
-        (None, None) => Err(no_failure("replay", target)),
+        (Some(seed), _) => by_seed(simulator, arguments, &find_source(simulator, target)?, seed, output),
+        (None, Some(dir)) => by_artifact(simulator, arguments, &dir, output),
+        (None, None) => Err(no_failure(simulator, "replay", target)),
     }
 }
 
 fn by_seed(
+    simulator: &Simulator,
     arguments: &ReplayArguments,
     source: &Source,
     seed: u64,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let (report, recording) = match catch_panic(|| run_recorded(&source.scenario(seed), seed)) {
+    let (report, recording) = match catch_panic(|| simulator.run_recorded(&source.scenario(seed), seed)) {
         Ok(run) => run,
         Err(panic) => {
             failure::panicked(output, source, seed, &panic)?;
@@ -53,14 +63,18 @@ fn by_seed(
     Ok(report.verdict.into())
 }
 
-fn by_artifact(arguments: &ReplayArguments, dir: &Path, output: &mut Output) -> Result<Exit, Error> {
-    let artifact = read(dir)?;
-    artifact.check_system()?;
+fn by_artifact(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    dir: &Path,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let artifact = read(dir, simulator.system())?;
     if let Some(warning) = artifact.warning() {
         anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
     }
     let seed = artifact.result.run.seed;
-    let (report, recording) = match catch_panic(|| run_recorded(&artifact.scenario, seed)) {
+    let (report, recording) = match catch_panic(|| simulator.run_recorded(&artifact.scenario, seed)) {
         Ok(run) => run,
         Err(panic) => {
             let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
@@ -81,7 +95,8 @@ fn by_artifact(arguments: &ReplayArguments, dir: &Path, output: &mut Output) -> 
     }
     output.line(replay_summary(&artifact.result.run, comparison.outcome, &report))?;
     write_page(&arguments.trace, &artifact.scenario, &report, &recording)?;
-    Ok(if comparison.outcome == ReplayOutcome::NotJudged { Exit::Undecided } else { report.verdict.into() })
+    let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);
+    Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
 }
 
 /// How the run compares with the saved one, as one line.
@@ -105,6 +120,9 @@ fn replay_summary(saved: &RunRecord, outcome: ReplayOutcome, report: &RunReport)
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
         ReplayOutcome::Fixed => format!("{GOOD}fixed{GOOD:#}: no {what} any more; the saved one is {before}"),
+        ReplayOutcome::NotRepeated => format!(
+            "{UNSURE}not this time{UNSURE:#}: {before} does not show in every run: sweep to see whether it is fixed"
+        ),
         ReplayOutcome::NotJudged => format!(
             "{UNSURE}not judged{UNSURE:#}: it is the same run, but {before} is not checked here: run the test that saved it \
              again, with SEAWORTHY_SEED={}",

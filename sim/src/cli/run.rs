@@ -6,19 +6,23 @@ use super::{
     Error, Exit, Output, failure, find_source, github_output, human_output, interrupt, json_output,
     junit_output,
 };
-use seaworthy_sim::report::RunReport;
-use seaworthy_sim::run::run as simulate;
-use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::sweep::{Batch, Outcome, Seeds, Source, Summary, run_seed};
-use seaworthy_sim::time::Time;
-use seaworthy_sim::trace::{Recording, TraceLine};
-use seaworthy_sim::viewer;
+use crate::report::RunReport;
+use crate::run::Simulator;
+use crate::scenario::Scenario;
+use crate::sweep::{Batch, Outcome, Seeds, Source, Summary, run_seed};
+use crate::time::Time;
+use crate::trace::{Recording, TraceLine};
+use crate::viewer;
 use std::fs;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 /// Runs each scenario once. All scenarios are read first, so that a mistake in the last one is reported at once.
-pub(super) fn run(arguments: &RunArguments, output: &mut Output) -> Result<Exit, Error> {
+pub(super) fn run(
+    simulator: &Simulator,
+    arguments: &RunArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
     let format = arguments.outcome.format;
     if arguments.trace.trace && matches!(format, Format::Junit | Format::Github) {
         return Err(Error::Input("--trace needs --format human, json or jsonl".to_owned()));
@@ -27,7 +31,7 @@ pub(super) fn run(arguments: &RunArguments, output: &mut Output) -> Result<Exit,
         return Err(Error::Input("--html shows a single run: name only one scenario".to_owned()));
     }
     let batch = |argument: &String| {
-        let source = find_source(argument)?;
+        let source = find_source(simulator, argument)?;
         let seeds = Seeds::only(arguments.seed.unwrap_or_else(|| source.first_seed()));
         Ok::<_, Error>(Batch { source, seeds })
     };
@@ -43,7 +47,7 @@ pub(super) fn run(arguments: &RunArguments, output: &mut Output) -> Result<Exit,
         if position > 0 && format == Format::Human {
             output.line("")?;
         }
-        run_one(arguments, position, batch, &mut summary, output)?;
+        run_one(simulator, arguments, position, batch, &mut summary, output)?;
         output.flush()?;
     }
     summary.set_wall_time(started.elapsed());
@@ -58,6 +62,7 @@ pub(super) fn run(arguments: &RunArguments, output: &mut Output) -> Result<Exit,
 
 /// Runs one scenario, counts its outcome, and prints it.
 fn run_one(
+    simulator: &Simulator,
     arguments: &RunArguments,
     position: usize,
     Batch { source, seeds }: &Batch,
@@ -66,22 +71,30 @@ fn run_one(
 ) -> Result<(), Error> {
     let (seed, format) = (seeds.at(0), arguments.outcome.format);
     let started = Instant::now();
-    let outcome = run_seed(source, seed, arguments.outcome.verify_determinism, &simulate);
+    let outcome = run_seed(source, seed, arguments.outcome.verify_determinism, &|scenario, seed| {
+        simulator.run(scenario, seed)
+    });
     let wall = started.elapsed();
     let record = arguments.trace.trace || arguments.trace.html.is_some();
-    let processed =
-        process_outcome(summary, (position, source, seed), outcome, &arguments.outcome.out, record);
+    let processed = process_outcome(
+        simulator,
+        summary,
+        (position, source, seed),
+        outcome,
+        &arguments.outcome.out,
+        record,
+    );
     if let Some(recording) = processed.recording.as_ref().filter(|_| arguments.trace.trace) {
         print_trace(&arguments.trace, format, &recording.trace, output)?;
     }
     match (format, &processed.failure) {
-        (Format::Human, _) => print_outcome(arguments, (source, seed), &processed, output)?,
+        (Format::Human, _) => print_outcome(simulator, arguments, (source, seed), &processed, output)?,
         (Format::Json | Format::Jsonl, _) => json_output::run(output, &processed, Some(wall))?,
         (Format::Github, Some(failure)) => github_output::error(output, source, failure)?,
         (Format::Github, None) | (Format::Junit, _) => {}
     }
     if format != Format::Human && processed.failure.is_some() {
-        failure::advise(&mut Output::stderr(), source, seed, &processed)?;
+        failure::advise(simulator, &mut Output::stderr(), source, seed, &processed)?;
     }
     if let (Outcome::Finished(report), Some(recording)) = (&processed.outcome, &processed.recording) {
         write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
@@ -92,6 +105,7 @@ fn run_one(
 
 /// Prints the outcome of a run as text for people.
 fn print_outcome(
+    simulator: &Simulator,
     arguments: &RunArguments,
     (source, seed): (&Source, u64),
     processed: &ProcessedOutcome,
@@ -109,7 +123,7 @@ fn print_outcome(
         }
     }
     if processed.failure.is_some() {
-        failure::advise(output, source, seed, processed)?;
+        failure::advise(simulator, output, source, seed, processed)?;
     }
     Ok(())
 }

@@ -5,10 +5,12 @@ use super::human_output::{counted, grouped};
 use super::output::{GOOD, UNSURE};
 use super::progress::Spinner;
 use super::{Error, Exit, Output, find_source, interrupt, no_failure, threads};
-use seaworthy_sim::artifact::{find_artifact, read, shell_quoted};
-use seaworthy_sim::report::property_name;
-use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
+use crate::artifact::{find_artifact, read, shell_quoted};
+use crate::program::program;
+use crate::report::property_name;
+use crate::run::Simulator;
+use crate::scenario::Scenario;
+use crate::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
 use std::fs;
 use std::path::Path;
 use std::sync::Mutex;
@@ -16,10 +18,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// Shrinks a saved failure, or the run of a scenario with a seed.
-pub(super) fn shrink(arguments: &ShrinkArguments, output: &mut Output) -> Result<Exit, Error> {
-    let failure = find_failure("shrink", &arguments.failure)?;
+pub(super) fn shrink(
+    simulator: &Simulator,
+    arguments: &ShrinkArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let failure = find_failure(simulator, "shrink", &arguments.failure)?;
     let interrupted = interrupt::watch();
-    let shrunk = match shrink_failure(&failure, &arguments.limits, interrupted) {
+    let shrunk = match shrink_failure(simulator, &failure, &arguments.limits, interrupted) {
         Ok(shrunk) => shrunk,
         Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(Exit::Interrupted),
         Err(error) => return Err(Error::Input(error.to_string())),
@@ -31,6 +37,7 @@ pub(super) fn shrink(arguments: &ShrinkArguments, output: &mut Output) -> Result
 
 /// Looks for a smaller scenario, and shows the progress.
 pub(super) fn shrink_failure(
+    simulator: &Simulator,
     failure: &FailedRun,
     limits: &ShrinkLimits,
     interrupted: &AtomicBool,
@@ -39,6 +46,7 @@ pub(super) fn shrink_failure(
     let budget = Duration::from(limits.budget);
     let spinner = Mutex::new(Spinner::new());
     let options = Options {
+        simulator,
         jobs: threads(limits.jobs),
         candidates: limits.candidates.get(),
         stop: &|| interrupted.load(Ordering::Relaxed) || budget <= started.elapsed(),
@@ -56,19 +64,24 @@ pub(super) struct FailedRun {
 }
 
 /// The run that the arguments of `command` name.
-pub(super) fn find_failure(command: &str, arguments: &FailureArguments) -> Result<FailedRun, Error> {
+pub(super) fn find_failure(
+    simulator: &Simulator,
+    command: &str,
+    arguments: &FailureArguments,
+) -> Result<FailedRun, Error> {
     let target = &arguments.target;
     match (arguments.seed, find_artifact(Path::new(target))) {
-        (Some(seed), _) => Ok(FailedRun { scenario: find_source(target)?.scenario(seed).into_owned(), seed }),
+        (Some(seed), _) => {
+            Ok(FailedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })
+        }
         (None, Some(dir)) => {
-            let artifact = read(&dir)?;
-            artifact.check_system()?;
+            let artifact = read(&dir, simulator.system())?;
             if let Some(warning) = artifact.warning() {
                 anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
             }
             Ok(FailedRun { scenario: artifact.scenario, seed: artifact.result.run.seed })
         }
-        (None, None) => Err(no_failure(command, target)),
+        (None, None) => Err(no_failure(simulator, command, target)),
     }
 }
 
@@ -93,9 +106,10 @@ fn write(arguments: &ShrinkArguments, shrunk: &ShrunkScenario, output: &mut Outp
             fs::write(path, text)
                 .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
             let file = shell_quoted(&path.to_string_lossy());
-            output.line(format_args!("Replay:  seaworthy replay {file} --seed {seed}"))?;
-            output.line(format_args!("View:    seaworthy replay {file} --seed {seed} --html run.html"))?;
-            output.line(format_args!("Keep:    seaworthy keep {file} --seed {seed}"))?;
+            output.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
+            output
+                .line(format_args!("View:    {} replay {file} --seed {seed} --html run.html", program()))?;
+            output.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
         }
     }
     Ok(())

@@ -8,12 +8,12 @@ use super::{
     Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
     print_warnings, sweep_coverage, threads,
 };
-use seaworthy_sim::protocol_coverage::Coverage;
-use seaworthy_sim::report::headline;
-use seaworthy_sim::run::{run as simulate, run_recorded};
-use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::swarm::random_message_order;
-use seaworthy_sim::sweep::{
+use crate::protocol_coverage::Coverage;
+use crate::report::headline;
+use crate::run::Simulator;
+use crate::scenario::Scenario;
+use crate::swarm::random_message_order;
+use crate::sweep::{
     Batch, Options, Outcome, Runner, Source, Summary, bundled_sources, find_sources, runs, sweep as run_all,
 };
 use std::io;
@@ -29,8 +29,12 @@ const NAMED_SEEDS: Range<u64> = 0..100;
 const SWARM_SEEDS: Range<u64> = 0..2000;
 
 /// Runs all seeds of all scenarios, and prints a table and a verdict.
-pub(super) fn sweep(arguments: &SweepArguments, output: &mut Output) -> Result<Exit, Error> {
-    let batches = batches(arguments)?;
+pub(super) fn sweep(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let batches = batches(simulator, arguments)?;
     let total = runs(&batches);
     if total == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
@@ -46,17 +50,25 @@ pub(super) fn sweep(arguments: &SweepArguments, output: &mut Output) -> Result<E
     let mut summary = Summary::new(&batches);
     summary.shard = arguments.shard;
     let progress = Progress::new(total, "runs");
-    let mut reporter =
-        SweepReporter { arguments, batches: &batches, output, summary, progress, failed: Vec::new() };
+    let mut reporter = SweepReporter {
+        simulator,
+        arguments,
+        batches: &batches,
+        output,
+        summary,
+        progress,
+        failed: Vec::new(),
+    };
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
-        let (report, recording) = run_recorded(scenario, seed);
+        let (report, recording) = simulator.run_recorded(scenario, seed);
         let coverage = Coverage::of(&report, &recording);
         covered.lock().expect("nothing panics while it holds the lock").add(coverage);
         report
     };
-    let runner: Runner<'_> = if arguments.coverage { &covering } else { &simulate };
+    let runner: Runner<'_> =
+        if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
     run_all(&batches, options, runner, &mut |position, seed, outcome| {
         reporter.log(position, seed, outcome).unwrap_or_else(|error| {
             written = Err(error);
@@ -70,7 +82,7 @@ pub(super) fn sweep(arguments: &SweepArguments, output: &mut Output) -> Result<E
     let covered = covered.into_inner().expect("nothing panics while it holds the lock");
     summary.coverage = arguments.coverage.then_some(covered);
     match arguments.outcome.format {
-        Format::Human => print(&summary, &batches, &failed, output)?,
+        Format::Human => print(simulator, &summary, &batches, &failed, output)?,
         Format::Json | Format::Jsonl => json_output::sweep(output, &summary)?,
         Format::Junit => junit_output::write(output, &summary)?,
         Format::Github => github_output::verdict(output, &summary)?,
@@ -80,12 +92,12 @@ pub(super) fn sweep(arguments: &SweepArguments, output: &mut Output) -> Result<E
 }
 
 /// The scenarios and seeds to run. All scenarios are read here, so that a mistake is reported before the first run.
-fn batches(arguments: &SweepArguments) -> Result<Vec<Batch>, Error> {
+fn batches(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<Batch>, Error> {
     let by_default = arguments.scenarios.is_empty();
     let (sources, seeds) = if by_default {
-        (bundled_sources()?, BUNDLED_SEEDS)
+        (bundled_sources(simulator.system())?, BUNDLED_SEEDS)
     } else {
-        let found = arguments.scenarios.iter().map(|argument| find_sources(argument));
+        let found = arguments.scenarios.iter().map(|argument| find_sources(argument, simulator.system()));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
     };
     let seeds = arguments.seeds.clone().unwrap_or(seeds);
@@ -93,9 +105,13 @@ fn batches(arguments: &SweepArguments) -> Result<Vec<Batch>, Error> {
     let mut batches: Vec<Batch> = sources.into_iter().inspect(print_warnings).map(batch).collect();
     let swarm = (by_default && !arguments.no_swarm).then_some(SWARM_SEEDS);
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
-        batches.push(Batch::new(Source::SWARM, &seeds, arguments.shard));
+        batches.push(Batch::new(Source::SWARM.for_system(simulator.system()), &seeds, arguments.shard));
         let seeds = random_message_order::seeds(&seeds);
-        batches.push(Batch::new(Source::MESSAGE_ORDERS, &seeds, arguments.shard));
+        batches.push(Batch::new(
+            Source::MESSAGE_ORDERS.for_system(simulator.system()),
+            &seeds,
+            arguments.shard,
+        ));
     }
     batches.retain(|batch| !batch.seeds.is_empty());
     Ok(batches)
@@ -103,6 +119,7 @@ fn batches(arguments: &SweepArguments) -> Result<Vec<Batch>, Error> {
 
 /// Counts and reports the outcomes of a sweep.
 struct SweepReporter<'a> {
+    simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
     output: &'a mut Output,
@@ -123,7 +140,8 @@ impl SweepReporter<'_> {
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
         let out = &self.arguments.outcome.out;
-        let mut processed = process_outcome(&mut self.summary, (position, source, seed), outcome, out, false);
+        let mut processed =
+            process_outcome(self.simulator, &mut self.summary, (position, source, seed), outcome, out, false);
         match (self.arguments.outcome.format, &processed.failure) {
             (Format::Jsonl, _) => json_output::run(self.output, &processed, None)?,
             (Format::Github, Some(failure)) => github_output::error(self.output, source, failure)?,
@@ -160,7 +178,13 @@ fn announcement(source: &Source, seed: u64, outcome: &Outcome) -> String {
 }
 
 /// Prints the failures, the table, and the verdict last.
-fn print(summary: &Summary, batches: &[Batch], failed: &[FailedRun], output: &mut Output) -> io::Result<()> {
+fn print(
+    simulator: &Simulator,
+    summary: &Summary,
+    batches: &[Batch],
+    failed: &[FailedRun],
+    output: &mut Output,
+) -> io::Result<()> {
     for FailedRun { position, seed, processed } in failed {
         if let Outcome::Finished(report) = &processed.outcome {
             human_output::verdict_and_identity(output, report)?;
@@ -168,7 +192,7 @@ fn print(summary: &Summary, batches: &[Batch], failed: &[FailedRun], output: &mu
                 failure::print_explanation(output, report, recording)?;
             }
         }
-        failure::advise(output, &batches[*position].source, *seed, processed)?;
+        failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;
         output.line("")?;
     }
     output.line(human_output::table(summary))?;

@@ -2,10 +2,10 @@
 
 use super::human_output::{grouped, list};
 use super::output::{FAINT, Output, UNSURE};
+use crate::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use seaworthy_core::role::Role;
-use seaworthy_sim::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use std::io;
 
 /// Prints what the runs covered, and which kinds of message never arrived at which role.

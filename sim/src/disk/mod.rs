@@ -152,12 +152,18 @@ impl<R: Replica> Disk<R> {
         self.synced
     }
 
+    /// The last write that was queued.
+    pub fn written(&self) -> WriteSeq {
+        self.written
+    }
+
     /// Queues a write.
     ///
     /// # Panics
-    /// If sequence numbers do not increase.
+    /// If sequence numbers do not increase, except within one atomic write to a disk of whole records.
     pub fn write(&mut self, seq: WriteSeq, write: R::Write) {
-        assert!(self.written < seq, "write {seq} comes after write {}", self.written);
+        let is_part = self.written == seq && self.syncing < self.pending.len() && self.storage.is_none();
+        assert!(self.written < seq || is_part, "write {seq} comes after write {}", self.written);
         self.written = seq;
         if let Some(storage) = &mut self.storage {
             storage.append(write.clone());
@@ -222,7 +228,9 @@ impl<R: Replica> Disk<R> {
         let (seq, write) = self.pending.pop_front().expect("the caller knows the number of pending writes");
         let shown = show(&write);
         R::persist(&mut self.durable, write);
-        self.synced = seq;
+        if self.pending.front().is_none_or(|(next, _)| *next != seq) {
+            self.synced = seq;
+        }
         shown
     }
 
@@ -231,7 +239,13 @@ impl<R: Replica> Disk<R> {
     pub fn draw_surviving_writes(&self, random: &mut Randomness, stream: Stream) -> usize {
         match self.storage {
             Some(_) => 0,
-            None => random.below(stream, self.pending.len() as u64 + 1) as usize,
+            None => {
+                let count = random.below(stream, self.pending.len() as u64 + 1) as usize;
+                // The records of an atomic write are lost together.
+                self.pending
+                    .get(count)
+                    .map_or(count, |(lost, _)| self.pending.partition_point(|(seq, _)| seq < lost))
+            }
         }
     }
 
@@ -278,7 +292,7 @@ impl<R: Replica> Disk<R> {
 
     /// Deletes all data. The disk is blank afterwards.
     pub fn wipe(&mut self) {
-        self.durable = R::durable(None);
+        self.durable = R::DurableState::default();
         self.storage = self.settings.storage(&self.durable);
     }
 

@@ -19,6 +19,9 @@ use std::collections::BTreeMap;
 
 /// The definition of `property` as a sentence, with its source.
 pub fn statement(property: Property) -> String {
+    if let Property::Custom(name) = property {
+        return format!("Custom property: {}.", name.0);
+    }
     let schema = Property::json_schema(&mut schemars::SchemaGenerator::default()).to_value();
     let name = crate::report::property_name(property);
     let variants = schema["oneOf"].as_array().expect("there are several properties");
@@ -40,6 +43,10 @@ pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
 
 /// The events that led to the violation of a run, or to its end if there is no violation, in at most `limit` lines.
 pub fn explanation_lines(report: &RunReport, recording: &Recording, limit: usize) -> Vec<TraceLine> {
+    // The cluster has no part in these.
+    if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding)) {
+        return Vec::new();
+    }
     let past = CausalPast::of(report.violation.as_ref(), &recording.trace);
     let detail = report.violation.as_ref().map_or("", |found| &found.detail);
     let mut explanation =
@@ -178,6 +185,11 @@ impl Explanation<'_> {
     fn line(&mut self, line: &TraceLine) {
         let importance = match line.record {
             None => Some(true),
+            // The meaning of such a message is not known. One that repeats a recent one is probably a heartbeat.
+            Some(Record::Delivered { message: MessageFacts { kind: MessageKind::Other(_), .. } }) => {
+                let mut recent = self.lines.iter().rev().take(EXPLANATION_LINES);
+                recent.all(|(_, other)| other.text != line.text).then_some(true)
+            }
             Some(record) => self.importance(&record),
         };
         self.lines.extend(importance.map(|important| (important, line.clone())));
@@ -264,7 +276,8 @@ impl Explanation<'_> {
             | MessageKind::SnapshotReply
             | MessageKind::TimeoutNow
             | MessageKind::ReadIndex
-            | MessageKind::ReadIndexReply => true,
+            | MessageKind::ReadIndexReply
+            | MessageKind::Other(_) => true,
         }
     }
 

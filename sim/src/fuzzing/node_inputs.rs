@@ -2,7 +2,6 @@
 
 use super::arbitrary_event::read;
 use seaworthy_core::injected_bug::{Bugs, NoBugs};
-use seaworthy_core::kv::Store;
 
 /// Applies arbitrary messages and other inputs to one server. It must not panic, its invariants must hold after each
 /// step, its term, vote and indexes must not go back, and no message may leave before the state that it reports is

@@ -4,7 +4,6 @@ use super::arbitrary_event::{Event, read};
 use super::node_under_test::Server;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::injected_bug::{Bugs, NoBugs};
-use seaworthy_core::kv::Store;
 use seaworthy_core::message::Body;
 use seaworthy_core::raft::Input;
 use std::time::Duration;

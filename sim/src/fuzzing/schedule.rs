@@ -2,7 +2,6 @@
 //! random numbers.
 
 use super::state_coverage::abstract_state_hash;
-use crate::raft_replica::RaftReplica;
 use crate::randomness::Randomness;
 use crate::replica::MessageKind;
 use crate::report::{RunReport, Verdict};
@@ -11,9 +10,11 @@ use crate::scenario::model::{
     TimelineEvent, Verdict as MessageVerdict, Workload,
 };
 use crate::scenario::scalar::{Ppm, Target};
+use crate::system::{Simulated, System};
 use crate::time::Span;
 use crate::world::{Options, World};
 use arbitrary::{Arbitrary, Unstructured};
+use seaworthy_core::Raft;
 use std::collections::BTreeMap;
 
 /// Step limit of a run. Most bugs show early, and without a limit the fuzzer prefers runs with many messages, which are
@@ -29,7 +30,7 @@ const MOST_STEPS_OF_LONG: u64 = 1_000;
 /// # Panics
 /// If a property is violated.
 pub fn schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
-    assert_holds(bytes, MOST_STEPS, reached)
+    assert_holds(&System::<Raft>::new(), read(bytes), MOST_STEPS, reached)
 }
 
 /// The same with a higher step limit.
@@ -37,14 +38,33 @@ pub fn schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
 /// # Panics
 /// If a property is violated.
 pub fn long_schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
-    assert_holds(bytes, MOST_STEPS_OF_LONG, reached)
+    assert_holds(&System::<Raft>::new(), read(bytes), MOST_STEPS_OF_LONG, reached)
 }
 
-fn assert_holds(bytes: &[u8], max_steps: u64, reached: &mut dyn FnMut(u64)) -> RunReport {
-    let (scenario, randomness) = read(bytes);
+impl<S: Simulated> System<S> {
+    /// The body of a fuzz target: the bytes choose faults, the order of messages and the commands of a short run.
+    /// `replay --fuzz-input` explains an input that fails.
+    ///
+    /// # Panics
+    /// If a property is violated.
+    pub fn fuzz(&self, bytes: &[u8]) {
+        let (scenario, randomness) = read(bytes);
+        if let Some(scenario) = self.description().adapt(scenario, 0) {
+            assert_holds(self, (scenario, randomness), MOST_STEPS_OF_LONG, &mut |_| {});
+        }
+    }
+}
+
+fn assert_holds<S: Simulated>(
+    system: &System<S>,
+    (scenario, randomness): (Scenario, &[u8]),
+    max_steps: u64,
+    reached: &mut dyn FnMut(u64),
+) -> RunReport {
     let options = Options { record: false, check: true, max_steps };
     let mut random = Randomness::from_bytes(randomness);
-    let mut world = World::<RaftReplica>::new(&scenario, &mut random, options);
+    let mut world =
+        World::<S::Replica>::with_specification(&system.specification, &scenario, &mut random, options);
     let (mut steps, mut before) = (world.steps(), None);
     let stop = loop {
         if let Err(stop) = world.step() {

@@ -127,7 +127,7 @@ impl BugStudy {
 impl VisibilityResult {
     fn new(visibility: Visibility, successful: &SuccessfulSearches<'_>) -> Self {
         let mut found_by = successful.properties();
-        found_by.sort_by_key(|property| *property as usize);
+        found_by.sort();
         Self {
             visibility,
             found: successful.len(),

@@ -11,10 +11,12 @@ use crate::raft_replica::RaftReplica;
 use crate::randomness::Randomness;
 use crate::report::{FoundViolation, RunReport};
 use crate::scenario::Scenario;
+use crate::scenario::SystemDescription;
 use crate::swarm::random_message_order;
 use crate::sweep::{Panic, Source, SourceError, catch_panic};
 use crate::world::{Options, World};
 use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::kv::Store;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -98,7 +100,7 @@ impl BugSearch {
     /// # Errors
     /// If there is no such scenario.
     pub fn in_scenario(bug: &'static InjectedBug, name: &str) -> Result<Self, SourceError> {
-        Ok(Self { bug, scenarios: Scenarios::Fixed(Source::bundled(name)?) })
+        Ok(Self { bug, scenarios: Scenarios::Fixed(Source::bundled(name, &SystemDescription::default())?) })
     }
 
     /// The bug to search for.
@@ -248,7 +250,7 @@ pub fn run_bounded(scenario: &Scenario, seed: u64) -> RunReport {
 fn run_checked(scenario: &Scenario, seed: u64, visibility: Visibility) -> RunReport {
     let options = Options { record: false, check: true, max_steps: MAX_STEPS };
     let mut random = Randomness::seeded(seed);
-    let (report, _) = World::<RaftReplica<InjectedBugs>>::new(scenario, &mut random, options)
+    let (report, _) = World::<RaftReplica<Store, InjectedBugs>>::new(scenario, &mut random, options)
         .with_visibility(visibility)
         .run();
     RunReport { seed, ..report }

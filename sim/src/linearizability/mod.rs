@@ -15,11 +15,12 @@ mod key_specification;
 mod store_model;
 mod parse_recorded_operations;
 mod listings;
+mod application_model;
 
 #[cfg(test)]
 mod tests;
 
-use crate::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::history::{ClientId, HistoryEvent, OperationId};
 use listings::{Listing, Range};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
@@ -28,6 +29,7 @@ use seaworthy_history::report::shortened;
 use seaworthy_history::{Budget, Key, Model, Name, OnlineChecker, OnlineViolation, OpenOperation, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use application_model::ApplicationModel;
 pub use key_specification::State;
 pub use store_model::Store;
 
@@ -128,12 +130,7 @@ impl Checker {
             }
             HistoryEvent::Completed { operation, .. } if self.open_stale_reads.remove(operation) => Ok(()),
             HistoryEvent::Completed { operation, completion, .. } => {
-                let outcome = match completion {
-                    Completion::Ok(answer) => Outcome::Ok(answer.clone()),
-                    Completion::Failed => Outcome::Failed,
-                    Completion::Unknown => Outcome::Unknown,
-                };
-                self.complete(*operation, outcome)
+                self.complete(*operation, completion.clone().into())
             }
         }
     }

@@ -114,6 +114,11 @@ impl Network {
         network
     }
 
+    /// Makes all links deliver in order, whatever the scenario says.
+    pub fn order_links(&mut self) {
+        self.fifo = true;
+    }
+
     /// Decides about a message that is sent now.
     ///
     /// The random numbers are drawn even if a cut or a rule decides, so that removing one of these from a scenario does

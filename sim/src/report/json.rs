@@ -57,7 +57,7 @@ impl RunRecord {
     pub fn new(report: &RunReport, wall: Option<Duration>) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
-            system: report.system.to_owned(),
+            system: report.system.clone(),
             scenario: report.scenario.clone(),
             seed: report.seed,
             verdict: report.verdict,

@@ -55,8 +55,8 @@ impl Cutoff {
 /// The result of a run. Equal for equal binary, scenario and seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunReport {
-    /// The system under test: [`crate::replica::Replica::SYSTEM`].
-    pub system: &'static str,
+    /// The system under test, with its application unless that is the key-value store.
+    pub system: String,
     /// The scenario's name.
     pub scenario: String,
     /// The seed.
@@ -85,6 +85,13 @@ pub struct RunReport {
     pub faults: BTreeMap<&'static str, u64>,
     /// The kinds of faults that the scenario enables, whether they happened or not.
     pub enabled_faults: BTreeSet<FaultKind>,
+}
+
+impl RunReport {
+    /// The property that was violated, if any.
+    pub fn violated(&self) -> Option<Property> {
+        self.violation.as_ref().map(|found| found.property)
+    }
 }
 
 /// A [`Violation`], with the point of the run at which a checker found it.

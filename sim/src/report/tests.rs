@@ -12,7 +12,7 @@ pub(crate) fn sample(seed: u64, verdict: Verdict) -> RunReport {
         detail: "n1@3 and n2@3 both lead".to_owned(),
     };
     RunReport {
-        system: crate::raft_replica::SYSTEM,
+        system: crate::raft_replica::SYSTEM.to_owned(),
         scenario: "sample".to_owned(),
         seed,
         verdict,

@@ -42,7 +42,10 @@ pub fn run_identity(report: &RunReport) -> String {
     )
 }
 
-/// The name of a property in files and reports, as in `election_safety`.
+/// The name of a property in files and reports, as in `election_safety`. That of a custom property is quoted.
 pub fn property_name(property: Property) -> String {
-    serialized_name(&property)
+    match property {
+        Property::Custom(name) => format!("{:?}", name.0),
+        built_in => serialized_name(&built_in),
+    }
 }

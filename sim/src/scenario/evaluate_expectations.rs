@@ -22,7 +22,7 @@ pub struct RunState<'a> {
     /// The number of operations answered so far.
     pub answered: u64,
     /// The outcome of each client's last completed operation.
-    pub last_completions: &'a BTreeMap<ClientId, Completion>,
+    pub last_completions: &'a BTreeMap<ClientId, Completion<String>>,
     /// The property that the run has violated, if any.
     pub violated: Option<Property>,
 }
@@ -212,7 +212,7 @@ fn snapshot(node: u64, entries: u64, state: &RunState<'_>) -> Result<(), String>
 
 fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), String> {
     let found = match state.last_completions.get(&ClientId(client)) {
-        Some(Completion::Ok(answer)) => answer.to_string(),
+        Some(Completion::Ok(answer)) => answer.clone(),
         Some(Completion::Unknown) => "(unknown)".to_owned(),
         Some(Completion::Failed) => "(failed)".to_owned(),
         None => {
@@ -245,9 +245,8 @@ fn verdict(
 mod tests {
     use super::*;
     use seaworthy_core::config::Usage;
-    use seaworthy_core::kv::Answer;
     use seaworthy_core::membership::Membership;
-    use seaworthy_core::types::{Bytes, EntryId, LogIndex};
+    use seaworthy_core::types::{EntryId, LogIndex};
 
     /// A node in `term` that has applied all of its log.
     fn view(node: u64, role: Role, term: u64, last: EntryId) -> View {
@@ -266,7 +265,7 @@ mod tests {
             membership: membership().into(),
             membership_index: LogIndex(2),
             lease_until: None,
-            usage: Usage::default(),
+            usage: Usage::default().into(),
         }
     }
 
@@ -291,7 +290,7 @@ mod tests {
         let log_terms =
             |node: NodeId| logs[node.get() as usize - 1].iter().copied().map(Term).collect::<Vec<_>>();
         let last_completions = BTreeMap::from([
-            (ClientId(1), Completion::Ok(Answer::Value(Bytes::from("v")))),
+            (ClientId(1), Completion::Ok("\"v\"".to_owned())),
             (ClientId(2), Completion::Unknown),
             (ClientId(3), Completion::Failed),
         ]);

@@ -50,6 +50,7 @@
 //! | E0217 | a name or a claim is not valid |
 //! | E0218 | time would not advance |
 //! | E0219 | a lease is impossible in this cluster |
+//! | E0220 | the system under test does not support this |
 //! | E0301 | an event of a recorded history is wrong |
 //! | W0001 | a name has changed; the old one still works |
 
@@ -70,20 +71,25 @@ mod schema;
 mod validation;
 mod json_syntax;
 mod template;
+mod system_description;
+mod restrictions;
+pub(crate) mod json_text;
 pub(crate) mod message_wording;
 
 pub use bundle::{Bundled, bundled, index};
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
 pub use model::Scenario;
 pub use schema::schema;
-pub use template::{name_for, schema_for, template};
+pub(crate) use system_description::OwnCommands;
+pub use system_description::SystemDescription;
+pub use template::{name_for, schema_for, template, template_for_any_system};
 pub use validation::validate;
 
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// Reads a scenario from the text of the file `name`, which is only used in messages.
+/// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages.
 ///
 /// # Errors
 /// If the text is not valid: the first place that is not JSON, or else every place that does not have the form of a
@@ -97,71 +103,81 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
-    let mut tree = json_syntax::tree(name, text)?;
-    let mut diagnostics = Diagnostics::new(name, text);
-    let text = replace_old_names::replace(&mut tree, text, schema_tree::scenario(), &mut diagnostics);
-    structure::check(&tree, schema_tree::scenario(), &mut diagnostics);
-    if !diagnostics.problems.is_empty() {
-        return Err(diagnostics);
-    }
-    let mut deserializer = serde_json::Deserializer::from_str(&text);
-    let scenario: Scenario = match serde_path_to_error::deserialize(&mut deserializer) {
-        Ok(scenario) => scenario,
-        Err(error) => {
-            let path = error.path().to_string();
-            let span = json_path::locate(&tree, &path);
-            let message = error.inner().to_string();
-            let message = message.split(" at line ").next().unwrap_or(&message).into();
-            let help = "this should have been found earlier: please report it with the file".into();
-            diagnostics.add(Problem { code: "E0111", message, path, help }, span);
-            return Err(diagnostics);
-        }
-    };
-    let (problems, omitted) = validation::problems(&scenario);
-    if problems.is_empty() {
-        return Ok((scenario, diagnostics));
-    }
-    for problem in problems {
-        let span = json_path::locate(&tree, &problem.path);
-        diagnostics.add(problem, span);
-    }
-    diagnostics.omit(omitted);
-    Err(diagnostics)
+    SystemDescription::default().parse(name, text)
 }
 
-/// Reads a scenario from a file.
+/// Reads a scenario for the built-in system from a file.
 ///
 /// # Errors
 /// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or not UTF-8.
 pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
-    load_with_warnings(path).map(|(scenario, _)| scenario)
+    SystemDescription::default().load(path).map(|(scenario, _)| scenario)
 }
 
-/// As [`load`], with the warnings of [`parse_with_warnings`].
-///
-/// # Errors
-/// As [`load`].
-pub fn load_with_warnings(path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
-    let name = path.display().to_string();
-    let unread = |error: std::io::Error| {
-        let message = format!("the file cannot be read: {error}");
-        Diagnostics::unread(&name, "E0001", message, "check the path and the permissions")
-    };
-    let file = File::open(path).map_err(unread)?;
-    let metadata = file.metadata().map_err(unread)?;
-    if metadata.is_dir() {
-        let help = "name a file in it";
-        return Err(Diagnostics::unread(&name, "E0002", "this is a directory".into(), help));
+impl SystemDescription {
+    /// As [`parse_with_warnings`], for this system.
+    ///
+    /// # Errors
+    /// As [`parse`].
+    pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
+        let mut tree = json_syntax::tree(name, text)?;
+        let mut diagnostics = Diagnostics::new(name, text);
+        let text = replace_old_names::replace(&mut tree, text, schema_tree::scenario(), &mut diagnostics);
+        structure::check(&tree, schema_tree::scenario(), &mut diagnostics);
+        if !diagnostics.problems.is_empty() {
+            return Err(diagnostics);
+        }
+        let mut deserializer = serde_json::Deserializer::from_str(&text);
+        let scenario: Scenario = match serde_path_to_error::deserialize(&mut deserializer) {
+            Ok(scenario) => scenario,
+            Err(error) => {
+                let path = error.path().to_string();
+                let span = json_path::locate(&tree, &path);
+                let message = error.inner().to_string();
+                let message = message.split(" at line ").next().unwrap_or(&message).into();
+                let help = "this should have been found earlier: please report it with the file".into();
+                diagnostics.add(Problem { code: "E0111", message, path, help }, span);
+                return Err(diagnostics);
+            }
+        };
+        let (problems, omitted) = validation::problems(&scenario, self);
+        if problems.is_empty() {
+            return Ok((scenario, diagnostics));
+        }
+        for problem in problems {
+            let span = json_path::locate(&tree, &problem.path);
+            diagnostics.add(problem, span);
+        }
+        diagnostics.omit(omitted);
+        Err(diagnostics)
     }
-    if metadata.len() > json_syntax::MAX_BYTES {
-        return Err(json_syntax::too_large(&name, metadata.len()));
-    }
-    // The length of a device or a pipe is not known in advance.
-    let mut bytes = Vec::new();
-    file.take(json_syntax::MAX_BYTES + 1).read_to_end(&mut bytes).map_err(unread)?;
-    match String::from_utf8(bytes) {
-        Ok(text) => parse_with_warnings(&name, &text),
-        Err(error) => Err(not_utf8(&name, error.as_bytes(), error.utf8_error().valid_up_to())),
+
+    /// As [`load`], for this system and with warnings.
+    ///
+    /// # Errors
+    /// As [`load`].
+    pub fn load(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
+        let name = path.display().to_string();
+        let unread = |error: std::io::Error| {
+            let message = format!("the file cannot be read: {error}");
+            Diagnostics::unread(&name, "E0001", message, "check the path and the permissions")
+        };
+        let file = File::open(path).map_err(unread)?;
+        let metadata = file.metadata().map_err(unread)?;
+        if metadata.is_dir() {
+            let help = "name a file in it";
+            return Err(Diagnostics::unread(&name, "E0002", "this is a directory".into(), help));
+        }
+        if metadata.len() > json_syntax::MAX_BYTES {
+            return Err(json_syntax::too_large(&name, metadata.len()));
+        }
+        // The length of a device or a pipe is not known in advance.
+        let mut bytes = Vec::new();
+        file.take(json_syntax::MAX_BYTES + 1).read_to_end(&mut bytes).map_err(unread)?;
+        match String::from_utf8(bytes) {
+            Ok(text) => self.parse(&name, &text),
+            Err(error) => Err(not_utf8(&name, error.as_bytes(), error.utf8_error().valid_up_to())),
+        }
     }
 }
 

@@ -34,6 +34,8 @@ pub(super) enum Kind {
     Boolean,
     /// Any text.
     Text,
+    /// Any JSON: a command or an answer, which only the application can check.
+    Any,
     /// A number with a unit.
     Duration,
     /// A number from 0 to 1.
@@ -100,7 +102,7 @@ impl SchemaNode {
             Kind::Choice(variants) => shortest(variants),
             Kind::Integer { min, .. } => (*min).max(1).to_string(),
             Kind::Boolean => "true".into(),
-            Kind::Text => "\"text\"".into(),
+            Kind::Text | Kind::Any => "\"text\"".into(),
             Kind::Duration => "\"150ms\"".into(),
             Kind::Probability => "0.1".into(),
             Kind::Target { .. } => "1".into(),
@@ -163,6 +165,7 @@ impl Reader<'_> {
                 Some("boolean") => ("`true` or `false`", Kind::Boolean),
                 Some("string") if node["enum"].is_array() => ("a name", Kind::Choice(self.variants(node))),
                 Some("string") => ("text in double quotes", Kind::Text),
+                None => ("any value", Kind::Any),
                 other => unreachable!("the schema has a value of type {other:?}"),
             }
         };

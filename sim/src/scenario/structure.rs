@@ -48,7 +48,7 @@ impl Checker<'_> {
             (Kind::Choice(variants), Value::StringLit(text)) => {
                 self.named(&text.value, bytes(value), form, variants, path);
             }
-            (Kind::Boolean, Value::BooleanLit(_)) | (Kind::Text, Value::StringLit(_)) => {}
+            (Kind::Boolean, Value::BooleanLit(_)) | (Kind::Text, Value::StringLit(_)) | (Kind::Any, _) => {}
             (Kind::Integer { min, max }, Value::NumberLit(number)) => {
                 self.integer(number.value, (*min, *max), value, form, field, path);
             }

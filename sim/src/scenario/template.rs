@@ -39,6 +39,12 @@ pub fn template(name: &str) -> String {
     TEMPLATE.replace("SCHEMA", SCHEMA).replace("NAME", &name_for(name))
 }
 
+/// The same for a system that need not elect another leader.
+pub fn template_for_any_system(name: &str) -> String {
+    let text = template(name).replace("is replaced", "gets them back");
+    text.split_inclusive('\n').filter(|line| !line.contains("leader_exists")).collect()
+}
+
 /// The name of a scenario in the file `name`: in lower case with dashes, without folder and extension.
 pub fn name_for(name: &str) -> String {
     let file = name.rsplit(['/', '\\']).next().unwrap_or(name);

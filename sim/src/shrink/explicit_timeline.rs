@@ -136,7 +136,7 @@ fn drop_kinds(search: &mut Search<'_>) {
 fn kinds_of(action: &Action) -> Vec<String> {
     match action {
         Action::Invoke { client, command, .. } => {
-            let name = command.split(' ').next().unwrap_or_default();
+            let name = command.split([' ', ':']).next().unwrap_or_default();
             vec![format!("client {client}"), format!("command {name}")]
         }
         other => other.fault_kind().into_iter().map(|kind| kind.name().to_owned()).collect(),

@@ -34,9 +34,9 @@ mod simplify_scenario;
 
 use crate::property::Property;
 use crate::report::property_name;
+use crate::run::Simulator;
 use crate::scenario::Scenario;
 use crate::scenario::model::{Expectation, Liveness, Predicate};
-use crate::scenario::validate;
 use crate::sweep::Panic;
 use search::{Checkpoint, Search};
 pub use size::Size;
@@ -54,6 +54,8 @@ const CANDIDATES_PER_ATTEMPT: u64 = 1_500;
 
 /// Options of [`shrink`].
 pub struct Options<'a> {
+    /// The system under test.
+    pub simulator: &'a Simulator,
     /// The number of threads. It does not change the result.
     pub jobs: NonZeroUsize,
     /// The most candidates to try.
@@ -130,7 +132,11 @@ pub enum ShrinkError {
 /// # Errors
 /// If the scenario is not valid, or the run does not violate a property.
 pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<ShrunkScenario, ShrinkError> {
-    validate(scenario).map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
+    options
+        .simulator
+        .system()
+        .validate(scenario)
+        .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
     let mut search = Search::begin(scenario, seed, options)?;
     simplify_scenario::drop_features(&mut search);
     let reduced = search.checkpoint();

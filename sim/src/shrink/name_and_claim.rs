@@ -5,6 +5,7 @@ use crate::explanation::statement;
 use crate::property::Property;
 use crate::report::{RunReport, property_name};
 use crate::scenario::model::{Action, Scenario, TimelineEvent};
+use crate::scenario::name_for;
 
 /// The most characters of the violation's detail in a claim.
 const MAX_DETAIL: usize = 300;
@@ -18,9 +19,9 @@ pub(super) fn labelled(scenario: Scenario, property: Property, report: &RunRepor
         [name] => bug_catalogue::find(name),
         _ => None,
     };
-    let name = bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()).replace('_', "-");
+    let name = name_for(&bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()));
     let claim = claim(&scenario, property, bug, report);
-    Scenario { name, claim, ..scenario }
+    Scenario { name, claim, holds_for: None, ..scenario }
 }
 
 fn claim(scenario: &Scenario, property: Property, bug: Option<&InjectedBug>, report: &RunReport) -> String {

@@ -1,13 +1,12 @@
 //! Reads the events of a recorded run in the form in which scenarios have them: actions, operations, campaigns and rules.
 
-use crate::history::{ClientId, HistoryEvent};
+use crate::history::{ClientId, HistoryEvent, RecordedEvent};
 use crate::network::{LossCause, Owner};
 use crate::replica::{MessageFacts, MessageKind};
 use crate::scenario::model::{Action, ReadModeName, Rule, TimelineEvent, Verdict};
 use crate::scenario::scalar::Target;
 use crate::time::{Span, Time};
 use crate::trace::{AppliedAction, Record, Recording};
-use seaworthy_core::kv::Command;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -129,7 +128,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
                 asked.get(&client).and_then(|asked| asked.last()).map_or(Time::ZERO, |last| last.0)
             })
     };
-    let to_timeline = |event: &HistoryEvent| match event {
+    let to_timeline = |event: &RecordedEvent| match event {
         HistoryEvent::Invoked { operation, client, command, mode, at } if client.0 <= clients => {
             let until = ended(*operation, *client);
             let asked = asked.get(client)?.iter().rev().filter(|(when, _)| at <= when && *when <= until);
@@ -139,17 +138,17 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
             let (first, _) = last.take_while(|(_, other)| *other == node).last()?;
             let travelled = (*first - *at).min(REQUEST_LATENCY);
             let at = Span((*first - Time::ZERO).0 - travelled.0);
-            Some(TimelineEvent { at, action: invoke(*client, command, *mode, node) })
+            Some(TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
         }
         _ => None,
     };
     recording.history.iter().filter_map(to_timeline).collect()
 }
 
-fn invoke(client: ClientId, command: &Command, mode: ReadMode, node: NodeId) -> Action {
+fn invoke(client: ClientId, command: &str, mode: ReadMode, node: NodeId) -> Action {
     Action::Invoke {
         client: client.0,
-        command: command.to_string(),
+        command: command.to_owned(),
         node: Some(node.into()),
         stay: false,
         read: ReadModeName::non_default(mode),

@@ -2,7 +2,7 @@
 
 use super::ShrunkScenario;
 use super::name_and_claim::regression_claim;
-use crate::run::run;
+use crate::run::Simulator;
 use crate::scenario::Scenario;
 
 /// The seeds that are tried, to find some at which the scenario fails.
@@ -14,14 +14,14 @@ const KEPT: usize = 5;
 impl ShrunkScenario {
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
     /// it lists a few of them.
-    pub fn regression(&self) -> Scenario {
+    pub fn regression(&self, simulator: &Simulator) -> Scenario {
         let mut scenario = self.scenario.clone();
         scenario.expect.retain(|expectation| !expectation.is_violation());
-        let report = run(&scenario, self.seed);
+        let report = simulator.run(&scenario, self.seed);
         scenario.claim = regression_claim(&scenario, self.property, &report);
         if !self.any_seed {
             let fails = |seed: &u64| {
-                run(&scenario, *seed).violation.is_some_and(|found| found.property == self.property)
+                simulator.run(&scenario, *seed).violation.is_some_and(|found| found.property == self.property)
             };
             let others = (0..TRIED).filter(|seed| *seed != self.seed).filter(fails);
             scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();

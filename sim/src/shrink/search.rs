@@ -2,18 +2,16 @@
 
 use super::name_and_claim::labelled;
 use super::{Options, Progress, ShrinkError, ShrunkScenario, Size, expecting_violation};
+use crate::custom_property::When;
 use crate::property::Property;
-use crate::raft_replica::RaftReplica;
 use crate::randomness::Randomness;
 use crate::report::{FoundViolation, RunReport, Verdict};
-use crate::run::{DEFAULT_MAX_STEPS, run_recorded};
+use crate::run::{DEFAULT_MAX_STEPS, Simulator};
 use crate::scenario::model::Scenario;
-use crate::scenario::validate;
 use crate::sweep::catch_panic;
 use crate::time::{Span, Time};
 use crate::trace::Recording;
-use crate::world::{Options as WorldOptions, World};
-use seaworthy_core::injected_bug::{InjectedBugs, NoBugs};
+use crate::world::Options as WorldOptions;
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -125,7 +123,7 @@ impl<'a> Search<'a> {
         seed: u64,
         options: &'a Options<'a>,
     ) -> Result<Self, ShrinkError> {
-        let first = catch_panic(|| simulate(scenario, seed, DEFAULT_MAX_STEPS))
+        let first = catch_panic(|| simulate(options.simulator, scenario, seed, DEFAULT_MAX_STEPS))
             .map_err(|panic| ShrinkError::Panics { seed, panic })?;
         let FoundViolation { property, at: first_at, .. } =
             first.violation.ok_or(ShrinkError::Holds { seed })?;
@@ -155,7 +153,13 @@ impl<'a> Search<'a> {
     /// Whether a candidate can be judged if its timing changes. A liveness violation may only mean that the cluster
     /// needs more time; with injected bugs, the run without them shows whether it does.
     pub(super) fn can_judge_liveness(&self) -> bool {
-        self.property != Property::Liveness || !self.best.injected.is_empty()
+        let is_liveness = self.property == Property::Liveness || self.when() == Some(When::Eventually);
+        !is_liveness || !self.best.injected.is_empty()
+    }
+
+    /// When the property is checked, if it is a custom one.
+    fn when(&self) -> Option<When> {
+        self.options.simulator.system().when(self.property)
     }
 
     /// Sets the name of the current step for reports of progress.
@@ -175,7 +179,7 @@ impl<'a> Search<'a> {
 
     /// Runs the best scenario again, and records it.
     pub(super) fn recorded(&self) -> (RunReport, Recording) {
-        run_recorded(&self.best, self.seed)
+        self.options.simulator.run_recorded(&self.best, self.seed)
     }
 
     /// Tries `count` candidates in order, each at the seed of the best scenario and at some others, and accepts the
@@ -296,7 +300,7 @@ impl<'a> Search<'a> {
         };
         let trial = &trials[taken];
         self.seed = trial.seeds[0];
-        self.best = ending(*scenario, at);
+        self.best = ending(self.options.simulator, *scenario, at);
         let (report, recording) = self.recorded();
         self.size = Size::of(&self.best, &report, &recording);
         self.report_progress();
@@ -338,7 +342,11 @@ impl<'a> Search<'a> {
             let longest = self.longest.max(scenario.duration);
             scenario.duration = Span(2 * scenario.duration.0 + GRACE.0).min(longest);
         }
-        if validate(&scenario).is_err() {
+        // Nodes that had no time to converge would violate most properties about the end.
+        let needs_liveness = self.best.liveness.check && self.when() == Some(When::AtEnd);
+        if self.options.simulator.system().validate(&scenario).is_err()
+            || needs_liveness && !scenario.liveness.check
+        {
             return Outcome::Skipped;
         }
         // A panic is another bug than the one that is shrunk.
@@ -350,7 +358,7 @@ impl<'a> Search<'a> {
     /// injected bugs.
     fn breaks(&self, scenario: &Scenario, seeds: &[u64]) -> Option<Time> {
         let mut latest = Time::ZERO;
-        let breaks = at_all(scenario, seeds, self.max_steps, |report| {
+        let breaks = at_all(self.options.simulator, scenario, seeds, self.max_steps, |report| {
             let found = report.violation.filter(|found| found.property == self.property);
             latest = latest.max(found.as_ref().map_or(Time::ZERO, |found| found.at));
             found.is_some()
@@ -358,7 +366,8 @@ impl<'a> Search<'a> {
         let holds = |report: RunReport| report.verdict == Verdict::Ok;
         let only_injected = || {
             let without_bugs = scenario.without_bugs();
-            scenario.injected.is_empty() || at_all(&without_bugs, seeds, self.max_steps_without_bug, holds)
+            scenario.injected.is_empty()
+                || at_all(self.options.simulator, &without_bugs, seeds, self.max_steps_without_bug, holds)
         };
         (breaks && only_injected()).then_some(latest)
     }
@@ -383,7 +392,7 @@ impl<'a> Search<'a> {
 }
 
 /// The scenario without everything that is scheduled after the violation at `at`.
-fn ending(scenario: Scenario, at: Time) -> Scenario {
+fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
     let duration = Span((at.0 / 1_000_000 + 1) * 1_000_000);
     if scenario.liveness.check || scenario.duration <= duration {
         return scenario;
@@ -391,12 +400,13 @@ fn ending(scenario: Scenario, at: Time) -> Scenario {
     let mut shorter = Scenario { duration, ..scenario.clone() };
     shorter.timeline.retain(|event| event.at <= duration);
     shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-    if validate(&shorter).is_ok() { shorter } else { scenario }
+    if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
 }
 
 /// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
 /// skipped: the scenario does not depend on randomness.
 fn at_all(
+    simulator: &Simulator,
     scenario: &Scenario,
     seeds: &[u64],
     max_steps: u64,
@@ -407,7 +417,7 @@ fn at_all(
         if fingerprints.len() == ALIKE && fingerprints.iter().all(|other| *other == fingerprints[0]) {
             break;
         }
-        let report = simulate(scenario, *seed, max_steps);
+        let report = simulate(simulator, scenario, *seed, max_steps);
         fingerprints.push(report.fingerprint);
         if !judge(report) {
             return false;
@@ -417,12 +427,7 @@ fn at_all(
 }
 
 /// Runs a scenario without recording it.
-fn simulate(scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
+fn simulate(simulator: &Simulator, scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
     let options = WorldOptions { record: false, check: true, max_steps };
-    let random = &mut Randomness::seeded(seed);
-    if scenario.injected.is_empty() {
-        World::<RaftReplica<NoBugs>>::new(scenario, random, options).run().0
-    } else {
-        World::<RaftReplica<InjectedBugs>>::new(scenario, random, options).run().0
-    }
+    simulator.run_with(scenario, Randomness::seeded(seed), seed, options).0
 }

@@ -32,7 +32,7 @@ impl Size {
             !matches!(applied.action, Action::Invoke { .. }) && applied.owner != Owner::RecoveryCheck
         };
         let faults = recording.actions.iter().filter(is_fault).count();
-        let invoked = |event: &&HistoryEvent| matches!(event, HistoryEvent::Invoked { .. });
+        let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),
             faults: (faults + scenario.rules.len()) as u64,

@@ -14,7 +14,8 @@ fn injected(name: &str, seed: u64) -> Scenario {
 
 fn shrunk(scenario: &Scenario, seed: u64, jobs: usize, candidates: u64) -> ShrunkScenario {
     let jobs = NonZeroUsize::new(jobs).unwrap();
-    let options = Options { jobs, candidates, stop: &|| false, progress: &|_| {} };
+    let options =
+        Options { simulator: &Simulator::default(), jobs, candidates, stop: &|| false, progress: &|_| {} };
     shrink(scenario, seed, &options).unwrap()
 }
 
@@ -69,7 +70,13 @@ fn a_stopped_search_returns_the_best_scenario_so_far() {
     for enough in [1, 20, 120] {
         let asked = AtomicU64::new(0);
         let stop = || enough < asked.fetch_add(1, Ordering::Relaxed);
-        let options = Options { jobs: NonZeroUsize::MIN, candidates: 10_000, stop: &stop, progress: &|_| {} };
+        let options = Options {
+            simulator: &Simulator::default(),
+            jobs: NonZeroUsize::MIN,
+            candidates: 10_000,
+            stop: &stop,
+            progress: &|_| {},
+        };
         let shrunk = shrink(&scenario, 0, &options).unwrap();
         assert!(shrunk.stopped, "{} candidates", shrunk.candidates);
         assert!(shrunk.candidates <= enough, "{} candidates", shrunk.candidates);
@@ -81,6 +88,7 @@ fn a_stopped_search_returns_the_best_scenario_so_far() {
 #[test]
 fn a_run_without_a_violation_cannot_be_shrunk() {
     let options = Options {
+        simulator: &Simulator::default(),
         jobs: NonZeroUsize::MIN,
         candidates: 10,
         stop: &|| false,
@@ -92,7 +100,7 @@ fn a_run_without_a_violation_cannot_be_shrunk() {
     let mut wrong = quiet.clone();
     wrong.cluster.nodes = 0;
     assert!(error(&wrong).starts_with("the scenario is not valid: "), "{}", error(&wrong));
-    let stopped = Options { stop: &|| true, ..options };
+    let stopped = Options { simulator: &Simulator::default(), stop: &|| true, ..options };
     let scenario = injected("votes_twice", 14);
     assert!(matches!(shrink(&scenario, 14, &stopped), Err(ShrinkError::Stopped)));
 }

@@ -56,7 +56,7 @@ pub fn describe(scenario: &Scenario) -> String {
     add(scheduled(hangs), "disks that hang");
     add(scheduled(cuts), "a lasting partial partition");
     for rule in &scenario.rules {
-        let kind = rule.kind.as_ref().map_or_else(|| "messages".to_owned(), serialized_name);
+        let kind = rule.kind.as_ref().map_or_else(|| "messages".to_owned(), ToString::to_string);
         let fault = if matches!(rule.verdict, Verdict::Duplicate(_)) { "duplicated" } else { "delayed" };
         add(true, &format!("{fault} {kind}"));
     }

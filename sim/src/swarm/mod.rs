@@ -60,6 +60,7 @@ pub fn generate(seed: u64) -> Scenario {
         schema: None,
         name: format!("swarm-{seed}"),
         claim: String::new(),
+        holds_for: None,
         seeds: Vec::new(),
         duration,
         cluster,

@@ -3,13 +3,12 @@
 //! A run is a function of (scenario, seed), and the consumer is called in the order of batches and seeds, whichever
 //! thread was faster. So the results of a sweep do not depend on the number of threads.
 
-mod catch_panic;
 mod parallel;
 mod seeds_and_shards;
 mod scenario_source;
 mod summary;
 
-pub use catch_panic::{Panic, catch_panic};
+pub use crate::catch_panic::{Panic, catch_panic};
 pub use parallel::run_parallel_ordered;
 pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source, SourceError, bundled_sources, find_sources};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};

@@ -1,8 +1,9 @@
 //! Where a scenario comes from: a file, the bundled scenarios, or the swarm.
 
 use crate::artifact::{RESULT, shell_quoted};
+use crate::program::program;
 use crate::scenario::model::Expectation;
-use crate::scenario::{Diagnostics, Scenario, bundled, load_with_warnings, parse};
+use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled, parse};
 use crate::swarm;
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -36,6 +37,8 @@ pub enum Source {
         argument: &'static str,
         /// The scenario of a seed.
         generate: fn(u64) -> Scenario,
+        /// The system that the scenario is changed to suit; `None` for the built-in one.
+        system: Option<Box<SystemDescription>>,
     },
 }
 
@@ -83,36 +86,39 @@ fn suggestion(near: Option<&str>) -> String {
 
 impl Source {
     /// The swarm: a random scenario for each seed.
-    pub const SWARM: Self = Self::Generated { argument: SWARM, generate: swarm::generate };
+    pub const SWARM: Self = Self::Generated { argument: SWARM, generate: swarm::generate, system: None };
 
     /// A small random scenario for each seed, in which messages arrive in any order.
-    pub const MESSAGE_ORDERS: Self =
-        Self::Generated { argument: MESSAGE_ORDERS, generate: swarm::random_message_order::generate };
+    pub const MESSAGE_ORDERS: Self = Self::Generated {
+        argument: MESSAGE_ORDERS,
+        generate: swarm::random_message_order::generate,
+        system: None,
+    };
 
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
     /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs.
-    pub fn find(argument: &str) -> Result<Self, SourceError> {
+    pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
-            let control = Self::find(argument)?.without_bugs();
+            let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
         }
         if let Some(random) =
             [Self::SWARM, Self::MESSAGE_ORDERS].into_iter().find(|random| random.argument() == argument)
         {
-            return Ok(random);
+            return Ok(random.for_system(system));
         }
         let path = Path::new(argument);
         if path.exists() && !path.is_dir() {
-            let (scenario, diagnostics) = load_with_warnings(path)?;
+            let (scenario, diagnostics) = system.load(path)?;
             let warnings = Some(diagnostics).filter(|found| !found.warnings.is_empty());
             let (argument, file) = (argument.to_owned(), Some(argument.to_owned()));
             return Ok(Self::Fixed { argument, file, scenario: Box::new(scenario), warnings });
         }
-        Self::bundled(argument)
+        Self::bundled(argument, system)
     }
 
     /// The bundled scenario that `argument` names.
-    pub fn bundled(argument: &str) -> Result<Self, SourceError> {
+    pub fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         let wanted = bare(argument);
         let names = || bundled().iter().map(|entry| (bare(entry.path), entry));
         let mut found: Vec<_> = names().filter(|(name, _)| *name == wanted).collect();
@@ -122,7 +128,7 @@ impl Source {
         match found.as_slice() {
             [(name, entry)] => {
                 let (argument, file) = ((*name).to_owned(), Some(format!("scenarios/{}", entry.path)));
-                let scenario = Box::new(parse(entry.path, entry.text)?);
+                let scenario = Box::new(system.parse(entry.path, entry.text)?.0);
                 Ok(Self::Fixed { argument, file, scenario, warnings: None })
             }
             [] => {
@@ -137,6 +143,17 @@ impl Source {
                 Err(SourceError::Ambiguous { argument: argument.to_owned(), candidates })
             }
         }
+    }
+
+    /// Random scenarios that keep to what a system supports.
+    #[must_use]
+    pub fn for_system(mut self, description: &SystemDescription) -> Self {
+        if let Self::Generated { system, .. } = &mut self
+            && !description.is_built_in()
+        {
+            *system = Some(Box::new(description.clone()));
+        }
+        self
     }
 
     /// A scenario that `argument` selects.
@@ -207,17 +224,39 @@ impl Source {
     pub fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
         match self {
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
-            Self::Generated { generate, .. } => Cow::Owned(generate(seed)),
+            Self::Generated { generate, system: None, .. } => Cow::Owned(generate(seed)),
+            Self::Generated { argument, generate, system: Some(system) } => Cow::Owned(Scenario {
+                name: format!("{argument}-{seed}"),
+                ..generate_for(system, *generate, seed)
+            }),
         }
     }
 }
 
-/// All bundled scenarios.
+/// The scenario of `seed` without what a system does not support. If that is not valid, as with too few nodes, another one
+/// is drawn.
+fn generate_for(system: &SystemDescription, generate: fn(u64) -> Scenario, seed: u64) -> Scenario {
+    let adapted = (0..1_000).find_map(|attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed));
+    let scenario = adapted.expect("the capabilities of the system allow a cluster of a few nodes");
+    Scenario { claim: format!("All properties hold with {}.", swarm::describe(&scenario)), ..scenario }
+}
+
+/// The bundled scenarios that a system supports and must pass.
+fn bundled_for(system: &SystemDescription) -> impl Iterator<Item = &'static Bundled> {
+    bundled().iter().filter(|entry| {
+        system.is_built_in()
+            || parse(entry.path, entry.text).is_ok_and(|scenario| system.must_pass(&scenario))
+    })
+}
+
+/// All bundled scenarios that hold for a system.
 ///
 /// # Errors
 /// If one is not valid.
-pub fn bundled_sources() -> Result<Vec<Source>, SourceError> {
-    let sources = bundled().iter().map(|entry| Source::bundled(entry.path)).collect::<Result<Vec<_>, _>>()?;
+pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+    let sources = bundled_for(system)
+        .map(|entry| Source::bundled(entry.path, system))
+        .collect::<Result<Vec<_>, _>>()?;
     Ok(with_controls(sources))
 }
 
@@ -226,20 +265,20 @@ pub fn bundled_sources() -> Result<Vec<Source>, SourceError> {
 ///
 /// # Errors
 /// If it names no scenario, or one that is not valid.
-pub fn find_sources(argument: &str) -> Result<Vec<Source>, SourceError> {
+pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     let path = Path::new(argument);
     let names: Vec<String> = if path.join(RESULT).is_file() {
         Vec::new()
     } else if path.is_dir() {
-        bundled_scenarios_and_schema(path).iter().map(|file| file.to_string_lossy().into_owned()).collect()
+        scenario_files(path).iter().map(|file| file.to_string_lossy().into_owned()).collect()
     } else {
-        let of_topic = bundled().iter().filter(|entry| entry.topic() == topic(argument));
+        let of_topic = bundled_for(system).filter(|entry| entry.topic() == topic(argument));
         of_topic.map(|entry| entry.path.to_owned()).collect()
     };
     let sources = if names.is_empty() {
-        vec![Source::find(argument)?]
+        vec![Source::find(argument, system)?]
     } else {
-        names.iter().map(|name| Source::find(name)).collect::<Result<_, _>>()?
+        names.iter().map(|name| Source::find(name, system)).collect::<Result<_, _>>()?
     };
     Ok(with_controls(sources))
 }
@@ -255,7 +294,7 @@ fn with_controls(sources: Vec<Source>) -> Vec<Source> {
 
 /// The `.json` files in a folder and in those below, in the order of their paths. Hidden folders, links to folders and saved
 /// failures are left out.
-fn bundled_scenarios_and_schema(folder: &Path) -> Vec<PathBuf> {
+fn scenario_files(folder: &Path) -> Vec<PathBuf> {
     if folder.join(RESULT).is_file() {
         return Vec::new();
     }
@@ -265,7 +304,7 @@ fn bundled_scenarios_and_schema(folder: &Path) -> Vec<PathBuf> {
         let (path, name) = (entry.path(), entry.file_name());
         let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
         match name.to_str() {
-            Some(name) if is_folder && !name.starts_with('.') => bundled_scenarios_and_schema(&path),
+            Some(name) if is_folder && !name.starts_with('.') => scenario_files(&path),
             Some(name) if !is_folder && name.ends_with(".json") && !name.ends_with(".schema.json") => {
                 vec![path]
             }
@@ -280,7 +319,7 @@ fn folder(argument: &str) -> Option<String> {
     let argument = argument.trim_end_matches('/');
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
-        return Some(format!("it holds a saved failure: seaworthy replay {}", shell_quoted(argument)));
+        return Some(format!("it holds a saved failure: {} replay {}", program(), shell_quoted(argument)));
     }
     if path.is_dir() {
         let name = |entry: std::io::Result<std::fs::DirEntry>| entry.ok()?.file_name().into_string().ok();
@@ -331,7 +370,7 @@ mod tests {
         for entry in bundled() {
             let name = bare(entry.path);
             for argument in [entry.path, name, &format!("scenarios/{name}.json")] {
-                let source = Source::bundled(argument).unwrap();
+                let source = Source::bundled(argument, &Default::default()).unwrap();
                 assert_eq!(source.argument(), name);
                 assert_eq!(source.file(), Some(format!("scenarios/{}", entry.path).as_str()));
             }
@@ -344,14 +383,17 @@ mod tests {
         assert_eq!(nearest("frist-election", names.into_iter()).as_deref(), Some(names[0]));
         assert_eq!(nearest("partition/minorty", names.into_iter()).as_deref(), Some(names[1]));
         assert_eq!(nearest("clock-jump", names.into_iter()), None);
-        let error = Source::find("no/such-thing-at-all").unwrap_err().to_string();
+        let error = Source::find("no/such-thing-at-all", &Default::default()).unwrap_err().to_string();
         assert_eq!(error, "there is no file and no bundled scenario \"no/such-thing-at-all\"");
     }
 
     #[test]
     fn random_scenarios_are_found_by_their_name() {
         for name in ["swarm", "message-orders"] {
-            assert_eq!(Source::find(name).unwrap().scenario(7).name, format!("{name}-7"));
+            assert_eq!(
+                Source::find(name, &Default::default()).unwrap().scenario(7).name,
+                format!("{name}-7")
+            );
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Batch, Outcome, Shard, runs};
 use crate::artifact::shell_quoted;
+use crate::program::program;
 use crate::protocol_coverage::Coverage;
 use crate::report::{
     Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, RunReport, SCHEMA_VERSION, Verdict,
@@ -314,7 +315,9 @@ impl Failure {
     /// The command that repeats the run.
     pub fn replay_command(&self) -> String {
         match (&self.artifact, &self.cause) {
-            (Some(artifact), _) => format!("seaworthy replay {}", shell_quoted(&artifact.to_string_lossy())),
+            (Some(artifact), _) => {
+                format!("{} replay {}", program(), shell_quoted(&artifact.to_string_lossy()))
+            }
             (None, FailureCause::NotDeterministic(_)) => verify_command(&self.argument, self.seed),
             (None, _) => replay_command(&self.argument, self.seed),
         }
@@ -364,12 +367,12 @@ impl Serialize for Failure {
 
 /// The command that repeats a run that was not saved.
 pub fn replay_command(argument: &str, seed: u64) -> String {
-    format!("seaworthy replay {} --seed {seed}", shell_quoted(argument))
+    format!("{} replay {} --seed {seed}", program(), shell_quoted(argument))
 }
 
 /// The command that runs a seed twice and compares the runs.
 pub fn verify_command(argument: &str, seed: u64) -> String {
-    format!("seaworthy run {} --seed {seed} --verify-determinism", shell_quoted(argument))
+    format!("{} run {} --seed {seed} --verify-determinism", program(), shell_quoted(argument))
 }
 
 /// How two runs of the same seed differ, as text.

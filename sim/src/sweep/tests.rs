@@ -18,8 +18,11 @@ fn batch(name: &str, seeds: Range<u64>) -> Batch {
 }
 
 fn batches() -> Vec<Batch> {
-    let generated =
-        Source::Generated { argument: "generated", generate: |seed| scenario(&format!("generated-{seed}")) };
+    let generated = Source::Generated {
+        system: None,
+        argument: "generated",
+        generate: |seed| scenario(&format!("generated-{seed}")),
+    };
     vec![batch("calm", 0..40), batch("storm", 5..60), Batch { source: generated, seeds: (100..150).into() }]
 }
 

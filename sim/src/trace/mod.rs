@@ -13,10 +13,13 @@ pub use line::TraceLine;
 pub use recorded_run::{AppliedAction, Recording};
 pub use trace_event::{InstructionName, Record};
 
-use crate::history::{Completion, HistoryEvent};
+use crate::history::{Completion, HistoryEvent, RecordedEvent};
+use crate::replica::MessageKind;
+use crate::short_text::short_debug;
 use crate::time::Time;
 use fingerprint_hasher::FingerprintHasher;
 use seaworthy_core::encoding::Encoding;
+use std::fmt::Debug;
 
 /// The trace of a run. Unless it is recorded, only its fingerprint is computed.
 #[derive(Clone, Debug, Default)]
@@ -43,8 +46,13 @@ impl Trace {
         }
     }
 
-    /// Adds the start or the end of a client's operation.
-    pub fn note_client(&mut self, step: u64, event: &HistoryEvent) {
+    /// Adds the start or the end of a client's operation. `recorded` is the same as text, if the run is recorded.
+    pub fn note_client(
+        &mut self,
+        step: u64,
+        event: &HistoryEvent<impl Encoding, impl Encoding>,
+        recorded: Option<&RecordedEvent>,
+    ) {
         self.bytes.clear();
         let (at, words) = match event {
             HistoryEvent::Invoked { operation, client, command, at, .. } => {
@@ -66,8 +74,21 @@ impl Trace {
         self.fingerprint.bytes(&self.bytes);
         self.fingerprint.word(at.0);
         words.into_iter().for_each(|word| self.fingerprint.word(word));
-        if self.lines.is_some() {
+        if let Some(event) = recorded {
             self.line(TraceLine { at, step, node: None, text: client_text(event), record: None });
+        }
+    }
+
+    /// Adds the content of a message to the line of its arrival, if Raft does not have its kind.
+    #[inline]
+    pub(crate) fn add_content(&mut self, content: &impl Debug) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
+            && let Some(Record::Delivered { message }) = line.record
+            && let MessageKind::Other(name) = message.kind
+        {
+            let content = short_debug(content);
+            line.text +=
+                &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
         }
     }
 
@@ -86,14 +107,14 @@ impl Trace {
     }
 }
 
-fn client_text(event: &HistoryEvent) -> String {
+fn client_text(event: &RecordedEvent) -> String {
     match event {
         HistoryEvent::Invoked { operation, client, command, .. } => {
-            format!("c{} #{} asks {command}", client.0, operation.0)
+            format!("c{} #{} asks {}", client.0, operation.0, command.text)
         }
         HistoryEvent::Completed { operation, client, completion, .. } => {
             let end = match completion {
-                Completion::Ok(answer) => answer.to_string(),
+                Completion::Ok(answer) => answer.clone(),
                 Completion::Failed => "refused".into(),
                 Completion::Unknown => "unknown".into(),
             };

@@ -1,7 +1,7 @@
 //! The full recording of a run.
 
 use super::TraceLine;
-use crate::history::HistoryEvent;
+use crate::history::RecordedEvent;
 use crate::network::Owner;
 use crate::scenario::model::Action;
 use crate::time::Time;
@@ -12,7 +12,7 @@ pub struct Recording {
     /// The trace, one line per record.
     pub trace: Vec<TraceLine>,
     /// The operations of the clients.
-    pub history: Vec<HistoryEvent>,
+    pub history: Vec<RecordedEvent>,
     /// The applied actions in order, with roles such as `leader` replaced by node numbers.
     pub actions: Vec<AppliedAction>,
 }

@@ -248,7 +248,8 @@ fn message_words(message: &MessageFacts, extra: u64) -> [u64; 5] {
         Promise::Acknowledge { matched } => matched.0,
         Promise::Campaign { .. } | Promise::Vote | Promise::Lead | Promise::Nothing => 0,
     };
-    let small = message.to.get() << 56 | (message.kind as u64) << 48 | u64::from(message.granted) << 40;
+    let small =
+        message.to.get() << 56 | u64::from(message.kind.number()) << 48 | u64::from(message.granted) << 40;
     let about = message.about;
     [small | u64::from(message.entries), message.term.0, about.term.0 << 48 ^ about.index.0, promised, extra]
 }
@@ -355,6 +356,7 @@ fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Res
         (MessageKind::ReadIndexReply, _) => write!(f, "ReadIndexReply {}", about.index),
         (MessageKind::Stale, _) => f.write_str("Stale"),
         (MessageKind::Blank, _) => f.write_str("Blank"),
+        (MessageKind::Other(name), _) => f.write_str(name.as_str()),
     }
 }
 

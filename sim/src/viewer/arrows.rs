@@ -42,7 +42,7 @@ impl Serialize for Arrow {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { message, sent, arrival, line, end, outcome } = self;
         let (from, to) = (message.from.get(), message.to.get());
-        (from, to, sent.0, arrival.0, line, end, outcome, message.kind).serialize(serializer)
+        (from, to, sent.0, arrival.0, line, end, outcome, message.kind.to_string()).serialize(serializer)
     }
 }
 

@@ -1,18 +1,17 @@
 //! One client: its session, its open operation, and the node that it contacts.
 
-use super::generator::{Issuer, KeyUse};
+use super::command_source::Wanted;
 use super::{ClientEffect, Context, MIN_PAUSE};
 use crate::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::randomness::Stream;
 use crate::time::{Span, Time};
-use seaworthy_core::kv::Command;
-use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::Application;
 use seaworthy_core::raft::{ReadMode, Refusal};
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId, Token};
 use std::collections::VecDeque;
 
-#[derive(Clone, Debug)]
-pub(super) struct Client {
+pub(super) struct Client<A: Application> {
     id: ClientId,
     kind: ClientKind,
     session: Option<SessionId>,
@@ -24,15 +23,15 @@ pub(super) struct Client {
     contact: Option<NodeId>,
     /// The time at which it wants to be woken.
     wake_at: Option<Time>,
-    open: Option<OpenOperation>,
+    open: Option<OpenOperation<A>>,
     /// Operations of the timeline that are still to be invoked, in order.
-    scripts: VecDeque<ScriptedOperation>,
+    scripts: VecDeque<ScriptedOperation<A>>,
     /// The last operations, after the end of the workload.
     probes: VecDeque<Probe>,
     /// Whether the workload has ended, so that it begins no more random operations.
     stopped: bool,
     /// An answered request that is to be sent again, late and without need.
-    late_duplicate: Option<(NodeId, Request, ReadMode)>,
+    late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
 }
 
 /// The source of a client's operations.
@@ -55,16 +54,15 @@ impl ClientKind {
 }
 
 /// An operation of the timeline.
-#[derive(Clone, Debug)]
-pub struct ScriptedOperation {
+pub(crate) struct ScriptedOperation<A: Application> {
     /// The command.
-    pub command: Command,
+    pub(crate) command: A::Command,
     /// How it is to be answered if it is a read.
-    pub mode: ReadMode,
+    pub(crate) mode: ReadMode,
     /// The node to ask first; `None` for the presumed leader.
-    pub node: Option<NodeId>,
+    pub(crate) node: Option<NodeId>,
     /// Whether the client asks only that node.
-    pub stay: bool,
+    pub(crate) stay: bool,
 }
 
 /// An operation that checks that the cluster answers.
@@ -75,22 +73,19 @@ enum Probe {
 }
 
 /// An operation about to begin.
-struct Task {
-    command: Command,
+struct Task<A: Application> {
+    command: A::Command,
     mode: ReadMode,
-    key_use: Option<KeyUse>,
     node: Option<NodeId>,
     stay: bool,
     probe: Option<Probe>,
 }
 
 /// The operation that is in progress.
-#[derive(Clone, Debug)]
-struct OpenOperation {
+struct OpenOperation<A: Application> {
     operation: OperationId,
-    command: Command,
+    command: A::Command,
     mode: ReadMode,
-    key_use: Option<KeyUse>,
     probe: Option<Probe>,
     /// Whether it asks only one node, and ignores hints.
     stay: bool,
@@ -99,7 +94,7 @@ struct OpenOperation {
     sticky: bool,
     /// The time at which the client gives up.
     deadline: Time,
-    stage: Stage,
+    stage: Stage<A>,
     /// The node that it asks.
     target: NodeId,
     /// The node that it tried last without a hint. Initially the last node, so that founding members are tried before
@@ -118,15 +113,14 @@ struct OpenOperation {
 }
 
 /// The stage of an operation.
-#[derive(Clone, Debug)]
-enum Stage {
+enum Stage<A: Application> {
     /// It opens a session first, without which a write could be executed twice.
     Registering,
     /// It sends this request, always the same.
-    Asking(Request),
+    Asking(Request<A::Command>),
 }
 
-impl Client {
+impl<A: Application> Client<A> {
     pub(super) fn new(id: ClientId, kind: ClientKind) -> Self {
         Self {
             id,
@@ -154,12 +148,12 @@ impl Client {
     }
 
     /// Asks to be woken at `at`, which replaces an earlier wake.
-    pub(super) fn sleep(&mut self, at: Time, effects: &mut Vec<ClientEffect>) {
+    pub(super) fn sleep(&mut self, at: Time, effects: &mut Vec<ClientEffect<A>>) {
         self.wake_at = Some(at);
         effects.push(ClientEffect::Wake { client: self.id, at });
     }
 
-    pub(super) fn wake(&mut self, context: &mut Context<'_>) {
+    pub(super) fn wake(&mut self, context: &mut Context<'_, A>) {
         if self.wake_at != Some(context.now) {
             return;
         }
@@ -177,14 +171,14 @@ impl Client {
         }
     }
 
-    pub(super) fn invoke(&mut self, script: ScriptedOperation, context: &mut Context<'_>) {
+    pub(super) fn invoke(&mut self, script: ScriptedOperation<A>, context: &mut Context<'_, A>) {
         self.scripts.push_back(script);
         if self.open.is_none() {
             self.begin_next(context);
         }
     }
 
-    pub(super) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect>) {
+    pub(super) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) {
         self.stopped = true;
         self.probes = match self.kind {
             // First a read: it needs a committed entry of the leader's term, and the leader must not rely on a write
@@ -204,8 +198,8 @@ impl Client {
         &mut self,
         from: NodeId,
         token: Token,
-        result: &Result<Outcome, Refusal>,
-        context: &mut Context<'_>,
+        result: &Result<Outcome<A::Answer>, Refusal>,
+        context: &mut Context<'_, A>,
     ) {
         let Some(open) = self.open.as_mut().filter(|open| open.first_token <= token) else {
             return;
@@ -224,7 +218,7 @@ impl Client {
             }
             (Ok(Outcome::UnknownSession | Outcome::Superseded | Outcome::Malformed), Stage::Asking(_)) => {
                 // This attempt had no effect, but an earlier one may have had, while the session existed.
-                self.session = self.session.filter(|_| *result != Ok(Outcome::UnknownSession));
+                self.session = self.session.filter(|_| !matches!(result, Ok(Outcome::UnknownSession)));
                 let completion = open.without_answer();
                 self.complete(completion, context);
             }
@@ -247,7 +241,7 @@ impl Client {
     }
 
     /// The node refused: tries the leader that it named, or another node, after a pause.
-    fn on_refusal(&mut self, leader: Option<NodeId>, context: &mut Context<'_>) {
+    fn on_refusal(&mut self, leader: Option<NodeId>, context: &mut Context<'_, A>) {
         let stream = self.stream();
         let open = self.open.as_mut().expect("an operation was refused");
         // Ignores every second hint: two servers that take each other for the leader would otherwise send the client
@@ -279,7 +273,7 @@ impl Client {
     }
 
     /// Selects the next node, so that in the end all nodes are asked.
-    fn try_next_node(&mut self, context: &Context<'_>) {
+    fn try_next_node(&mut self, context: &Context<'_, A>) {
         let open = self.open.as_mut().expect("an open operation needs a server");
         open.last_scanned = context.shared.next_node(open.last_scanned);
         if open.last_scanned == open.target {
@@ -289,7 +283,7 @@ impl Client {
     }
 
     /// Begins the next operation, if there is one.
-    fn begin_next(&mut self, context: &mut Context<'_>) {
+    fn begin_next(&mut self, context: &mut Context<'_, A>) {
         assert!(self.open.is_none(), "a client has one operation at a time");
         let Some(task) = self.next_task(context) else {
             return;
@@ -319,7 +313,6 @@ impl Client {
             operation,
             command: task.command,
             mode: task.mode,
-            key_use: task.key_use,
             probe: task.probe,
             stay: task.stay,
             sticky: self.kind.is_sticky() && task.probe.is_none(),
@@ -337,36 +330,34 @@ impl Client {
         self.begin_request(context);
     }
 
-    fn next_task(&mut self, context: &mut Context<'_>) -> Option<Task> {
+    fn next_task(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
         if let Some(ScriptedOperation { command, mode, node, stay }) = self.scripts.pop_front() {
-            return Some(Task { command, mode, key_use: None, node, stay, probe: None });
+            return Some(Task { command, mode, node, stay, probe: None });
         }
-        let issuer = Issuer { client: self.id, number: self.begun };
         if let Some(probe) = self.probes.pop_front() {
-            let slot = self.id.0 as usize;
-            let (command, key_use) =
-                context.shared.generator.probe(issuer, slot, probe == Probe::Write, context.random);
-            let (mode, key_use) = (ReadMode::Leader, Some(key_use));
-            return Some(Task { command, mode, key_use, node: None, stay: false, probe: Some(probe) });
+            let wanted = if probe == Probe::Write { Wanted::LastWrite } else { Wanted::LastRead };
+            let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
+            let mode = ReadMode::Leader;
+            return Some(Task { command, mode, node: None, stay: false, probe: Some(probe) });
         }
         let over = self.stopped || context.shared.stop.is_some_and(|stop| stop <= context.now);
         if over || self.kind == ClientKind::Timeline {
             return None;
         }
-        let (command, key_use) =
-            context.shared.generator.command(issuer, self.kind == ClientKind::StickyReader, context.random);
-        let mode = if command.is_read() {
+        let wanted = if self.kind == ClientKind::StickyReader { Wanted::Read } else { Wanted::Any };
+        let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
+        let mode = if A::is_read(&command) {
             context.shared.read_mode(context.random, self.stream())
         } else {
             ReadMode::Leader
         };
-        Some(Task { command, mode, key_use: Some(key_use), node: None, stay: false, probe: None })
+        Some(Task { command, mode, node: None, stay: false, probe: None })
     }
 
     /// Sends the request of the open operation, or opens a session first if it needs one.
-    fn begin_request(&mut self, context: &mut Context<'_>) {
+    fn begin_request(&mut self, context: &mut Context<'_, A>) {
         let open = self.open.as_mut().expect("there is an open operation");
-        if self.session.is_some() || open.command.is_read() {
+        if self.session.is_some() || A::is_read(&open.command) {
             self.sequence += 1;
             open.stage = Stage::Asking(Request {
                 session: self.session.unwrap_or(SessionId::ZERO),
@@ -380,7 +371,7 @@ impl Client {
     }
 
     /// Sends the current request to its target, sometimes twice.
-    fn attempt(&mut self, context: &mut Context<'_>) {
+    fn attempt(&mut self, context: &mut Context<'_, A>) {
         let stream = self.stream();
         let open = self.open.as_mut().expect("there is an open operation");
         let request = match &open.stage {
@@ -406,7 +397,7 @@ impl Client {
     }
 
     /// The deadline of the open operation passed.
-    fn give_up(&mut self, context: &mut Context<'_>) {
+    fn give_up(&mut self, context: &mut Context<'_, A>) {
         let open = self.open.as_ref().expect("there is an open operation");
         let completion = open.without_answer();
         self.contact = match self.kind {
@@ -420,11 +411,9 @@ impl Client {
     }
 
     /// Ends the open operation.
-    fn complete(&mut self, completion: Completion, context: &mut Context<'_>) {
+    fn complete(&mut self, completion: Completion<A::Answer>, context: &mut Context<'_, A>) {
         let open = self.open.take().expect("there is an open operation");
-        if let Some(key_use) = open.key_use {
-            context.shared.generator.ended(key_use, &open.command, &completion);
-        }
+        context.shared.commands.ended(self.id, &open.command, &completion);
         let answered = matches!(completion, Completion::Ok(_));
         if let Stage::Asking(request) = open.stage
             && answered
@@ -459,11 +448,11 @@ impl Client {
     }
 }
 
-impl OpenOperation {
+impl<A: Application> OpenOperation<A> {
     /// How the operation ends without an answer. Reads have no effect, nor has a write that was never sent or whose
     /// attempts were all refused.
-    fn without_answer(&self) -> Completion {
+    fn without_answer(&self) -> Completion<A::Answer> {
         let never = self.undecided.is_empty() || matches!(self.stage, Stage::Registering);
-        if never || self.command.is_read() { Completion::Failed } else { Completion::Unknown }
+        if never || A::is_read(&self.command) { Completion::Failed } else { Completion::Unknown }
     }
 }

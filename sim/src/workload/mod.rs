@@ -5,29 +5,34 @@
 //! client cannot know the outcome it reports [`Completion::Unknown`](crate::history::Completion::Unknown);
 //! [`Completion::Failed`](crate::history::Completion::Failed) means that no attempt can ever take effect.
 //!
-//! Clients have no network and no clock. The caller carries out their [`ClientEffect`]s and calls them back.
+//! Clients have no network and no clock. The caller carries out their effects and calls them back.
 
 mod client;
+mod command_source;
+mod store_commands;
 mod generator;
+mod application_commands;
+
+pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
+pub(crate) use command_source::{CommandSource, Wanted};
+pub(crate) use store_commands::StoreCommands;
 
 use crate::duration_sampler::Sampler;
 use crate::history::{ClientId, HistoryEvent, OperationId};
 use crate::randomness::{Randomness, Stream};
 use crate::scenario::Scenario;
-use crate::scenario::model::{Action, TimelineEvent, Workload};
+use crate::scenario::model::Workload;
 use crate::time::{Span, Time};
-pub use client::ScriptedOperation;
+pub(crate) use client::ScriptedOperation;
 use client::{Client, ClientKind};
-use generator::Generator;
-use seaworthy_core::kv::Command;
-use seaworthy_core::kv::state_machine::{Outcome, Request};
+use seaworthy_core::Application;
 use seaworthy_core::raft::{ReadMode, Refusal};
+use seaworthy_core::state_machine::{Outcome, Request};
 use seaworthy_core::types::{Bytes, NodeId, Token};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// An effect that a client asks for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ClientEffect {
+pub(crate) enum ClientEffect<A: Application> {
     /// Send a request to a node. It may be lost.
     Send {
         /// The client.
@@ -37,7 +42,7 @@ pub enum ClientEffect {
         /// The id that the reply carries, unique in the run.
         token: Token,
         /// The request.
-        request: Request,
+        request: Request<A::Command>,
         /// How it is to be answered if it is a read.
         mode: ReadMode,
     },
@@ -49,7 +54,7 @@ pub enum ClientEffect {
         at: Time,
     },
     /// Add an event to the history.
-    History(HistoryEvent),
+    History(HistoryEvent<A::Command, A::Answer>),
     /// This key has no open operations and will get no more.
     KeyRetired(Bytes),
 }
@@ -60,17 +65,15 @@ pub enum ClientEffect {
 /// - a client has at most one open operation, and each operation is completed at most once;
 /// - within a session a sequence number stands for one request, however often it is sent;
 /// - virtual time advances between two requests of one client, unless the second one is a copy of the first.
-#[derive(Clone, Debug)]
-pub struct Clients {
-    clients: BTreeMap<ClientId, Client>,
-    shared: Shared,
+pub(crate) struct Clients<A: Application> {
+    clients: BTreeMap<ClientId, Client<A>>,
+    shared: Shared<A>,
     /// The time at which the workload begins.
     start: Time,
 }
 
 /// The state that all clients share.
-#[derive(Clone, Debug)]
-struct Shared {
+struct Shared<A: Application> {
     nodes: u64,
     think: Sampler,
     attempt_timeout: Span,
@@ -83,36 +86,26 @@ struct Shared {
     reads: Vec<(ReadMode, u32)>,
     /// The time from which on clients begin no random operations; `None` if the scenario sets none.
     stop: Option<Time>,
-    generator: Generator,
-    /// The keys in commands of the timeline. They are never retired, because the timeline may use them again.
-    timeline_keys: BTreeSet<Bytes>,
+    commands: Box<dyn CommandSource<A>>,
     next_operation: OperationId,
     next_token: Token,
 }
 
 /// The environment of a client while it acts.
-struct Context<'a> {
+struct Context<'a, A: Application> {
     now: Time,
-    shared: &'a mut Shared,
+    shared: &'a mut Shared<A>,
     random: &'a mut Randomness,
-    effects: &'a mut Vec<ClientEffect>,
-}
-
-/// The key of the operation that an event of the timeline invokes; `None` for other actions.
-fn key_of(moment: &TimelineEvent) -> Option<Bytes> {
-    match &moment.action {
-        Action::Invoke { command, .. } => Command::parse(command).ok().map(|command| command.key().clone()),
-        _ => None,
-    }
+    effects: &'a mut Vec<ClientEffect<A>>,
 }
 
 /// The shortest time between two requests of one client, so that virtual time advances even if replies take no time.
 const MIN_PAUSE: Span = Span::micros(1);
 
-impl Clients {
+impl<A: Application> Clients<A> {
     /// The clients of the scenario's workload: first the ordinary ones, then sticky writers, then sticky readers.
     /// Clients that only the timeline uses are created at their first operation.
-    pub fn new(scenario: &Scenario) -> Self {
+    pub(crate) fn new(scenario: &Scenario, commands: Box<dyn CommandSource<A>>) -> Self {
         let idle = Workload::default();
         let workload = scenario.workload.as_ref().unwrap_or(&idle);
         let shared = Shared {
@@ -124,8 +117,7 @@ impl Clients {
             resend: workload.resend.get(),
             reads: workload.reads.iter().map(|(name, weight)| (ReadMode::from(*name), *weight)).collect(),
             stop: workload.stop.map(|stop| Time::ZERO + stop),
-            generator: Generator::new(workload),
-            timeline_keys: scenario.timeline.iter().filter_map(key_of).collect(),
+            commands,
             next_operation: OperationId(0),
             next_token: Token::ZERO,
         };
@@ -144,7 +136,7 @@ impl Clients {
     }
 
     /// Begins the workload. Each client waits for a random time before its first operation.
-    pub fn start(&mut self, random: &mut Randomness, effects: &mut Vec<ClientEffect>) {
+    pub(crate) fn start(&mut self, random: &mut Randomness, effects: &mut Vec<ClientEffect<A>>) {
         for client in self.clients.values_mut() {
             let think = self.shared.think.draw(random, client.stream());
             client.sleep(self.start + think.max(MIN_PAUSE), effects);
@@ -152,12 +144,12 @@ impl Clients {
     }
 
     /// Wakes a client, at the time that a [`ClientEffect::Wake`] asked for.
-    pub fn wake(
+    pub(crate) fn wake(
         &mut self,
         now: Time,
         client: ClientId,
         random: &mut Randomness,
-        effects: &mut Vec<ClientEffect>,
+        effects: &mut Vec<ClientEffect<A>>,
     ) {
         if let Some(client) = self.clients.get_mut(&client) {
             client.wake(&mut Context { now, shared: &mut self.shared, random, effects });
@@ -166,15 +158,15 @@ impl Clients {
 
     /// Delivers a node's reply to the request with `token`, which may be late or a duplicate.
     #[allow(clippy::too_many_arguments)]
-    pub fn reply(
+    pub(crate) fn reply(
         &mut self,
         now: Time,
         client: ClientId,
         from: NodeId,
         token: Token,
-        result: &Result<Outcome, Refusal>,
+        result: &Result<Outcome<A::Answer>, Refusal>,
         random: &mut Randomness,
-        effects: &mut Vec<ClientEffect>,
+        effects: &mut Vec<ClientEffect<A>>,
     ) {
         if let Some(client) = self.clients.get_mut(&client) {
             let context = &mut Context { now, shared: &mut self.shared, random, effects };
@@ -183,13 +175,13 @@ impl Clients {
     }
 
     /// Makes a client invoke an operation: now, or after the earlier operations of the timeline.
-    pub fn invoke(
+    pub(crate) fn invoke(
         &mut self,
         now: Time,
         client: ClientId,
-        script: ScriptedOperation,
+        script: ScriptedOperation<A>,
         random: &mut Randomness,
-        effects: &mut Vec<ClientEffect>,
+        effects: &mut Vec<ClientEffect<A>>,
     ) {
         let client = self.clients.entry(client).or_insert_with(|| Client::new(client, ClientKind::Timeline));
         let context = &mut Context { now, shared: &mut self.shared, random, effects };
@@ -199,7 +191,7 @@ impl Clients {
     /// Ends the workload: its clients begin no more random operations. Each of them still reads, writes and reads
     /// again, and repeats these until they are answered. The first read checks that the cluster answers before it gets
     /// a write in its newest term. Sticky readers only read.
-    pub fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect>) {
+    pub(crate) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) {
         for client in self.clients.values_mut() {
             client.stop(now, effects);
         }
@@ -207,21 +199,20 @@ impl Clients {
 
     /// The number of operations that are not completed. This includes those of the timeline that wait for their client,
     /// and the last ones of each client after [`Clients::stop`].
-    pub fn open(&self) -> usize {
+    pub(crate) fn open(&self) -> usize {
         self.clients.values().map(Client::open).sum()
     }
 }
 
-impl Context<'_> {
+impl<A: Application> Context<'_, A> {
     /// Reports keys that are no longer used.
     fn retire_keys(&mut self) {
-        let Shared { generator, timeline_keys, .. } = &mut *self.shared;
-        let retired = generator.retired().into_iter().filter(|key| !timeline_keys.contains(key));
+        let retired = self.shared.commands.retired().into_iter();
         self.effects.extend(retired.map(ClientEffect::KeyRetired));
     }
 }
 
-impl Shared {
+impl<A: Application> Shared<A> {
     fn token(&mut self) -> Token {
         let token = self.next_token;
         self.next_token = token.next();

@@ -1,9 +1,9 @@
 use super::*;
 use crate::history::Completion;
-use crate::scenario::model::{Distribution, ReadModeName};
+use crate::scenario::model::{Action, Distribution, ReadModeName, TimelineEvent};
 use crate::scenario::scalar::Ppm;
-use seaworthy_core::kv::Answer;
-use seaworthy_core::kv::state_machine::Operation;
+use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::kv::{Answer, Command, Store};
 use seaworthy_core::types::{Bytes, SessionId};
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ enum Event {
 
 /// Nodes that react as `response` says, with the event loop of their clients.
 struct Cluster<F> {
-    clients: Clients,
+    clients: Clients<Store>,
     random: Randomness,
     response: F,
     /// The shortest and the longest time until a reply arrives.
@@ -47,7 +47,7 @@ struct Cluster<F> {
 impl<F: FnMut(&mut Randomness, Time, NodeId) -> Response> Cluster<F> {
     fn new(scenario: &Scenario, seed: u64, response: F) -> Self {
         let mut cluster = Self {
-            clients: Clients::new(scenario),
+            clients: Clients::new(scenario, Box::new(StoreCommands::new(scenario))),
             random: Randomness::seeded(seed),
             response,
             delay: (Span::millis(1), Span::millis(20)),
@@ -73,7 +73,7 @@ impl<F: FnMut(&mut Randomness, Time, NodeId) -> Response> Cluster<F> {
         self.queued += 1;
     }
 
-    fn carry_out(&mut self, effects: Vec<ClientEffect>) {
+    fn carry_out(&mut self, effects: Vec<ClientEffect<Store>>) {
         for effect in effects {
             match effect {
                 ClientEffect::Wake { client, at } => self.push(at, Event::Wake(client)),

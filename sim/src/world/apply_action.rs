@@ -16,7 +16,6 @@ use crate::scenario::model::{Action, Scenario};
 use crate::scenario::scalar::Target;
 use crate::trace::Record;
 use crate::workload::ScriptedOperation;
-use seaworthy_core::kv::Command;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::raft::ReadMode;
@@ -55,7 +54,8 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn status(&self) -> ClusterStatus {
         let nodes = self.hosts.iter().map(|host| {
             let up = host.replica.is_some();
-            let leads = (up && host.view.role == Role::Leader).then_some(host.view.term);
+            let stands_in = self.counts.elections == 0 && self.answered_last_write == Some(host.id);
+            let leads = (up && (host.view.role == Role::Leader || stands_in)).then_some(host.view.term);
             NodeStatus { node: host.id, up, paused: host.paused, leads, unusable: host.is_unusable() }
         });
         let mut status = ClusterStatus { nodes: nodes.collect(), ..ClusterStatus::default() };
@@ -107,7 +107,8 @@ impl<R: Replica> World<'_, R> {
             }
             Action::Invoke { client, command, node, stay, read } => {
                 let node = node.and_then(|target| self.resolve_target(owner, target).first().copied());
-                let command = Command::parse(command).expect("a valid scenario has valid commands");
+                let command =
+                    (self.observers.text.parse)(command).expect("a valid scenario has valid commands");
                 let mode = read.map_or(ReadMode::Leader, ReadMode::from);
                 self.invoke(ClientId(*client), ScriptedOperation { command, mode, node, stay: *stay })?;
             }
@@ -214,7 +215,7 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    fn invoke(&mut self, client: ClientId, script: ScriptedOperation) -> Result<(), Stop> {
+    fn invoke(&mut self, client: ClientId, script: ScriptedOperation<R::Application>) -> Result<(), Stop> {
         self.clients.invoke(self.observers.now, client, script, self.random, &mut self.client_effects);
         self.apply_client_effects()
     }

@@ -52,7 +52,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.hosts[node].background_work -= 1;
         self.observe_background_work(node)?;
-        self.step_replica(node, Input::WorkFinished { id })
+        self.step_replica(node, Input::WorkFinished(id))
     }
 
     fn observe_background_work(&mut self, node: usize) -> Result<(), Stop> {

@@ -6,11 +6,10 @@ use crate::fault::FaultKind;
 use crate::history::{ClientId, Completion, HistoryEvent};
 use crate::host::{PendingRequest, position};
 use crate::observation::Fact;
-use crate::replica::Replica;
+use crate::replica::{Replica, ReplyOf};
 use crate::trace::Record;
 use crate::workload::ClientEffect;
-use seaworthy_core::kv::state_machine::Outcome;
-use seaworthy_core::raft::Refusal;
+use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, SessionId, Token};
 
 impl<R: Replica> World<'_, R> {
@@ -29,7 +28,7 @@ impl<R: Replica> World<'_, R> {
         from: NodeId,
         token: Token,
         writes: Option<(SessionId, u64)>,
-        result: &Result<Outcome, Refusal>,
+        result: &ReplyOf<R>,
     ) -> Result<(), Stop> {
         self.observers.steps += 1;
         let now = self.observers.now;
@@ -42,10 +41,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Sends a node's reply to the client, unless the node has replied to the request before.
-    pub(super) fn send_reply(&mut self, node: usize, token: Token, result: Result<Outcome, Refusal>) {
+    pub(super) fn send_reply(&mut self, node: usize, token: Token, result: ReplyOf<R>) {
         let host = &mut self.hosts[node];
         let from = host.id;
         let Some(PendingRequest { client, writes }) = host.pending_requests.remove(&token) else { return };
+        if !R::CAPABILITIES.shows_raft_state() && writes.is_some() && result.is_ok() {
+            self.answered_last_write = Some(from);
+        }
         let sent = self.observers.now.max(host.busy_until);
         match self.network.route_client(sent, client.0, self.random) {
             Some(arrival) => {
@@ -69,7 +71,7 @@ impl<R: Replica> World<'_, R> {
         done
     }
 
-    fn apply_client_effect(&mut self, effect: ClientEffect) -> Result<(), Stop> {
+    fn apply_client_effect(&mut self, effect: ClientEffect<R::Application>) -> Result<(), Stop> {
         let now = self.observers.now;
         match effect {
             ClientEffect::Send { client, to: node, token, request, mode } => {
@@ -77,6 +79,7 @@ impl<R: Replica> World<'_, R> {
                     position(node) < self.hosts.len(),
                     "a client sent a request to {node}, which does not exist"
                 );
+                self.observers.operations.on_sent(client, &request);
                 match self.network.route_client(now, client.0, self.random) {
                     Some(arrival) => {
                         self.queue.schedule(arrival, Event::Request { node, client, token, request, mode });
@@ -99,9 +102,12 @@ impl<R: Replica> World<'_, R> {
                     }
                     self.last_completions.insert(*client, completion.clone());
                 }
-                self.observers.record_client_event(event)
+                self.observers.record_client_event(&event)
             }
-            ClientEffect::KeyRetired(key) => self.observers.observe(&Fact::KeyRetired { key: &key }),
+            ClientEffect::KeyRetired(key) => {
+                self.observers.operations.checkers.iter_mut().for_each(|checker| checker.on_retired(&key));
+                Ok(())
+            }
         }
     }
 }

@@ -46,8 +46,9 @@ impl<R: Replica> World<'_, R> {
             let host = &mut self.hosts[node];
             let durable = host.disk.synced();
             self.observers.note(Record::Synced { node: host.id, seq: durable });
-            self.outgoing.extend(host.held.extract_if(.., |(after, _)| *after <= durable).map(|held| held.1));
-            self.send_outgoing()?;
+            let released = host.held.extract_if(.., |(after, ..)| *after <= durable);
+            self.outgoing.extend(released.map(|(_, to, message)| (to, message)));
+            self.send_outgoing(node)?;
         }
         let seq = self.hosts[node].disk.synced();
         self.step_replica(node, Input::Persisted { seq })
@@ -63,6 +64,11 @@ impl<R: Replica> World<'_, R> {
             let facts = R::describe_write(write, log);
             observers.observe(&match facts {
                 WriteFacts::HardState(hard_state) => Fact::DurableHardState { node, hard_state },
+                WriteFacts::Other => return Ok(()),
+                WriteFacts::Truncate { after } => {
+                    log.base.index = after;
+                    Fact::DurableAppend { node, log }
+                }
                 WriteFacts::Append => Fact::DurableAppend { node, log },
                 WriteFacts::Snapshot { snapshot, compacted } => {
                     Fact::DurableSnapshot { node, snapshot, compacted }

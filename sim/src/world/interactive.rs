@@ -6,6 +6,7 @@ use crate::network::Owner;
 use crate::replica::Replica;
 use crate::scenario::model::Action;
 use crate::time::Time;
+use seaworthy_core::Application;
 
 impl<R: Replica> World<'_, R> {
     /// The time of the next event.
@@ -34,7 +35,10 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// The result of a client's last operation; `None` before its first one ended.
-    pub fn last_completion(&self, client: ClientId) -> Option<&Completion> {
+    pub fn last_completion(
+        &self,
+        client: ClientId,
+    ) -> Option<&Completion<<R::Application as Application>::Answer>> {
         self.last_completions.get(&client)
     }
 }
@@ -49,7 +53,6 @@ mod tests {
     use crate::scenario::scalar::Target;
     use crate::time::Span;
     use crate::world::Options;
-    use seaworthy_core::injected_bug::NoBugs;
 
     #[test]
     fn an_interactive_run_equals_the_same_timeline() {
@@ -74,7 +77,7 @@ mod tests {
         for seed in 0..5 {
             let mut random = Randomness::seeded(seed);
             let options = Options { record: false, check: true, max_steps: DEFAULT_MAX_STEPS };
-            let mut world = World::<RaftReplica<NoBugs>>::new(&by_hand, &mut random, options);
+            let mut world = World::<RaftReplica>::new(&by_hand, &mut random, options);
             let mut stop = Ok(());
             for moment in &moments {
                 let at = Time::ZERO + moment.at;

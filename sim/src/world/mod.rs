@@ -4,6 +4,7 @@
 //! Data flows in one direction: an event changes a host, the network or the clients. The effects of that become facts
 //! for the checkers, records for the trace, and further events.
 
+mod setup;
 mod apply_action;
 mod background_work;
 mod client_messages;
@@ -14,6 +15,9 @@ mod interactive;
 mod link_actions;
 mod node_events;
 mod membership_operator;
+mod step_facts;
+mod client_operations;
+mod custom_properties;
 mod verdict;
 mod observers;
 
@@ -22,38 +26,34 @@ mod tests;
 #[cfg(test)]
 mod toy_replica;
 
-use crate::check::{Checkers, Limits, Visibility};
-use crate::cpu::Cpu;
-use crate::disk::{Disk, Settings};
-use crate::duration_sampler::Sampler;
+use crate::check::Visibility;
+use crate::custom_property::CustomCheckers;
 use crate::event::Event;
 use crate::event_queue::Queue;
 use crate::fault::FaultKind;
 use crate::history::{ClientId, Completion};
-use crate::host::{Host, Timer, position};
+use crate::host::{Host, position};
 use crate::nemesis::Nemeses;
 use crate::network::Network;
-use crate::node_clock::Clock;
-use crate::observation::{HardStateFact, LogFacts, View};
-use crate::property::{Property, Violation};
+use crate::observation::{LogFacts, View};
+use crate::property::{Unchecked, Violation};
 use crate::randomness::Randomness;
-use crate::replica::{Effects, InitialState, Replica};
+use crate::replica::{Effects, Replica};
 use crate::report::{Cutoff, MessageCounts, OperationCounts};
-use crate::scenario::model::{Action, Cluster, Predicate, ReadModeName, Scenario};
-use crate::time::{Span, Time};
-use crate::trace::{Record, Trace};
+use crate::scenario::model::{Action, Scenario};
+use crate::specification::{Specification, TestedApplication};
+use crate::time::Time;
+use crate::trace::Record;
 use crate::workload::{ClientEffect, Clients};
 use membership_operator::Operators;
 use observers::Observers;
 use operator_requests_after_faults::RecoveryCheck;
+use seaworthy_core::Application;
 use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
-use seaworthy_core::{config::Usage, role::Role};
-use std::collections::{BTreeMap, VecDeque};
-use std::num::{NonZeroU32, NonZeroU64};
-use std::sync::Arc;
+use seaworthy_core::types::NodeId;
+use setup::{base_sync, host};
+use std::collections::BTreeMap;
 
 /// Options of a run.
 #[derive(Clone, Copy, Debug)]
@@ -95,14 +95,20 @@ pub struct World<'a, R: Replica> {
     bugs: InjectedBugs,
     random: &'a mut Randomness,
     options: Options,
-    queue: Queue<Event<R::Message>>,
+    queue: Queue<Event<R>>,
     hosts: Vec<Host<R>>,
     network: Network,
-    clients: Clients,
+    clients: Clients<R::Application>,
     nemeses: Nemeses,
     operators: Operators,
     recovery_check: RecoveryCheck,
-    observers: Observers,
+    observers: Observers<R::Application>,
+    /// `None` if the system has no custom properties.
+    custom: Option<CustomCheckers<R::Application>>,
+    unchecked: Unchecked,
+    founders: Membership,
+    /// The node that counts as leader of a system that shows no roles.
+    answered_last_write: Option<NodeId>,
     phase: Phase,
     /// Whether a fault began or ended in the current event, or an operator sent an instruction.
     environment_changed: bool,
@@ -110,15 +116,15 @@ pub struct World<'a, R: Replica> {
     disturbed_at: Time,
     /// For each expectation of the scenario, whether it was checked.
     expectations_checked: Vec<bool>,
-    last_completions: BTreeMap<ClientId, Completion>,
+    last_completions: BTreeMap<ClientId, Completion<<R::Application as Application>::Answer>>,
     counts: Counts,
     /// Messages that are held back, in the order of their arrival.
     clogged: Vec<(NodeId, NodeId, R::Message)>,
     // Buffers that are reused. They are empty between events.
     effects: Effects<R>,
-    outgoing: Vec<R::Message>,
+    outgoing: Vec<(NodeId, R::Message)>,
     log: LogFacts,
-    client_effects: Vec<ClientEffect>,
+    client_effects: Vec<ClientEffect<R::Application>>,
     actions: Vec<Action>,
 }
 
@@ -147,14 +153,31 @@ impl Counts {
 
 impl<'a, R: Replica> World<'a, R> {
     /// The world of `scenario`, which must be valid, before its first event.
-    pub fn new(scenario: &'a Scenario, random: &'a mut Randomness, options: Options) -> Self {
+    pub fn new(scenario: &'a Scenario, random: &'a mut Randomness, options: Options) -> Self
+    where
+        R::Application: TestedApplication,
+    {
+        Self::with_specification(&R::Application::specification(), scenario, random, options)
+    }
+
+    /// The same with the commands and properties of a user.
+    pub(crate) fn with_specification(
+        specification: &Specification<R::Application>,
+        scenario: &'a Scenario,
+        random: &'a mut Randomness,
+        options: Options,
+    ) -> Self {
         let cluster = &scenario.cluster;
         let nodes: Vec<NodeId> = (1..=cluster.servers()).map(NodeId::new).collect();
         let learns = |node: &NodeId| cluster.learners.contains(&node.get());
         let founders = nodes.iter().copied().take(cluster.nodes as usize);
         let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
         let membership = Membership { learners, ..Membership::new(voters) };
-        let bugs = crate::bug_catalogue::bugs(scenario.injected.iter().map(String::as_str));
+        let injected = scenario.injected.iter().map(String::as_str);
+        let bugs = crate::bug_catalogue::bugs(injected.filter(|name| !R::BUGS.contains(name)));
+        let unchecked = Unchecked([R::CAPABILITIES.unchecked, &specification.unchecked].concat());
+        let custom = specification.properties.iter().filter(|custom| !unchecked.contains(custom.property));
+        let checkers = || setup::checkers(scenario, &R::CAPABILITIES, &nodes, &membership, &unchecked);
         let mut world = Self {
             scenario,
             bugs,
@@ -163,17 +186,22 @@ impl<'a, R: Replica> World<'a, R> {
             queue: Queue::default(),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
             network: Network::new(scenario),
-            clients: Clients::new(scenario),
+            clients: Clients::new(scenario, (specification.commands)(scenario)),
             nemeses: Nemeses::new(scenario),
             operators: Operators::default(),
             recovery_check: RecoveryCheck::new(
                 scenario.liveness.recovery_check && !scenario.liveness.surviving_quorum,
             ),
             observers: Observers::new(
-                options.check.then(|| checkers(scenario, &nodes, &membership)),
-                Trace::new(options.record),
+                options.check.then(checkers),
+                setup::operations::<R>(specification, scenario, &unchecked, options),
+                specification,
                 options.record,
             ),
+            custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
+            unchecked,
+            founders: membership,
+            answered_last_write: None,
             phase: Phase::Faults,
             environment_changed: false,
             disturbed_at: Time::ZERO,
@@ -187,6 +215,9 @@ impl<'a, R: Replica> World<'a, R> {
             client_effects: Vec::new(),
             actions: Vec::new(),
         };
+        if R::CAPABILITIES.assumes_ordered_links {
+            world.network.order_links();
+        }
         world.schedule_scenario();
         world
     }
@@ -244,7 +275,11 @@ impl<'a, R: Replica> World<'a, R> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.observers.now <= now, "virtual time never goes back");
         self.observers.now = now;
+        let steps = self.observers.steps;
         self.handle(event)?;
+        if self.custom.is_some() && steps < self.observers.steps {
+            self.check_custom_properties()?;
+        }
         if std::mem::take(&mut self.environment_changed) {
             self.report_environment()?;
         }
@@ -257,7 +292,7 @@ impl<'a, R: Replica> World<'a, R> {
         if self.phase == Phase::Healed { self.check_settled() } else { Ok(()) }
     }
 
-    fn handle(&mut self, event: Event<R::Message>) -> Result<(), Stop> {
+    fn handle(&mut self, event: Event<R>) -> Result<(), Stop> {
         match event {
             Event::Deliver { from, to, message } if self.network.is_clogged(from, to) => {
                 self.clogged.push((from, to, message));
@@ -266,7 +301,7 @@ impl<'a, R: Replica> World<'a, R> {
             Event::Deliver { from, to, message } => {
                 self.network.arrived(from, to);
                 if self.network.is_cut(from, to) {
-                    self.record_lost_message(&message, crate::network::LossCause::Cut);
+                    self.record_lost_message(from, to, &message, crate::network::LossCause::Cut);
                     return Ok(());
                 }
                 self.handle_node_event(to, Event::Deliver { from, to, message })
@@ -315,101 +350,4 @@ impl<'a, R: Replica> World<'a, R> {
     fn note(&mut self, record: Record) {
         self.observers.note(record);
     }
-}
-
-/// The checkers that `scenario` needs.
-fn checkers(scenario: &Scenario, nodes: &[NodeId], membership: &Membership) -> Checkers {
-    let config = node_events::config(scenario, nodes[0], 0);
-    let checkers = Checkers::new(nodes, membership, Limits::of(&config));
-    let patience = environment_report::patience(scenario);
-    let checkers = checkers.with_session_checks(session_limits(scenario));
-    let mut checkers = checkers.with_leader_stability_checks(patience.election);
-    if reads_stale(scenario) {
-        checkers = checkers.with_stale_read_checks();
-    }
-    let expects_violation =
-        scenario.expect.iter().any(|expected| expected.that == Predicate::Violated(Property::Availability));
-    if scenario.cluster.check_quorum || expects_violation {
-        checkers = checkers.with_availability_checks(patience);
-    }
-    checkers
-}
-
-/// The limits with which all members start.
-fn session_limits(scenario: &Scenario) -> kv::Limits {
-    let Cluster { max_sessions, session_lifetime, .. } = scenario.cluster;
-    kv::Limits {
-        max_sessions: NonZeroU32::new(max_sessions).expect("a valid scenario allows at least one session"),
-        session_lifetime: NonZeroU64::new(session_lifetime).expect("a valid scenario has a session lifetime"),
-    }
-}
-
-/// Whether clients use stale reads.
-fn reads_stale(scenario: &Scenario) -> bool {
-    let stale = ReadModeName::Stale;
-    let draws = scenario.workload.as_ref().is_some_and(|workload| workload.reads.contains_key(&stale));
-    let asks = |action: &Action| matches!(action, Action::Invoke { read: Some(read), .. } if *read == stale);
-    draws || scenario.timeline.iter().any(|moment| asks(&moment.action))
-}
-
-/// The host of a node that has not started, with the initial disk of the scenario.
-fn host<R: Replica>(scenario: &Scenario, id: NodeId, membership: &Membership, bugs: InjectedBugs) -> Host<R> {
-    let clock = scenario.clocks.iter().find(|clock| clock.node == id.get());
-    let initial = scenario.cluster.initial.iter().find(|initial| initial.node == id.get());
-    let founds = id.get() <= scenario.cluster.nodes;
-    let limits = session_limits(scenario);
-    let mut founder = InitialState { membership: membership.clone(), limits, ..InitialState::default() };
-    if let Some(initial) = initial {
-        let vote = initial.vote.and_then(NodeId::try_new);
-        founder.hard_state = HardStateFact { term: Term(initial.term), vote };
-        founder.log = initial.log.iter().copied().map(Term).collect();
-    }
-    let view = View {
-        node: id,
-        role: Role::Follower,
-        term: Term::ZERO,
-        vote: None,
-        leader: None,
-        commit: LogIndex::ZERO,
-        applied: LogIndex::ZERO,
-        last: EntryId::ZERO,
-        snapshot: None,
-        state_hash: 0,
-        followers: Vec::new(),
-        membership: Arc::new(membership.clone()),
-        membership_index: LogIndex::ZERO,
-        lease_until: None,
-        usage: Usage::default(),
-    };
-    Host {
-        id,
-        replica: None,
-        paused: false,
-        crash_mid_step: false,
-        backlog: VecDeque::new(),
-        sync_due: Time::ZERO,
-        cpu: Cpu::of(&scenario.cpu, id),
-        busy_until: Time::ZERO,
-        disk: Disk::new(
-            Settings::new(&scenario.disk, id, bugs),
-            R::durable(founds.then_some(&founder)),
-            base_sync(scenario, id),
-        ),
-        clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
-        timer: Timer::default(),
-        held: Vec::new(),
-        log_end_when_elected: LogIndex::ZERO,
-        view,
-        pending_requests: BTreeMap::new(),
-        background_work: 0,
-        incarnation: 0,
-        wiped: false,
-        shut_down: false,
-    }
-}
-
-/// How long the syncs of a node take without faults.
-fn base_sync(scenario: &Scenario, node: NodeId) -> Sampler {
-    let own = scenario.disk.nodes.iter().find(|disk| disk.node == node.get());
-    Sampler::from(own.map_or(&scenario.disk.sync, |disk| &disk.sync))
 }

@@ -1,5 +1,6 @@
 //! Events at a node: the replica takes a step, and its effects go to the disk, the network and the clients.
 
+use super::setup::{config, session_limits};
 use super::{Stop, World};
 use crate::disk::StartFailure;
 use crate::event::Event;
@@ -9,19 +10,17 @@ use crate::network::LossCause;
 use crate::observation::{CarriedEntries, EntryFact, Fact, LogFacts, RequestKind, View};
 use crate::property::{Property, Violation};
 use crate::randomness::Stream;
-use crate::replica::{Boot, Input, Replica, Work, WriteFacts};
-use crate::scenario::scalar::Ppm;
+use crate::replica::{Boot, Input, InputOf, Replica, Work, WriteFacts};
 use crate::trace::Record;
-use seaworthy_core::config::Config;
+use seaworthy_core::Application;
 use seaworthy_core::journal::RecoveryError;
-use seaworthy_core::kv::state_machine::{Operation, Request};
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{Instant, NodeId};
-use std::num::NonZeroU64;
+use seaworthy_core::state_machine::{Operation, Request};
+use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     /// Handles an event at a node. It is lost if the node is down, and waits if the node is paused or busy.
-    pub(super) fn handle_node_event(&mut self, node: NodeId, event: Event<R::Message>) -> Result<(), Stop> {
+    pub(super) fn handle_node_event(&mut self, node: NodeId, event: Event<R>) -> Result<(), Stop> {
         let now = self.observers.now;
         let host = &mut self.hosts[position(node)];
         if host.replica.is_none() {
@@ -57,18 +56,21 @@ impl<R: Replica> World<'_, R> {
         self.dispatch(position(node), event)
     }
 
-    fn dispatch(&mut self, node: usize, event: Event<R::Message>) -> Result<(), Stop> {
+    fn dispatch(&mut self, node: usize, event: Event<R>) -> Result<(), Stop> {
         match event {
-            Event::Deliver { message, .. } => {
+            Event::Deliver { from, to, message } => {
                 self.counts.messages.delivered += 1;
-                self.observers.note(Record::Delivered { message: R::describe_message(&message) });
+                self.observers.note(Record::Delivered { message: R::describe_message(from, to, &message) });
+                self.observers.trace.add_content(&message);
                 self.step_replica(node, Input::Message(message))
             }
             Event::Request { node: at, client, token, request, mode } => {
                 self.observers.note(Record::RequestDelivered { client, node: at });
                 let Request { session, sequence, operation } = &request;
                 let (asks, writes) = match operation {
-                    Operation::Command(command) if command.is_read() => (RequestKind::Read(mode), None),
+                    Operation::Command(command) if R::Application::is_read(command) => {
+                        (RequestKind::Read(mode), None)
+                    }
                     Operation::Command(_) | Operation::Register => {
                         let (session, sequence) = (*session, *sequence);
                         (RequestKind::Write { session, sequence }, Some((session, sequence)))
@@ -103,18 +105,26 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Drops an event at a node that is down.
-    fn drop_event(&mut self, event: Event<R::Message>) {
+    fn drop_event(&mut self, event: Event<R>) {
         match event {
-            Event::Deliver { message, .. } => self.record_lost_message(&message, LossCause::Down),
+            Event::Deliver { from, to, message } => {
+                self.record_lost_message(from, to, &message, LossCause::Down)
+            }
             Event::Request { client, node, .. } => self.observers.note(Record::CallLost { client, node }),
             _ => {}
         }
     }
 
     /// Records the loss of a message between nodes.
-    pub(super) fn record_lost_message(&mut self, message: &R::Message, cause: LossCause) {
+    pub(super) fn record_lost_message(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &R::Message,
+        cause: LossCause,
+    ) {
         self.counts.messages.dropped += 1;
-        self.observers.note(Record::Lost { message: R::describe_message(message), cause });
+        self.observers.note(Record::Lost { message: R::describe_message(from, to, message), cause });
     }
 
     fn on_timer(&mut self, node: usize, timer_id: u32) -> Result<(), Stop> {
@@ -144,10 +154,11 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow.
-    pub(super) fn step_replica(&mut self, node: usize, input: Input<R::Message>) -> Result<(), Stop> {
+    pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
         self.observers.steps += 1;
         let host = &mut self.hosts[node];
         let local = host.clock.read(self.observers.now);
+        self.effects.written = host.disk.written();
         let replica = host.replica.as_mut().expect("only a node that is up takes steps");
         if host.cpu.takes_time() {
             let received =
@@ -165,59 +176,9 @@ impl<R: Replica> World<'_, R> {
     fn work(&mut self, node: usize, mut work: Work) {
         let host = &mut self.hosts[node];
         self.effects.writes.iter().for_each(|(_, write)| work += R::write_work(write));
-        self.effects.sends.iter().for_each(|(_, message)| work += R::message_work(message));
+        self.effects.sends.iter().for_each(|(.., message)| work += R::message_work(message));
         work.applied += self.effects.applied.len() as u64;
         host.busy_until = self.observers.now + host.cpu.duration(work);
-    }
-
-    /// Reports a step of a node, and the state of the node after it.
-    fn observe_step(&mut self, node: usize) -> Result<(), Stop> {
-        self.begin_background_work(node)?;
-        let host = &mut self.hosts[node];
-        let id = host.id;
-        for (_, write) in &self.effects.writes {
-            self.log.clear();
-            self.observers.observe(&match R::describe_write(write, &mut self.log) {
-                WriteFacts::HardState(hard_state) => Fact::HardStateWritten { node: id, hard_state },
-                WriteFacts::Append => Fact::Appended { node: id, log: &self.log },
-                WriteFacts::Snapshot { snapshot, compacted } => {
-                    Fact::SnapshotWritten { node: id, snapshot, compacted }
-                }
-            })?;
-        }
-        for entry in self.effects.applied.drain(..) {
-            let (entry, request, executed, state_hash) =
-                (entry.id, entry.request, entry.executed, entry.state_hash);
-            self.observers.note(Record::Applied { node: id, id: entry, executed, state_hash });
-            self.observers.observe(&Fact::Applied { node: id, id: entry, request, executed, state_hash })?;
-        }
-        for (token, result) in &self.effects.replies {
-            self.observers.observe(&Fact::Replied { node: id, token: *token, granted: result.is_ok() })?;
-        }
-        let before = (host.view.role, host.view.term, host.view.commit);
-        let replica = host.replica.as_ref().expect("it has just taken a step");
-        replica.view(&mut host.view);
-        let lease = replica.lease_until();
-        host.view.lease_until = (lease > Instant::default()).then(|| host.clock.earliest(lease)).flatten();
-        let view = &host.view;
-        self.observers.note(Record::Stepped {
-            node: id,
-            term: view.term,
-            commit: view.commit,
-            last: view.last,
-            state_hash: view.state_hash,
-        });
-        if (view.role, view.term) != (before.0, before.1) {
-            if view.role == Role::Leader {
-                self.counts.elections += 1;
-                host.log_end_when_elected = view.last.index;
-            }
-            self.observers.note(Record::Became { node: id, term: view.term, role: view.role });
-        }
-        if view.commit != before.2 {
-            self.observers.note(Record::Committed { node: id, term: view.term, commit: view.commit });
-        }
-        self.observers.observe(&Fact::Stepped { at: self.observers.now, view })
     }
 
     /// Carries out the effects of a step: writes, messages that wait for no write, then replies. If `crash_mid_step` is
@@ -231,6 +192,10 @@ impl<R: Replica> World<'_, R> {
         if crashes {
             let stream = Stream::Disk(host.id);
             let mut left = self.random.below(stream, count as u64 + 1) as usize;
+            // The records of an atomic write are lost together.
+            if let Some(&(lost, _)) = effects.writes.get(left) {
+                left = effects.writes.partition_point(|(seq, _)| *seq < lost);
+            }
             effects.writes.truncate(left);
             left -= effects.writes.len();
             self.outgoing.truncate(left);
@@ -240,9 +205,11 @@ impl<R: Replica> World<'_, R> {
         for (seq, write) in effects.writes.drain(..) {
             host.disk.write(seq, write);
         }
-        self.send_outgoing()?;
+        self.send_outgoing(node)?;
         self.send_replies(node);
         if crashes {
+            // After the event, this state is gone.
+            self.check_custom_properties()?;
             self.counts.fault(FaultKind::CrashMidStep);
             // The writes of the step may already be in progress.
             self.hosts[node].disk.begin_sync();
@@ -257,21 +224,22 @@ impl<R: Replica> World<'_, R> {
     fn hold_back_messages(&mut self, node: usize) {
         let host = &mut self.hosts[node];
         let durable = host.disk.synced();
-        for (after, message) in self.effects.sends.drain(..) {
+        for (after, to, message) in self.effects.sends.drain(..) {
             if after <= durable {
-                self.outgoing.push(message);
+                self.outgoing.push((to, message));
             } else {
-                host.held.push((after, message));
+                host.held.push((after, to, message));
             }
         }
     }
 
-    pub(super) fn send_outgoing(&mut self) -> Result<(), Stop> {
+    pub(super) fn send_outgoing(&mut self, node: usize) -> Result<(), Stop> {
         if self.outgoing.is_empty() {
             return Ok(());
         }
         let mut outgoing = std::mem::take(&mut self.outgoing);
-        let done = outgoing.drain(..).try_for_each(|message| self.send(message));
+        let done =
+            outgoing.drain(..).try_for_each(|(to, message)| self.send(self.hosts[node].id, to, message));
         self.outgoing = outgoing;
         done
     }
@@ -288,9 +256,8 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Sends a message through the network.
-    fn send(&mut self, message: R::Message) -> Result<(), Stop> {
-        let facts = R::describe_message(&message);
-        let (from, to) = (facts.from, facts.to);
+    fn send(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
+        let facts = R::describe_message(from, to, &message);
         let now = self.observers.now.max(self.hosts[position(from)].busy_until);
         assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
         self.observers.observe(&Fact::Released {
@@ -377,8 +344,14 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
-        let config = config(self.scenario, host.id, seed);
-        let boot = Boot { config: &config, bugs: self.bugs };
+        let config = config(self.scenario, &R::CAPABILITIES, host.id, seed);
+        let boot = Boot {
+            config: &config,
+            founders: &self.founders,
+            limits: session_limits(self.scenario),
+            injected: &self.scenario.injected,
+            bugs: self.bugs,
+        };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
         let log = &self.log;
@@ -386,7 +359,8 @@ impl<R: Replica> World<'_, R> {
         self.observers.note(Record::Booted { node: host.id, hard_state, last });
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);
-        host.replica = Some(R::boot(&boot, local, host.disk.durable()));
+        self.effects.written = host.disk.written();
+        host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
         if host.cpu.takes_time() {
             host.busy_until =
                 self.observers.now + host.cpu.state_duration(R::state_size(host.disk.durable()));
@@ -395,8 +369,7 @@ impl<R: Replica> World<'_, R> {
         // The state of the last incarnation must not count as the state before this step.
         reset_view(&mut host.view);
         self.observe_step(node)?;
-        self.arm_timer(node);
-        Ok(())
+        self.apply_effects(node)
     }
 
     /// Handles a disk that recovery refused: it counts as lost if it was corrupted, and is a violation otherwise.
@@ -423,7 +396,8 @@ impl<R: Replica> World<'_, R> {
         for write in disk.pending() {
             more.clear();
             match R::describe_write(write, &mut more) {
-                WriteFacts::HardState(_) => {}
+                WriteFacts::HardState(_) | WriteFacts::Other => {}
+                WriteFacts::Truncate { after } => log.entries.retain(|entry| entry.id.index <= after),
                 WriteFacts::Append => {
                     log.entries.retain(|entry| entry.id.index < more.entries[0].id.index);
                     log.entries.append(&mut more.entries);
@@ -447,32 +421,4 @@ fn reset_view(view: &mut View) {
     view.commit = Default::default();
     view.applied = Default::default();
     view.followers.clear();
-}
-
-pub(super) fn config(scenario: &crate::scenario::Scenario, id: NodeId, seed: u64) -> Config {
-    let cluster = &scenario.cluster;
-    let size = |limit: u32| usize::try_from(limit).expect("a limit fits into memory");
-    Config {
-        id,
-        seed,
-        election_timeout_min: cluster.election_timeout_min.into(),
-        election_timeout_max: cluster.election_timeout_max.into(),
-        heartbeat_interval: cluster.heartbeat_interval.into(),
-        pre_vote: cluster.pre_vote,
-        check_quorum: cluster.check_quorum,
-        lease_drift_ppm: cluster.lease_drift.map(Ppm::get),
-        max_batch_entries: size(cluster.max_batch_entries),
-        max_batch_bytes: size(cluster.max_batch_bytes),
-        max_inflight_messages: size(cluster.max_inflight_messages),
-        max_inflight_bytes: size(cluster.max_inflight_bytes),
-        max_entry_bytes: size(cluster.max_entry_bytes),
-        max_uncommitted_bytes: size(cluster.max_uncommitted_bytes),
-        max_pending_reads: size(cluster.max_pending_reads),
-        max_apply_entries: size(cluster.max_apply_entries),
-        snapshot_interval: NonZeroU64::new(cluster.snapshot_interval),
-        trailing_entries: cluster.trailing_entries,
-        snapshot_bytes: NonZeroU64::new(cluster.snapshot_bytes),
-        max_chunk_bytes: size(cluster.max_chunk_bytes),
-        ..Config::new(id, seed)
-    }
 }

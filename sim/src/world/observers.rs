@@ -1,33 +1,47 @@
 //! Passes everything that happens to the checkers, the trace and the history.
 
 use super::Stop;
+use super::client_operations::ClientOperations;
 use crate::check::Checkers;
-use crate::history::HistoryEvent;
+use crate::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::network::Owner;
 use crate::observation::Fact;
 use crate::scenario::model::Action;
+use crate::specification::{Specification, TextForm};
 use crate::time::Time;
 use crate::trace::{AppliedAction, Record, Trace};
+use seaworthy_core::Application;
 
 /// The recipients of all facts and records. They never influence the run.
-pub(super) struct Observers {
+pub(super) struct Observers<A: Application> {
     pub(super) now: Time,
     pub(super) steps: u64,
     pub(super) checkers: Option<Checkers>,
+    pub(super) operations: ClientOperations<A>,
+    pub(super) text: TextForm<A>,
+    key: fn(&A::Command) -> String,
     pub(super) trace: Trace,
     /// The events of clients; `None` unless the run is recorded.
-    pub(super) history: Option<Vec<HistoryEvent>>,
+    pub(super) history: Option<Vec<RecordedEvent>>,
     /// The applied actions; `None` unless the run is recorded.
     pub(super) actions: Option<Vec<AppliedAction>>,
 }
 
-impl Observers {
-    pub(super) fn new(checkers: Option<Checkers>, trace: Trace, record: bool) -> Self {
+impl<A: Application> Observers<A> {
+    pub(super) fn new(
+        checkers: Option<Checkers>,
+        operations: ClientOperations<A>,
+        specification: &Specification<A>,
+        record: bool,
+    ) -> Self {
         Self {
             now: Time::ZERO,
             steps: 0,
             checkers,
-            trace,
+            operations,
+            text: specification.text.clone(),
+            key: specification.key,
+            trace: Trace::new(record),
             history: record.then(Vec::new),
             actions: record.then(Vec::new),
         }
@@ -51,12 +65,21 @@ impl Observers {
         }
     }
 
-    pub(super) fn record_client_event(&mut self, event: HistoryEvent) -> Result<(), Stop> {
-        self.trace.note_client(self.steps, &event);
-        let seen = self.observe(&Fact::Client(&event));
-        if let Some(history) = &mut self.history {
-            history.push(event);
-        }
-        seen
+    pub(super) fn record_client_event(
+        &mut self,
+        event: &HistoryEvent<A::Command, A::Answer>,
+    ) -> Result<(), Stop> {
+        let recorded = self.history.as_mut().and_then(|history| {
+            let text =
+                |command: &_| CommandText { key: (self.key)(command), text: (self.text.command)(command) };
+            history.push(event.map(text, self.text.answer));
+            history.last()
+        });
+        self.trace.note_client(self.steps, event, recorded);
+        self.observe(&match event {
+            HistoryEvent::Invoked { .. } => Fact::OperationBegan,
+            HistoryEvent::Completed { .. } => Fact::OperationEnded,
+        })?;
+        Ok(self.operations.on_client(event)?)
     }
 }

@@ -5,6 +5,7 @@ use crate::property::Property;
 use crate::raft_replica::RaftReplica;
 use crate::report::{RunReport, Verdict};
 use crate::scenario::model::TimelineEvent;
+use crate::time::Span;
 use crate::trace::Recording;
 use std::collections::BTreeSet;
 
@@ -414,7 +415,7 @@ fn a_compacted_log_does_not_grow_with_the_run() {
             World::<RaftReplica>::new(&scenario, &mut random, Options { max_steps: u64::MAX, ..UNCHECKED });
         let mut longest = 0;
         while world.step().is_ok() {
-            let logs = world.hosts.iter().map(|host| host.view.usage.log_entries);
+            let logs = world.hosts.iter().map(|host| host.view.usage.log_entries.unwrap());
             longest = longest.max(logs.max().expect("there are servers"));
         }
         let committed = world.hosts[0].view.commit.0;

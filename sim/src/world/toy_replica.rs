@@ -1,9 +1,12 @@
 //! The simplest replica that uses all parts of the world: node 1 is always leader, and all others copy its log.
 
+use crate::capabilities::Capabilities;
 use crate::observation::{EntryFact, HardStateFact, LogFacts, Promise, SnapshotFact, View};
-use crate::replica::{Boot, Effects, InitialState, Input, MessageFacts, MessageKind, Replica, WriteFacts};
-use seaworthy_core::kv::Answer;
+use crate::replica::{
+    Boot, Effects, InitialState, Input, InputOf, MessageFacts, MessageKind, Replica, WriteFacts,
+};
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::kv::{Answer, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::role::Role;
@@ -30,7 +33,6 @@ pub(super) struct ToyReplica {
 #[derive(Clone, Debug)]
 pub(super) struct ToyMessage {
     from: NodeId,
-    to: NodeId,
     body: Body,
 }
 
@@ -46,7 +48,7 @@ pub(super) struct ToyWrite {
     entries: Vec<u64>,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct ToyDisk {
     membership: Membership,
     log: Vec<u64>,
@@ -76,7 +78,7 @@ impl ToyReplica {
             let before = self.matched[peer.get() as usize].min(self.log.len() as u64);
             let entries = self.log[before as usize..].to_vec();
             let body = Body::Append { before, entries, commit: self.commit };
-            effects.sends.push((WriteSeq::ZERO, ToyMessage { from: self.id, to: peer, body }));
+            effects.send_now(peer, ToyMessage { from: self.id, body });
         }
     }
 
@@ -110,7 +112,7 @@ impl ToyReplica {
         match message.body {
             Body::Append { before, .. } if before > self.log.len() as u64 => {
                 let body = Body::Ack { matched: self.log.len() as u64 };
-                effects.sends.push((self.seq, ToyMessage { from: self.id, to: LEADER, body }));
+                effects.send(LEADER, ToyMessage { from: self.id, body });
             }
             Body::Append { before, entries, commit } => {
                 let matched = before + entries.len() as u64;
@@ -120,8 +122,8 @@ impl ToyReplica {
                 }
                 self.commit = self.commit.max(commit.min(matched));
                 self.apply(effects);
-                let ack = ToyMessage { from: self.id, to: LEADER, body: Body::Ack { matched } };
-                effects.sends.push((self.seq, ack));
+                let ack = ToyMessage { from: self.id, body: Body::Ack { matched } };
+                effects.send(LEADER, ack);
             }
             Body::Ack { matched } => {
                 self.matched[message.from.get() as usize] = matched;
@@ -144,13 +146,15 @@ impl ToyReplica {
 
 impl Replica for ToyReplica {
     const SYSTEM: &'static str = "toy";
+    const CAPABILITIES: Capabilities = Capabilities::FULL_RAFT;
 
+    type Application = Store;
     type Message = ToyMessage;
     type Write = ToyWrite;
     type DurableState = ToyDisk;
 
-    fn durable(initial: Option<&InitialState>) -> ToyDisk {
-        let membership = initial.map(|initial| initial.membership.clone()).unwrap_or_default();
+    fn founding_disk(initial: &InitialState) -> ToyDisk {
+        let membership = initial.membership.clone();
         ToyDisk { membership, log: Vec::new() }
     }
 
@@ -159,7 +163,7 @@ impl Replica for ToyReplica {
         durable.log.extend(write.entries);
     }
 
-    fn boot(boot: &Boot<'_>, now: Instant, durable: &ToyDisk) -> Self {
+    fn boot(boot: &Boot<'_>, now: Instant, durable: &ToyDisk, _: &mut Effects<Self>) -> Self {
         Self {
             id: boot.config.id,
             membership: durable.membership.clone(),
@@ -176,7 +180,7 @@ impl Replica for ToyReplica {
         }
     }
 
-    fn step(&mut self, now: Instant, input: Input<ToyMessage>, effects: &mut Effects<Self>) {
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Timeout => {
                 assert!(self.deadline <= now, "a timeout happens at the deadline");
@@ -213,7 +217,7 @@ impl Replica for ToyReplica {
         view.state_hash = self.applied;
     }
 
-    fn describe_message(message: &ToyMessage) -> MessageFacts {
+    fn describe_message(from: NodeId, to: NodeId, message: &ToyMessage) -> MessageFacts {
         let (kind, promise, about, entries) = match &message.body {
             Body::Append { before, entries, .. } => {
                 let about = EntryId::new(u64::from(*before > 0), *before);
@@ -224,7 +228,7 @@ impl Replica for ToyReplica {
                 (MessageKind::AppendReply, promise, EntryId::ZERO, 0)
             }
         };
-        let (from, to) = (message.from, message.to);
+
         MessageFacts { from, to, term: Term(1), kind, promise, about, entries, granted: true }
     }
 

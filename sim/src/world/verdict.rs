@@ -1,7 +1,9 @@
 //! The result of a run: expectations, the liveness phase and the report.
 
 use super::{Stop, World};
+use crate::catch_panic::catch_panic;
 use crate::check::Checkers;
+use crate::custom_property::When;
 use crate::observation::Fact;
 use crate::property::{Property, Violation};
 use crate::replica::Replica;
@@ -16,13 +18,16 @@ use crate::trace::Recording;
 const SETTLED_EVERY: u64 = 32;
 
 impl<R: Replica> World<'_, R> {
-    /// Runs to the end.
+    /// Runs to the end. A panic ends the run as a violation, so that it has a trace and can be shrunk.
     pub fn run(mut self) -> (RunReport, Recording) {
-        loop {
-            if let Err(stop) = self.step() {
-                return self.into_report(stop);
+        let stop = until_panic(|| {
+            loop {
+                if let Err(stop) = self.step() {
+                    break stop;
+                }
             }
-        }
+        });
+        self.into_report(stop)
     }
 
     /// Checks an expectation.
@@ -37,23 +42,33 @@ impl<R: Replica> World<'_, R> {
         let due = self.observers.steps.is_multiple_of(SETTLED_EVERY) && self.clients.open() == 0;
         let settled = |checkers: &Checkers| checkers.has_converged();
         let settled = due && self.observers.checkers.as_ref().is_none_or(settled);
-        if settled { self.continue_recovery_check() } else { Ok(()) }
+        let waits = || self.custom.as_ref().is_some_and(|custom| custom.has(When::Eventually));
+        if settled && !waits() { self.continue_recovery_check() } else { Ok(()) }
     }
 
-    pub(super) fn check_liveness_deadline(&self) -> Result<(), Stop> {
+    pub(super) fn check_liveness_deadline(&mut self) -> Result<(), Stop> {
         if self.recovery_check.has_time(self.now()) {
             return Ok(());
         }
-        let Some(missing) = self.missing_for_convergence() else { return Err(Stop::Ended) };
-        let detail = format!("{} after the last fault: {missing}", self.scenario.liveness.within);
-        Err(Stop::Violation(Violation { property: Property::Liveness, node: None, detail }))
+        let liveness = |missing: Option<String>| {
+            missing.map_or(Ok(()), |missing| Err(Violation::new(Property::Liveness, missing)))
+        };
+        // The recovery check begins only after the other two.
+        let verdict = self
+            .unchecked
+            .filter(liveness(self.missing_for_convergence()))
+            .and_then(|()| self.check_custom(When::Eventually))
+            .and_then(|()| self.unchecked.filter(liveness(self.recovery_check.outstanding())));
+        let Err(violation) = verdict else { return Err(Stop::Ended) };
+        let detail = format!("{} after the last fault: {}", self.scenario.liveness.within, violation.detail);
+        Err(Stop::Violation(Violation { detail, ..violation }))
     }
 
     /// What the run still waits for, in words; `None` if the cluster has converged.
     fn missing_for_convergence(&self) -> Option<String> {
         let checkers = self.observers.checkers.as_ref();
         checkers.and_then(Checkers::missing_for_convergence).or_else(|| match self.clients.open() {
-            0 => self.recovery_check.outstanding(),
+            0 => None,
             1 => Some("one operation is unanswered".into()),
             open => Some(format!("{open} operations are unanswered")),
         })
@@ -61,7 +76,13 @@ impl<R: Replica> World<'_, R> {
 
     /// Makes the report of a run that ended with `stop`.
     pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
-        let stop = if stop == Stop::Ended { self.end() } else { stop };
+        let stop = until_panic(|| match stop {
+            Stop::Ended => self.end(),
+            Stop::Violation(violation) => {
+                self.observers.operations.on_end(Some(&violation)).err().unwrap_or(violation).into()
+            }
+            other => other,
+        });
         let is_expected = |property: Property| {
             self.scenario.expect.iter().any(|expected| expected.that == Predicate::Violated(property))
         };
@@ -78,7 +99,7 @@ impl<R: Replica> World<'_, R> {
         let (at, step) = (self.observers.now, self.observers.steps);
         let found = violation.map(|violation| FoundViolation::new(violation, at, step));
         let report = RunReport {
-            system: R::SYSTEM,
+            system: R::SYSTEM.to_owned(),
             scenario: self.scenario.name.clone(),
             seed: 0,
             verdict,
@@ -104,6 +125,11 @@ impl<R: Replica> World<'_, R> {
         if let Err(violation) = self.observers.observe(&Fact::Ended) {
             return violation;
         }
+        if let Err(violation) =
+            self.observers.operations.on_end(None).and_then(|()| self.check_custom(When::AtEnd))
+        {
+            return violation.into();
+        }
         for position in 0..self.expectations_checked.len() {
             if !self.expectations_checked[position]
                 && let Err(missed) = self.check_expectation(position)
@@ -111,18 +137,26 @@ impl<R: Replica> World<'_, R> {
                 return missed;
             }
         }
-        let undecided = self.observers.checkers.as_ref().is_some_and(|checkers| checkers.is_undecided());
+        let undecided = self.observers.operations.checkers.iter().any(|checker| checker.is_undecided());
         if undecided { Stop::Cutoff(Cutoff::Linearizability) } else { Stop::Ended }
     }
 
     fn run_state<T>(&self, look: impl FnOnce(&RunState<'_>) -> T) -> T {
+        let as_text = self
+            .last_completions
+            .iter()
+            .map(|(client, last)| (*client, last.map(self.observers.text.answer)));
         look(&RunState {
             nodes: self.nodes().collect(),
             log_terms: &|node| self.log(node).iter().map(|entry| entry.id.term).collect(),
             elections: self.counts.elections,
             answered: self.counts.operations.ok,
-            last_completions: &self.last_completions,
+            last_completions: &as_text.collect(),
             violated: None,
         })
     }
+}
+
+fn until_panic(work: impl FnOnce() -> Stop) -> Stop {
+    catch_panic(work).unwrap_or_else(|panic| Violation::new(Property::NoPanic, panic.to_string()).into())
 }

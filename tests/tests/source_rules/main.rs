@@ -73,7 +73,9 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
-        "sim/src/sweep/catch_panic.rs: thread_local!",
+        "sim/src/catch_panic.rs: thread_local!",
+        // Names the application in reports. No run sees it.
+        "sim/src/system.rs: type_name",
     ];
     let mut found = Vec::new();
     for (path, text) in sources(&["core/src", "history/src", "sim/src"]) {

@@ -1,13 +1,9 @@
 //! Applied entries: equal states on all nodes, and each request runs once. And liveness.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::observation::EntryFact;
 use crate::observation::Fact;
 use crate::property::Property::*;
-use crate::time::Time;
-use seaworthy_core::kv::{Answer, Command};
-use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::EntryId;
 
 /// n1 is leader of n2 and n3. All have three entries on disk, and n1 has committed them.
@@ -119,23 +115,9 @@ fn a_cluster_has_converged_with_a_leader_no_open_operation_and_caught_up_replica
         "no running member is leader in term 0, the highest"
     );
     cluster = three_committed();
-    let (operation, client, mode) = (OperationId(0), ClientId(1), ReadMode::Leader);
-    let command = Command::Get { key: "k".into() };
-    cluster.observe(&Fact::Client(&HistoryEvent::Invoked {
-        operation,
-        client,
-        command,
-        mode,
-        at: Time::default(),
-    }));
+    cluster.observe(&Fact::OperationBegan);
     assert_eq!(cluster.checkers.missing_for_convergence().unwrap(), "1 operation has no answer");
-    let completion = Completion::Ok(Answer::Nil);
-    cluster.observe(&Fact::Client(&HistoryEvent::Completed {
-        operation,
-        client,
-        completion,
-        at: Time::default(),
-    }));
+    cluster.observe(&Fact::OperationEnded);
     assert_eq!(
         cluster.checkers.missing_for_convergence().unwrap(),
         "the log of n2@1 ends at 3@1, is committed up to 0 and applied up to 0, but the leader's log ends at 3@1"

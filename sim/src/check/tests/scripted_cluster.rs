@@ -498,7 +498,7 @@ impl ScriptedCluster {
             membership: Arc::clone(&it.last_membership),
             membership_index: LogIndex::ZERO,
             lease_until: it.lease_until,
-            usage: if it.underreports_usage { it.usage } else { it.actual_usage() },
+            usage: if it.underreports_usage { it.usage } else { it.actual_usage() }.into(),
         };
         view.show_membership(it.wrong_membership.as_ref().unwrap_or(&in_force));
         it.last_membership = Arc::clone(&view.membership);

@@ -1,9 +1,9 @@
 //! Stale reads may return old values, which linearizability forbids, but no values that the key never had.
 
-use super::scripted_cluster::ScriptedCluster;
+use crate::check::{ApplicationChecker, LinearizableStore};
 use crate::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::observation::Fact;
 use crate::property::Property::*;
+use crate::property::{Property, Violation};
 use crate::time::Time;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
@@ -11,24 +11,32 @@ use seaworthy_core::types::Bytes;
 
 /// A client whose operations end at once, one after the other.
 struct Clients {
-    cluster: ScriptedCluster,
+    checker: LinearizableStore,
+    verdict: Result<(), Violation>,
     asked: u64,
 }
 
 impl Clients {
     fn new() -> Self {
-        let mut cluster = ScriptedCluster::new(1);
-        cluster.checkers = cluster.checkers.with_stale_read_checks();
-        Self { cluster, asked: 0 }
+        Self { checker: LinearizableStore::new(true), verdict: Ok(()), asked: 0 }
+    }
+
+    fn observe(&mut self, event: &HistoryEvent) {
+        self.verdict = self.verdict.clone().and_then(|()| self.checker.on_client(event));
+    }
+
+    fn assert_violation(self, property: Property, text: &str) {
+        let found = self.verdict.unwrap_err();
+        assert!(found.property == property && found.detail.contains(text), "{found:?}");
     }
 
     fn ask(&mut self, command: &str, mode: ReadMode, answer: Answer) {
         let (operation, client, at) = (OperationId(self.asked), ClientId(1), Time::ZERO);
         let command = Command::parse(command).expect("it is a command");
         self.asked += 1;
-        self.cluster.observe(&Fact::Client(&HistoryEvent::Invoked { operation, client, command, mode, at }));
+        self.observe(&HistoryEvent::Invoked { operation, client, command, mode, at });
         let completion = Completion::Ok(answer);
-        self.cluster.observe(&Fact::Client(&HistoryEvent::Completed { operation, client, completion, at }));
+        self.observe(&HistoryEvent::Completed { operation, client, completion, at });
     }
 
     fn write(&mut self, value: &str) {
@@ -50,9 +58,9 @@ fn only_stale_reads_may_return_old_values() {
         if mode == ReadMode::Stale {
             clients.read(mode, None);
             clients.read(mode, Some("b"));
-            clients.cluster.assert_no_violation();
+            assert_eq!(clients.verdict, Ok(()));
         } else {
-            clients.cluster.assert_violation(Linearizability, "GET k");
+            clients.assert_violation(Linearizability, "GET k");
         }
     }
 }
@@ -62,7 +70,7 @@ fn a_stale_read_returns_no_value_that_was_never_written() {
     let mut clients = Clients::new();
     clients.write("a");
     clients.read(ReadMode::Stale, Some("b"));
-    clients.cluster.assert_violation(
+    clients.assert_violation(
         StaleReads,
         "operation 1 of client 1: the stale read GET k answered \"b\", but the key was never in a state",
     );
@@ -74,14 +82,14 @@ fn a_stale_read_returns_no_value_that_is_written_later() {
     clients.write("a");
     clients.read(ReadMode::Stale, Some("b"));
     clients.write("b");
-    clients.cluster.assert_violation(StaleReads, "GET k answered \"b\"");
+    clients.assert_violation(StaleReads, "GET k answered \"b\"");
 }
 
 #[test]
 fn a_retired_key_has_no_past_states() {
     let mut clients = Clients::new();
     clients.write("a");
-    clients.cluster.observe(&Fact::KeyRetired { key: &Bytes::from("k") });
+    clients.checker.on_retired(&Bytes::from("k"));
     clients.read(ReadMode::Stale, Some("a"));
-    clients.cluster.assert_violation(StaleReads, "GET k answered \"a\"");
+    clients.assert_violation(StaleReads, "GET k answered \"a\"");
 }

@@ -132,7 +132,9 @@ pub enum Action {
         /// The number of the client, from 1. Clients of the workload cannot be used.
         #[schemars(range(min = 1, max = 200))]
         client: u32,
-        /// The command, as at the prompt: `SET k v`.
+        /// The command, as at the prompt: `SET k v`. For another application, its command as JSON.
+        #[serde(with = "crate::scenario::json_text")]
+        #[schemars(schema_with = "crate::scenario::json_text::schema")]
         command: String,
         /// The node that is asked first; by default the presumed leader.
         #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -106,6 +106,9 @@ pub enum Predicate {
         #[schemars(range(min = 1, max = 200))]
         client: u32,
         /// The answer, as at the prompt: `OK`, `"value"`, `(nil)`, `(integer) 1`; `(unknown)` if the client gave up.
+        /// For another application, its answer as JSON.
+        #[serde(with = "crate::scenario::json_text")]
+        #[schemars(schema_with = "crate::scenario::json_text::schema")]
         with: String,
     },
     /// The run must violate this property. A run that does not is a failure.

@@ -31,6 +31,10 @@ pub struct Scenario {
     pub name: String,
     /// What this scenario shows, in one or two sentences.
     pub claim: String,
+    /// The systems for which the claim holds. A sweep without arguments runs the bundled scenarios that hold for its
+    /// system.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub holds_for: Option<HoldsFor>,
     /// Seeds at which this scenario has failed. Every sweep runs them first, whatever its range of seeds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub seeds: Vec<u64>,
@@ -73,6 +77,18 @@ pub struct Scenario {
     /// Injected bugs, by their names in the catalogue (`seaworthy bugs`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub injected: Vec<String>,
+}
+
+/// The systems for which the claim of a scenario holds, provided that they support what it uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum HoldsFor {
+    /// Every replicated system.
+    AnySystem,
+    /// Every implementation of Raft.
+    AnyRaft,
+    /// Only the built-in server: the scenario relies on its timing, its choices or its injected bugs.
+    Seaworthy,
 }
 
 /// The nodes and their settings.
@@ -181,10 +197,10 @@ pub struct Workload {
     pub attempt_timeout: Span,
     /// How long a client tries before it gives up. The outcome of the operation is then unknown.
     pub operation_timeout: Span,
-    /// The number of keys in use at a time.
+    /// The number of keys in use at a time. Only for the key-value store.
     #[schemars(range(min = 1, max = 1000))]
     pub keys: u32,
-    /// The relative frequency of each command: `{"SET": 3, "GET": 5}`.
+    /// The relative frequency of each command: `{"SET": 3, "GET": 5}`. Only for the key-value store.
     pub commands: BTreeMap<CommandName, u32>,
     /// The relative frequency of each read mode: `{"leader": 2, "follower": 1}`.
     #[schemars(schema_with = "crate::scenario::schema::reads")]
@@ -279,6 +295,7 @@ impl Scenario {
             schema: None,
             name: name.into(),
             claim: claim.into(),
+            holds_for: None,
             seeds: Vec::new(),
             duration: Self::default_duration(),
             cluster: Cluster::default(),
@@ -304,6 +321,15 @@ impl Scenario {
         scenario.injected.clear();
         scenario.expect.retain(|expectation| !expectation.is_violation());
         scenario
+    }
+
+    /// Whether clients use stale reads.
+    pub(crate) fn has_stale_reads(&self) -> bool {
+        let stale = ReadModeName::Stale;
+        let draws = self.workload.as_ref().is_some_and(|workload| workload.reads.contains_key(&stale));
+        let asks =
+            |action: &Action| matches!(action, Action::Invoke { read: Some(read), .. } if *read == stale);
+        draws || self.timeline.iter().any(|moment| asks(&moment.action))
     }
 
     fn default_duration() -> Span {

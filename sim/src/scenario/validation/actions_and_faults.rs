@@ -76,15 +76,7 @@ impl Validator<'_> {
                 if let Some(node) = node {
                     self.target(&path.key("node"), *node);
                 }
-                if let Err(why) = check_command(command) {
-                    let message = shown(&why, 300);
-                    self.report(
-                        "E0203",
-                        &path.key("command"),
-                        message,
-                        "write a command as at the prompt: `SET k v`, `GET k`, `HSET h f v`",
-                    );
-                }
+                self.command(&path.key("command"), command);
             }
         }
     }
@@ -267,6 +259,26 @@ impl Validator<'_> {
             }
         }
     }
+
+    fn command(&mut self, path: &Path<'_>, command: &str) {
+        let mistake = match &self.system.own_commands {
+            Some(own) => own.check(command).err().map(|why| {
+                (
+                    why,
+                    format!(
+                        "write a command of the application, such as {}",
+                        shown(&own.draw(0, false), 200)
+                    ),
+                )
+            }),
+            None => Command::parse(command).err().map(|why| {
+                (why.to_string(), "write a command as at the prompt: `SET k v`, `GET k`, `HSET h f v`".into())
+            }),
+        };
+        if let Some((why, help)) = mistake {
+            self.report("E0203", path, shown(&why, 300), help);
+        }
+    }
 }
 
 /// Whether two targets always resolve to the same nodes. Random roles may resolve to different ones.
@@ -279,9 +291,4 @@ fn name(target: Target) -> String {
         Target::Node(number) => format!("node {number}"),
         role => serde_json::to_string(&role).expect("a role is plain text"),
     }
-}
-
-/// Checks the syntax of a command of the key-value store.
-fn check_command(command: &str) -> Result<(), String> {
-    Command::parse(command).map(drop).map_err(|error| error.to_string())
 }

@@ -139,7 +139,9 @@ impl Validator<'_> {
             let help = "use 1 for the first message, or leave `nth` out to match all";
             self.report("E0215", &path.key("nth"), "messages are counted from 1", help);
         }
-        if *with_entries == Some(true) && kind.is_some_and(|kind| kind != MessageKind::AppendEntries) {
+        if *with_entries == Some(true)
+            && kind.is_some_and(|kind| !matches!(kind, MessageKind::AppendEntries | MessageKind::Other(_)))
+        {
             let help = "only `AppendEntries` carries entries";
             self.report("E0215", &path.key("with_entries"), "messages of this kind have no entries", help);
         }

@@ -139,6 +139,10 @@ impl Validator<'_> {
             let help = "leave `at` out: a run ends when it violates a property";
             self.report("E0211", &path.key("at"), "a violation cannot be expected at a given time", help);
         }
+        if matches!(property, Property::Custom(_)) && self.system.when(property).is_none() {
+            let help = "use the program that defines it, and its name in `always`, `eventually` or `at_end`";
+            self.report("E0211", &that, "this program has no such property", help);
+        }
         if again {
             let help = "expect one violation per scenario: the run ends at the first";
             self.report("E0211", &that, "a run cannot have two violations", help);

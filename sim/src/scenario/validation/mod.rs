@@ -7,11 +7,12 @@ mod actions_and_faults;
 mod workload;
 mod environment;
 
+use super::SystemDescription;
 use super::diagnostic::{LIMIT, Problem};
 use super::json_path::Path;
 use super::message_wording::{count, quoted};
 use super::model::{Distribution, Scenario};
-use crate::bug_catalogue;
+use super::restrictions::remove_unsupported;
 use crate::time::Span;
 use std::collections::BTreeSet;
 
@@ -44,13 +45,23 @@ const MAX_SEEDS: usize = 100;
 /// # Errors
 /// All mistakes, at most 100.
 pub fn validate(scenario: &Scenario) -> Result<(), Vec<Problem>> {
-    let (problems, _) = problems(scenario);
-    if problems.is_empty() { Ok(()) } else { Err(problems) }
+    SystemDescription::default().validate(scenario)
+}
+
+impl SystemDescription {
+    /// As [`validate`], for this system.
+    ///
+    /// # Errors
+    /// All mistakes, at most 100.
+    pub fn validate(&self, scenario: &Scenario) -> Result<(), Vec<Problem>> {
+        let (problems, _) = problems(scenario, self);
+        if problems.is_empty() { Ok(()) } else { Err(problems) }
+    }
 }
 
 /// The first 100 mistakes, and the number of further ones.
-pub(super) fn problems(scenario: &Scenario) -> (Vec<Problem>, usize) {
-    let mut validator = Validator { scenario, problems: Vec::new(), omitted: 0 };
+pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<Problem>, usize) {
+    let mut validator = Validator { scenario, system, problems: Vec::new(), omitted: 0 };
     validator.top_level_fields();
     validator.cluster();
     validator.network();
@@ -64,11 +75,15 @@ pub(super) fn problems(scenario: &Scenario) -> (Vec<Problem>, usize) {
     validator.expectations();
     validator.injected();
     validator.seeds();
+    if !system.is_built_in() {
+        validator.capabilities();
+    }
     (validator.problems, validator.omitted)
 }
 
 struct Validator<'s> {
     scenario: &'s Scenario,
+    system: &'s SystemDescription,
     problems: Vec<Problem>,
     omitted: usize,
 }
@@ -114,6 +129,22 @@ impl Validator<'_> {
         }
     }
 
+    /// Refuses what the system under test does not support.
+    fn capabilities(&mut self) {
+        let SystemDescription { name, capabilities, .. } = self.system;
+        let cluster = &self.scenario.cluster;
+        if cluster.nodes.saturating_sub(cluster.learners.len() as u64) < capabilities.min_voters {
+            let message = format!("{name} needs at least {}", count(capabilities.min_voters, "voter"));
+            self.report("E0220", &Path::ROOT.key("cluster").key("nodes"), message, "add nodes");
+        }
+        let unsupported = remove_unsupported(&mut self.scenario.clone(), capabilities);
+        for part in unsupported.into_iter().take(LIMIT - self.problems.len()) {
+            let message = format!("{name} does not support {}", part.needs);
+            let help = "remove this, or change the `CAPABILITIES` of the replica".into();
+            self.problems.push(Problem { code: "E0220", message, path: part.path, help });
+        }
+    }
+
     fn seeds(&mut self) {
         let root = Path::ROOT.key("seeds");
         let seeds = &self.scenario.seeds;
@@ -133,11 +164,7 @@ impl Validator<'_> {
         let mut seen = BTreeSet::new();
         for (position, name) in self.scenario.injected.iter().enumerate() {
             let path = root.index(position);
-            if bug_catalogue::find(name).is_none() {
-                let help = match bug_catalogue::nearest(name) {
-                    Some(near) => format!("did you mean {}?", quoted(near)),
-                    None => "`seaworthy bugs` lists the names, as in \"read_unconfirmed\"".into(),
-                };
+            if let Err(help) = self.system.check_bug(name) {
                 self.report("E0214", &path, format!("there is no injected bug {}", quoted(name)), help);
             } else if !seen.insert(name) {
                 self.report(

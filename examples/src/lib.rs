@@ -1,0 +1,22 @@
+//! Three applications on Seaworthy's Raft. Each has a program in `bin/`, and tests in `tests/`.
+
+#![forbid(unsafe_code)]
+
+pub mod bank;
+pub mod queue;
+pub mod lock;
+
+use seaworthy_sim::prelude::*;
+use seaworthy_sim::specification::TestedApplication;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::process::ExitCode;
+
+/// The command line of the real server if the first argument is `server`, otherwise that of the simulator.
+pub fn simulate_or_serve<A>(name: &'static str, system: System<Raft<A>>) -> ExitCode
+where
+    A: TestedApplication<Command: Serialize + DeserializeOwned, Answer: Serialize + DeserializeOwned>,
+{
+    let _ = name;
+    system.main()
+}

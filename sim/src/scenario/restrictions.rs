@@ -1,0 +1,125 @@
+//! The parts of a scenario that only some systems support.
+
+use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
+use super::scalar::Ppm;
+use crate::capabilities::{Capabilities, Feature};
+use crate::fault::FaultKind;
+use crate::replica::MessageKind;
+use std::mem;
+
+/// A part of a scenario that a system does not support.
+pub(super) struct Unsupported {
+    /// Its place, as in `timeline[2].do`.
+    pub(super) path: String,
+    /// What it needs, as in `Feature::Leases`.
+    pub(super) needs: String,
+}
+
+/// Removes the parts of a scenario that a system does not support, and returns them.
+pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Capabilities) -> Vec<Unsupported> {
+    let mut remover = Remover { system, removed: Vec::new() };
+    let Scenario { cluster, network, liveness, timeline, nemesis, rules, .. } = scenario;
+    remover.feature("cluster.learners", &mut cluster.learners, Feature::Learners);
+    remover.feature("cluster.spares", &mut cluster.spares, Feature::MembershipChanges);
+    remover.feature("cluster.lease_drift", &mut cluster.lease_drift, Feature::Leases);
+    remover.feature("cluster.snapshot_bytes", &mut cluster.snapshot_bytes, Feature::SnapshotsBySize);
+    remover.feature("cluster.initial", &mut cluster.initial, Feature::InitialLogs);
+    remover.feature("liveness.surviving_quorum", &mut liveness.surviving_quorum, Feature::MinorityDown);
+    for feature in [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown] {
+        remover.feature("liveness.recovery_check", &mut liveness.recovery_check, feature);
+    }
+    remover.fault("network.loss", &mut network.loss, Ppm::ZERO, FaultKind::Drop);
+    remover.fault("network.duplicate", &mut network.duplicate, Ppm::ZERO, FaultKind::Duplicate);
+    remover.fault("network.client_loss", &mut network.client_loss, Ppm::ZERO, FaultKind::ClientDrop);
+    remover.fault("network.capacity", &mut network.capacity, None, FaultKind::Overflow);
+    for link in &mut network.links {
+        remover.fault("network.links", &mut link.loss, None, FaultKind::Drop);
+        remover.fault("network.links", &mut link.duplicate, None, FaultKind::Duplicate);
+    }
+    remover.list("timeline", timeline, |event| fault_needs(system, event.action.fault_kind()?));
+    remover.list("nemesis", nemesis, |nemesis| {
+        nemesis.fault.properties().counted_as.iter().find_map(|kind| fault_needs(system, *kind))
+    });
+    remover.list("rules", rules, |rule| rule_needs(system, rule));
+    remover.removed
+}
+
+/// Changes a random scenario so that it suits a system. The result may be invalid.
+pub(super) fn restrict(scenario: &mut Scenario, system: &Capabilities) {
+    remove_unsupported(scenario, system);
+    scenario.disk.files &= system.has(Feature::Files);
+    if let Some(workload) = scenario.workload.as_mut().filter(|_| !system.has(Feature::Leases))
+        && let Some(weight) = workload.reads.remove(&ReadModeName::Lease)
+    {
+        *workload.reads.entry(ReadModeName::Leader).or_default() += weight;
+    }
+    if system.assumes_ordered_links && !mem::replace(&mut scenario.network.fifo, true) {
+        // On an ordered link one late message holds up all others, so that a healed cluster could not make progress.
+        let of_links = scenario.network.links.iter_mut().filter_map(|link| link.latency.as_mut());
+        of_links.chain([&mut scenario.network.latency]).for_each(remove_tail);
+        scenario.nemesis.retain(|nemesis| nemesis.fault != Fault::Stragglers);
+    }
+    for event in &mut scenario.timeline {
+        if let Action::Invoke { read, .. } = &mut event.action {
+            read.take_if(|read| *read == ReadModeName::Lease && !system.has(Feature::Leases));
+        }
+    }
+}
+
+fn remove_tail(latency: &mut Distribution) {
+    if let Distribution::HeavyTail { min, max, .. } = *latency {
+        *latency = Distribution::Uniform { min, max };
+    }
+}
+
+fn fault_needs(system: &Capabilities, kind: FaultKind) -> Option<String> {
+    (!system.supports(kind)).then(|| format!("the fault `{}`", kind.name()))
+}
+
+fn rule_needs(system: &Capabilities, rule: &Rule) -> Option<String> {
+    let raft_kind = rule.kind.filter(|kind| !matches!(kind, MessageKind::Other(_)));
+    if let Some(kind) = raft_kind.filter(|_| !system.shows_raft_state()) {
+        return Some(format!("Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"));
+    }
+    fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {
+        Verdict::Delay(_) | Verdict::Duplicate(_) if system.assumes_ordered_links => {
+            Some("messages that overtake each other".into())
+        }
+        Verdict::Duplicate(_) => fault_needs(system, FaultKind::Duplicate),
+        Verdict::Drop => fault_needs(system, FaultKind::Drop),
+        Verdict::Delay(_) | Verdict::Deliver => None,
+    })
+}
+
+struct Remover<'a> {
+    system: &'a Capabilities,
+    removed: Vec<Unsupported>,
+}
+
+impl Remover<'_> {
+    /// Resets a setting that needs a feature.
+    fn feature<T: Default + PartialEq>(&mut self, path: &str, value: &mut T, feature: Feature) {
+        if !self.system.has(feature) && mem::take(value) != T::default() {
+            self.removed.push(Unsupported { path: path.into(), needs: format!("`Feature::{feature:?}`") });
+        }
+    }
+
+    /// Sets a setting that causes a fault to `off`.
+    fn fault<T: Copy + PartialEq>(&mut self, path: &str, value: &mut T, off: T, kind: FaultKind) {
+        if let Some(needs) = fault_needs(self.system, kind)
+            && mem::replace(value, off) != off
+        {
+            self.removed.push(Unsupported { path: path.into(), needs });
+        }
+    }
+
+    /// Removes the elements that need something.
+    fn list<T>(&mut self, path: &str, list: &mut Vec<T>, needs: impl Fn(&T) -> Option<String>) {
+        for (position, element) in mem::take(list).into_iter().enumerate() {
+            match needs(&element) {
+                Some(needs) => self.removed.push(Unsupported { path: format!("{path}[{position}]"), needs }),
+                None => list.push(element),
+            }
+        }
+    }
+}
