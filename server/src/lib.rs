@@ -117,3 +117,6 @@ mod percentile;
 pub mod processes;
 pub mod torture;
 pub mod bench;
+mod cli;
+
+pub use cli::store_main;

@@ -1,8 +1,6 @@
-//! The binary `seaworthy-server`. See the module `cli`.
+//! The binary `seaworthy-server`. See the module `cli` of the library.
 
 #![forbid(unsafe_code)]
-
-mod cli;
 
 /// A request allocates dozens of small blocks, and other threads free many of them. The allocator of glibc needs a fifth of
 /// the leader's time for that.
@@ -10,5 +8,5 @@ mod cli;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
-    cli::main()
+    seaworthy_server::store_main()
 }

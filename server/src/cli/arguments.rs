@@ -3,11 +3,11 @@
 use super::Result;
 use super::extended_help;
 use super::prompt_commands::{OperatorCommand, node};
+use crate::grpc::Tls;
+use crate::torture::{Fault, NetworkKind};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
-use seaworthy_server::grpc::Tls;
-use seaworthy_server::torture::{Fault, NetworkKind};
 use std::net::Ipv6Addr;
 use std::num::NonZeroU64;
 use std::path::PathBuf;

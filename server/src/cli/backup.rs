@@ -3,10 +3,10 @@
 use super::Result;
 use super::arguments::{BackupTask, ConnectionOptions, StorageKind};
 use super::serve::identity;
+use crate::backup::{Backup, Survivor};
+use crate::grpc::Endpoints;
+use crate::storage::{NewDirectory, StorageError};
 use seaworthy_core::types::NodeId;
-use seaworthy_server::backup::{Backup, Survivor};
-use seaworthy_server::grpc::Endpoints;
-use seaworthy_server::storage::{NewDirectory, StorageError};
 use std::path::Path;
 use std::process::ExitCode;
 

@@ -3,7 +3,7 @@
 use super::Result;
 use super::arguments::{self, Format};
 use super::interrupt::termination_signal;
-use seaworthy_server::bench::{Measurement, MixedLoad, OperationKind, Plan, Report, bench as run};
+use crate::bench::{Measurement, MixedLoad, OperationKind, Plan, Report, bench as run};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -152,7 +152,7 @@ fn milliseconds(duration: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_server::bench::HardwareBaseline;
+    use crate::bench::HardwareBaseline;
 
     #[test]
     fn the_table_fits_a_terminal() {

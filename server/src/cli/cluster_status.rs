@@ -1,9 +1,9 @@
 //! The status of every server of a cluster: which one leads, and the table that `STATUS` prints.
 
+use crate::client::Failure;
+use crate::driver::Status;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
-use seaworthy_server::client::Failure;
-use seaworthy_server::driver::Status;
 use std::fmt::Write as _;
 
 /// A server's name (its node id or its address), and its status or the reason why there is none.

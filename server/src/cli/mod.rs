@@ -38,8 +38,8 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// The exit code for wrong usage and unreadable input.
 const USAGE: u8 = 2;
 
-/// Parses the arguments, runs the command and returns its exit code.
-pub(super) fn main() -> ExitCode {
+/// The command line of the binary `seaworthy-server`, for the key-value store.
+pub fn store_main() -> ExitCode {
     let arguments = match config_file::expand_arguments(std::env::args_os()).map(Arguments::try_parse_from) {
         Ok(Ok(arguments)) => arguments,
         Ok(Err(error)) => error.exit(),
@@ -100,7 +100,7 @@ fn run(arguments: Arguments, runtime: &Runtime) -> Result<ExitCode> {
                     prompt_backend::simulated_cluster::SimulatedCluster::launch(start.servers)?,
                 ),
                 Protocol::Rpc => Backend::Local(
-                    runtime.block_on(prompt_backend::in_process_cluster::LocalCluster::launch(&start))?,
+                    runtime.block_on(prompt_backend::in_process_cluster::InProcessCluster::launch(&start))?,
                 ),
             };
             let mut prompt = Prompt::new(runtime, backend);

@@ -2,6 +2,11 @@
 
 use super::Result;
 use super::arguments::Serve;
+use crate::driver::{Server, ServerError};
+use crate::grpc::{self, Founder, Peers, Service, Tls};
+use crate::metrics;
+use crate::processes::wait_for_stdin_end;
+use crate::storage::{NewDirectory, StorageError, founders};
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::journal::{Identity, RecoveryError};
@@ -9,11 +14,6 @@ use seaworthy_core::kv::{Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::founding_disk;
 use seaworthy_core::types::NodeId;
-use seaworthy_server::driver::{Server, ServerError};
-use seaworthy_server::grpc::{self, Founder, Peers, Service, Tls};
-use seaworthy_server::metrics;
-use seaworthy_server::processes::wait_for_stdin_end;
-use seaworthy_server::storage::{NewDirectory, StorageError, founders};
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::pin::pin;

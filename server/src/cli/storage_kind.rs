@@ -1,9 +1,9 @@
 //! Creates and opens data directories in the format that the user has chosen.
 
 use super::arguments::StorageKind;
+use crate::storage::{FileStorage, JsonStorage, Storage, StorageError};
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::journal::Identity;
-use seaworthy_server::storage::{FileStorage, JsonStorage, Storage, StorageError};
 use std::path::Path;
 
 impl StorageKind {

@@ -2,7 +2,7 @@
 
 use super::interrupt::termination_signal;
 use super::{Result, USAGE, arguments};
-use seaworthy_server::torture::{
+use crate::torture::{
     Fault, NetworkKind, OverloadReport, Plan, Report, TortureError, check_disk_faults_possible,
     check_kernel_network_possible, server_command, torture as run,
 };

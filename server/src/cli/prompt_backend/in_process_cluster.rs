@@ -5,6 +5,12 @@ use super::super::Result;
 use super::super::arguments::{Start, StorageKind};
 use super::super::cluster_status::{ServerStatus, leader, no_server};
 use super::super::prompt_commands::{Fault, Target};
+use crate::client::{Client, ClientError, Failure, Settings};
+use crate::driver::{RequestError, Server};
+use crate::faulty_network::{FaultyNetwork, NetworkFaults};
+use crate::grpc::{self, Endpoints, Peers, Service};
+use crate::storage::StorageError;
+use crate::temporary_directory::TemporaryDirectory;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::journal::Identity;
@@ -12,12 +18,6 @@ use seaworthy_core::kv::{Answer, Command, Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{Instruction, founding_disk};
 use seaworthy_core::types::NodeId;
-use seaworthy_server::client::{Client, ClientError, Failure, Settings};
-use seaworthy_server::driver::{RequestError, Server};
-use seaworthy_server::faulty_network::{FaultyNetwork, NetworkFaults};
-use seaworthy_server::grpc::{self, Endpoints, Peers, Service};
-use seaworthy_server::storage::StorageError;
-use seaworthy_server::temporary_directory::TemporaryDirectory;
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ const CLUSTER: u64 = 0x5ea_0001;
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The servers of this process, and the client of the prompt.
-pub(in super::super) struct LocalCluster {
+pub(in super::super) struct InProcessCluster {
     root: PathBuf,
     storage: StorageKind,
     client: Client<Endpoints>,
@@ -61,7 +61,7 @@ struct Running {
     serving: JoinHandle<()>,
 }
 
-impl LocalCluster {
+impl InProcessCluster {
     /// Creates the data directories, or opens those that exist, and starts the servers.
     pub(in super::super) async fn launch(start: &Start) -> Result<Self> {
         let founding = founding_disk::<Store>(Membership::new(start.nodes()), Limits::default());

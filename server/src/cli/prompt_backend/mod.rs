@@ -6,7 +6,7 @@ pub(super) mod remote_cluster;
 
 use super::cluster_status::{ServerStatus, leader, leader_status, no_leader_failure, table};
 use super::prompt_commands::{Fault, OperatorCommand, command_help, help};
-use in_process_cluster::LocalCluster;
+use in_process_cluster::InProcessCluster;
 use remote_cluster::RemoteCluster;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::membership::Change;
@@ -14,8 +14,8 @@ use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
 use simulated_cluster::SimulatedCluster;
 
-use seaworthy_server::client::{ClientError, Failure};
-use seaworthy_server::driver::Status;
+use crate::client::{ClientError, Failure};
+use crate::driver::Status;
 use seaworthy_sim::scenario::model::Action;
 use seaworthy_sim::scenario::scalar::Target;
 
@@ -34,7 +34,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The cluster that the prompt controls.
 pub(super) enum Backend {
     Simulated(SimulatedCluster),
-    Local(LocalCluster),
+    Local(InProcessCluster),
     Remote(RemoteCluster),
 }
 

@@ -1,11 +1,11 @@
 //! A cluster of server processes that were started elsewhere, reached over gRPC.
 
 use super::super::cluster_status::ServerStatus;
+use crate::client::{Client, ClientError, Failure, Settings};
+use crate::grpc::{Endpoints, Tls};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
-use seaworthy_server::client::{Client, ClientError, Failure, Settings};
-use seaworthy_server::grpc::{Endpoints, Tls};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time;

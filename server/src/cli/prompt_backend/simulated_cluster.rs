@@ -5,10 +5,10 @@
 use super::super::Result;
 use super::super::cluster_status::{ServerStatus, leader, no_server};
 use super::super::prompt_commands::{Fault, Target};
+use crate::client::{ClientError, Failure};
+use crate::driver::{FollowerStatus, Status};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::NodeId;
-use seaworthy_server::client::{ClientError, Failure};
-use seaworthy_server::driver::{FollowerStatus, Status};
 use seaworthy_sim::history::{ClientId, Completion};
 use seaworthy_sim::observation::View;
 use seaworthy_sim::raft_replica::RaftReplica;
