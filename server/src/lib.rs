@@ -1,4 +1,4 @@
-//! A replicated key-value store: the Raft of Seaworthy on real networks, disks and clocks.
+//! The Raft of Seaworthy on real networks, disks and clocks: a replicated key-value store, or your own application.
 //!
 //! [`seaworthy_core`] contains the state machine of a node, without clock, network or files. The simulator runs it
 //! under injected faults; this crate runs the same [`Raft`](seaworthy_core::raft::Raft) as a real server. The binary
@@ -64,6 +64,43 @@
 //! # }
 //! ```
 //!
+//! # Your own application
+//! Any [`Application`](seaworthy_core::Application) gets the same server. [`main`] is its command line, and
+//! [`LocalCluster`] runs it in a test:
+//!
+//! ```
+//! use seaworthy_core::Application;
+//! use seaworthy_server::client::Settings;
+//! use seaworthy_server::grpc::Endpoints;
+//! use seaworthy_server::{ApplicationName, Client, LocalCluster};
+//!
+//! #[derive(Clone, Default, serde::Serialize, serde::Deserialize)]
+//! struct Sum(u64);
+//!
+//! impl Application for Sum {
+//!     type Command = u64;
+//!     type Answer = u64;
+//!
+//!     fn apply(&mut self, number: &u64) -> u64 {
+//!         self.0 = self.0.saturating_add(*number);
+//!         self.0
+//!     }
+//! }
+//!
+//! # #[tokio::main]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let mut cluster = LocalCluster::<Sum>::start("sum", 3).await?;
+//! assert_eq!(cluster.client().execute(5).await?, 5);
+//! cluster.stop(cluster.leader().await?).await?;
+//!
+//! // A client in another program needs only the addresses and the name.
+//! let endpoints = Endpoints::new(cluster.addresses(), None).for_application(ApplicationName::new("sum"));
+//! let mut client = Client::<Sum>::new(endpoints, Settings::default());
+//! assert_eq!(client.execute(2).await?, 7);
+//! # Ok(())
+//! # }
+//! ```
+//!
 //! # Modules
 //! | module | content |
 //! |---|---|
@@ -104,6 +141,7 @@
 
 mod unpoisoned_lock;
 mod randomness;
+mod application_name;
 pub mod temporary_directory;
 pub mod storage;
 pub mod driver;
@@ -113,10 +151,16 @@ pub mod metrics;
 pub mod client;
 pub mod backup;
 pub mod grpc;
+mod local_cluster;
 mod percentile;
 pub mod processes;
 pub mod torture;
 pub mod bench;
 mod cli;
 
-pub use cli::store_main;
+pub use application_name::{ApplicationName, OtherApplication};
+pub use cli::{main, store_main};
+pub use local_cluster::{LocalCluster, LocalClusterError};
+
+/// A [client](client::Client) of the application `A`, over gRPC.
+pub type Client<A = seaworthy_core::kv::Store> = client::Client<grpc::TypedEndpoints<A>, A>;

@@ -4,6 +4,7 @@
 
 use crate::driver::counters::{Counters, DURATION_BOUNDS, Durations};
 use crate::driver::{ServerHandle, Status};
+use seaworthy_core::Application;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use std::fmt::Write as _;
@@ -25,7 +26,7 @@ const REQUEST_MAX: usize = 8 << 10;
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Answers `GET /metrics` on `listener` until the server stops.
-pub async fn serve(handle: ServerHandle, listener: TcpListener) {
+pub async fn serve<A: Application>(handle: ServerHandle<A>, listener: TcpListener) {
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let permit = Arc::clone(&permits).acquire_owned().await.expect("the semaphore is never closed");
@@ -47,7 +48,7 @@ pub async fn serve(handle: ServerHandle, listener: TcpListener) {
     }
 }
 
-async fn answer(handle: &ServerHandle, mut stream: TcpStream) -> std::io::Result<()> {
+async fn answer<A: Application>(handle: &ServerHandle<A>, mut stream: TcpStream) -> std::io::Result<()> {
     let mut request = Vec::new();
     while !request.ends_with(b"\r\n\r\n") {
         if REQUEST_MAX <= request.len() || stream.read_buf(&mut request).await? == 0 {

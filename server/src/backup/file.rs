@@ -1,6 +1,7 @@
 //! The file of a backup.
 
 use super::{Backup, INDEX_GAP};
+use crate::application_name::{ApplicationName, OtherApplication};
 use crate::client::Failure;
 use seaworthy_core::encoding::DecodeError;
 use seaworthy_core::snapshot::EncodedState;
@@ -12,8 +13,10 @@ use tempfile::NamedTempFile;
 use xxhash_rust::xxh3::xxh3_64;
 
 const MAGIC: [u8; 8] = *b"swbackup";
-const VERSION: u64 = 1;
-const HEADER_SIZE: usize = 64;
+const STORE_VERSION: u64 = 1;
+/// The format with the name of an application.
+const NAMED_VERSION: u64 = 2;
+const NAME_OFFSET: usize = 56;
 
 /// Why a backup cannot be written or used.
 #[derive(Debug, thiserror::Error)]
@@ -38,7 +41,7 @@ pub enum BackupError {
     #[error("this is not a backup of Seaworthy")]
     NotABackup,
     /// Another version has written the backup.
-    #[error("the backup has format {0}, and this version of Seaworthy reads format {VERSION}")]
+    #[error("the backup has format {0}, and this version of Seaworthy reads formats up to {NAMED_VERSION}")]
     Version(u64),
     /// The end of the file is missing, or does not belong to it.
     #[error("the backup has {found} bytes, and must have {expected}: it is cut, or was changed")]
@@ -51,6 +54,9 @@ pub enum BackupError {
     /// The bytes are not those that were written.
     #[error("the {0} of the backup is damaged: its checksum is wrong")]
     Damaged(&'static str),
+    /// The backup was taken from a cluster of another application.
+    #[error(transparent)]
+    OtherApplication(#[from] OtherApplication),
     /// The state is not one that this version can read.
     #[error("the state in the backup cannot be read: {0}")]
     State(DecodeError),
@@ -62,17 +68,16 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Back
 
 impl Backup {
     /// The bytes before the state.
-    pub fn header(&self) -> [u8; HEADER_SIZE] {
-        let mut header = [0; HEADER_SIZE];
-        header[..8].copy_from_slice(&MAGIC);
+    pub fn header(&self) -> Vec<u8> {
+        let version = if self.application.is_empty() { STORE_VERSION } else { NAMED_VERSION };
         let EntryId { term, index } = self.last;
-        let (size, checksum) = (self.state.size(), self.state.checksum());
-        let fields = [VERSION, self.cluster, term.0, index.0, size, checksum];
-        for (place, field) in header[8..56].as_chunks_mut().0.iter_mut().zip(fields) {
-            *place = field.to_le_bytes();
+        let fields = [version, self.cluster, term.0, index.0, self.state.size(), self.state.checksum()];
+        let mut header =
+            [&MAGIC, fields.map(u64::to_le_bytes).as_flattened(), self.application.as_bytes()].concat();
+        if version == NAMED_VERSION {
+            header.resize(NAME_OFFSET + ApplicationName::LENGTH_MAX, 0);
         }
-        let checksum = xxh3_64(&header[..56]);
-        header[56..].copy_from_slice(&checksum.to_le_bytes());
+        header.extend(xxh3_64(&header).to_le_bytes());
         header
     }
 
@@ -84,17 +89,20 @@ impl Backup {
         if !bytes.starts_with(&MAGIC) {
             return Err(BackupError::NotABackup);
         }
-        let Some((header, state)) = bytes.split_first_chunk::<HEADER_SIZE>() else {
-            return Err(BackupError::Length { found: bytes.len() as u64, expected: HEADER_SIZE as u64 });
+        let is_named = bytes[MAGIC.len()..].starts_with(&NAMED_VERSION.to_le_bytes());
+        let name_end = NAME_OFFSET + if is_named { ApplicationName::LENGTH_MAX } else { 0 };
+        let header_size = name_end + 8;
+        let Some((header, state)) = bytes.split_at_checked(header_size) else {
+            return Err(BackupError::Length { found: bytes.len() as u64, expected: header_size as u64 });
         };
         let field = |place: usize| u64::from_le_bytes(header.as_chunks().0[place]);
-        if field(7) != xxh3_64(&header[..56]) {
+        if header[name_end..] != xxh3_64(&header[..name_end]).to_le_bytes() {
             return Err(BackupError::Damaged("header"));
         }
-        if field(1) != VERSION {
+        if !is_named && field(1) != STORE_VERSION {
             return Err(BackupError::Version(field(1)));
         }
-        let (found, expected) = (bytes.len() as u64, field(5).saturating_add(HEADER_SIZE as u64));
+        let (found, expected) = (bytes.len() as u64, field(5).saturating_add(header_size as u64));
         if found != expected {
             return Err(BackupError::Length { found, expected });
         }
@@ -103,7 +111,9 @@ impl Backup {
         if state.checksum() != field(6) || (1 << 63) - INDEX_GAP <= field(4) {
             return Err(BackupError::Damaged("state"));
         }
-        Ok(Self { cluster: field(2), last: EntryId::new(field(3), field(4)), state })
+        let application =
+            String::from_utf8_lossy(&header[NAME_OFFSET..name_end]).trim_end_matches('\0').to_owned();
+        Ok(Self { application, cluster: field(2), last: EntryId::new(field(3), field(4)), state })
     }
 
     /// Writes a new file.
@@ -185,7 +195,7 @@ mod tests {
 
     fn backup() -> (Backup, Vec<u8>) {
         let state = StateMachine::default().encode().into();
-        let backup = Backup { cluster: 7, last: EntryId::new(2, 30), state };
+        let backup = Backup { application: String::new(), cluster: 7, last: EntryId::new(2, 30), state };
         let bytes = [&backup.header()[..], &backup.encoded()].concat();
         (backup, bytes)
     }

@@ -10,12 +10,13 @@
 //! | field | |
 //! |---|---|
 //! | magic | `swbackup` |
-//! | version | 1 |
+//! | version | 1 for the key-value store, 2 for other applications |
 //! | cluster | the cluster from which the backup comes |
 //! | term, index | the last entry that it covers |
 //! | size | bytes of the state |
 //! | state checksum | of the state |
-//! | checksum | of the 56 bytes before |
+//! | application | only in version 2: its name, filled with zeros to 40 bytes |
+//! | checksum | of all bytes before |
 //! | state | as in a snapshot, see [`StateMachine::encode`] |
 
 mod file;
@@ -24,13 +25,17 @@ mod survivor;
 pub use file::{BackupError, BackupFile};
 pub use survivor::{Survivor, SurvivorError};
 
+use crate::application_name::ApplicationName;
+use seaworthy_core::Application;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::HardState;
-use seaworthy_core::kv::state_machine::StateMachine;
+use seaworthy_core::kv::Store;
 use seaworthy_core::log::Log;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::snapshot::{EncodedState, Snapshot};
+use seaworthy_core::state_machine::StateMachine;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+use std::any::Any;
 
 /// The log of a restored cluster begins this many entries after the backup. The index of an entry is also the id of the
 /// session that it opens. Without the gap, a session could get the id of one that the old cluster opened after the
@@ -43,6 +48,8 @@ const INDEX_GAP: u64 = 1 << 48;
 /// The state of a cluster after one entry of its log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backup {
+    /// The name of the application; empty for the key-value store.
+    pub application: String,
     /// The cluster from which it comes.
     pub cluster: u64,
     /// The last entry that it covers.
@@ -72,18 +79,20 @@ impl Backup {
     /// The number of keys, and the hash of the state.
     ///
     /// # Errors
-    /// This version cannot read the state.
-    pub fn summary(&self) -> Result<Summary, BackupError> {
-        let state = StateMachine::decode(&self.encoded()).map_err(BackupError::State)?;
-        Ok(Summary { keys: state.application().iter().len(), state_hash: state.hash() })
+    /// The backup belongs to another application, or this version cannot read the state.
+    pub fn summary<A: Application>(&self, application: ApplicationName) -> Result<Summary, BackupError> {
+        application.check("the backup", &self.application)?;
+        let state = StateMachine::<A>::decode(&self.encoded()).map_err(BackupError::State)?;
+        let store = <dyn Any>::downcast_ref::<Store>(state.application());
+        Ok(Summary { keys: store.map(|store| store.iter().len()), state_hash: state.hash() })
     }
 }
 
 /// What a backup contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Summary {
-    /// The number of keys.
-    pub keys: usize,
+    /// The number of keys; `None` unless the application is the key-value store.
+    pub keys: Option<usize>,
     /// The hash of the state, as in the status of a server.
     pub state_hash: u64,
 }

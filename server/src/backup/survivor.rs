@@ -1,14 +1,16 @@
 //! A backup from the data of a server whose cluster has lost its majority for good.
 
 use super::Backup;
-use crate::storage::{FileStorage, StorageError};
+use crate::application_name::ApplicationName;
+use crate::storage::{FileStorage, StorageError, check_application};
+use seaworthy_core::Application;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::encoding::DecodeError;
 use seaworthy_core::journal::Identity;
-use seaworthy_core::kv::state_machine::StateMachine;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::Payload;
 use seaworthy_core::quorum::VoteResult;
+use seaworthy_core::state_machine::StateMachine;
 use seaworthy_core::types::{EntryId, NodeId};
 use std::path::Path;
 
@@ -59,11 +61,22 @@ impl Survivor {
     ///
     /// # Errors
     /// The directory cannot be read, or a majority is left, which must continue instead.
-    pub fn read(path: &Path, identity: Identity, lost: &[NodeId]) -> Result<Self, SurvivorError> {
-        Self::of(&FileStorage::read(path, identity)?, identity, lost)
+    pub fn read<A: Application>(
+        application: ApplicationName,
+        path: &Path,
+        identity: Identity,
+        lost: &[NodeId],
+    ) -> Result<Self, SurvivorError> {
+        check_application(path, application)?;
+        Self::of::<A>(application, &FileStorage::read(path, identity)?, identity, lost)
     }
 
-    fn of(durable: &DurableState, identity: Identity, lost: &[NodeId]) -> Result<Self, SurvivorError> {
+    fn of<A: Application>(
+        application: ApplicationName,
+        durable: &DurableState,
+        identity: Identity,
+        lost: &[NodeId],
+    ) -> Result<Self, SurvivorError> {
         let Some(snapshot) = &durable.snapshot else { return Err(SurvivorError::Blank(identity.node)) };
         let entries = durable.log.entries();
         let entries = &entries[entries.partition_point(|entry| entry.id.index <= snapshot.last.index)..];
@@ -74,14 +87,18 @@ impl Survivor {
         });
         check_majority_is_lost(membership.unwrap_or(&snapshot.membership), lost)?;
         let state = snapshot.data.read().expect("the snapshot was read with the log");
-        let mut state = StateMachine::decode(&state).map_err(SurvivorError::State)?;
+        let mut state = StateMachine::<A>::decode(&state).map_err(SurvivorError::State)?;
         for entry in entries {
             if let Payload::Data(data) = &entry.payload {
                 state.apply(entry.id.index, data);
             }
         }
-        let backup =
-            Backup { cluster: identity.cluster, last: durable.log.last(), state: state.encode().into() };
+        let backup = Backup {
+            application: application.as_str().to_owned(),
+            cluster: identity.cluster,
+            last: durable.log.last(),
+            state: state.encode().into(),
+        };
         Ok(Self { backup, committed: snapshot.last })
     }
 }

@@ -36,6 +36,19 @@ pub(super) enum Task {
         #[arg(long, short, value_name = "LINE")]
         command: Vec<String>,
     },
+    #[command(flatten)]
+    Operator(OperatorTask),
+    /// Inject faults into real servers under load, and check the answers of their clients
+    #[command(after_help = extended_help::TORTURE)]
+    Torture(Torture),
+    /// Measure throughput and latency of a cluster on this machine
+    #[command(after_help = extended_help::BENCH)]
+    Bench(Bench),
+}
+
+// The commands that the programs of all applications have.
+#[derive(Debug, Subcommand)]
+pub(super) enum OperatorTask {
     /// Show the servers of a cluster
     Status {
         #[command(flatten)]
@@ -70,12 +83,6 @@ pub(super) enum Task {
         #[command(subcommand)]
         task: BackupTask,
     },
-    /// Inject faults into real servers under load, and check the answers of their clients
-    #[command(after_help = extended_help::TORTURE)]
-    Torture(Torture),
-    /// Measure throughput and latency of a cluster on this machine
-    #[command(after_help = extended_help::BENCH)]
-    Bench(Bench),
 }
 
 impl Default for Task {

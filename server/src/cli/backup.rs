@@ -2,55 +2,72 @@
 
 use super::Result;
 use super::arguments::{BackupTask, ConnectionOptions, StorageKind};
-use super::serve::identity;
+use crate::application_name::ApplicationName;
 use crate::backup::{Backup, Survivor};
 use crate::grpc::Endpoints;
-use crate::storage::{NewDirectory, StorageError};
+use crate::storage::{NewDirectory, StorageError, claim_directory};
+use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::path::Path;
 use std::process::ExitCode;
+use tokio::runtime::Runtime;
 
-pub(super) async fn backup(task: BackupTask) -> Result<ExitCode> {
+pub(super) fn backup<A: Application>(
+    name: ApplicationName,
+    runtime: &Runtime,
+    task: BackupTask,
+) -> Result<ExitCode> {
     match task {
-        BackupTask::Save { connection, file } => save(&connection, &file).await?,
-        BackupTask::Status { file } => print_contents(&Backup::read(&file)?)?,
+        BackupTask::Save { connection, file } => {
+            print_contents::<A>(name, &save(runtime, &connection, &file)?)?
+        }
+        BackupTask::Status { file } => print_contents::<A>(name, &Backup::read(&file)?)?,
         BackupTask::Restore { file, id, cluster, data, storage } => {
-            restore(&file, id, &cluster, &data, storage)?;
+            restore::<A>(name, &file, id, &cluster, &data, storage)?;
         }
         BackupTask::Recover { file, id, cluster, data, lost } => {
-            recover(&file, id, &cluster, &data, &lost)?;
+            recover::<A>(name, &file, id, &cluster, &data, &lost)?;
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Saves a backup from the first server that can take one.
-async fn save(connection: &ConnectionOptions, file: &Path) -> Result<()> {
+fn save(runtime: &Runtime, connection: &ConnectionOptions, file: &Path) -> Result<Backup> {
     let endpoints = Endpoints::new(connection.endpoints.clone(), connection.tls.read(&connection.cluster)?);
     let mut failures = Vec::new();
     for server in &connection.endpoints {
-        match endpoints.save_backup(server, file).await {
-            Ok(backup) => return print_contents(&backup),
+        match runtime.block_on(endpoints.save_backup(server, file)) {
+            Ok(backup) => return Ok(backup),
             Err(error) => failures.push(error.to_string()),
         }
     }
     Err(failures.join("; ").into())
 }
 
-fn print_contents(backup: &Backup) -> Result<()> {
-    let summary = backup.summary()?;
+fn print_contents<A: Application>(name: ApplicationName, backup: &Backup) -> Result<()> {
+    let summary = backup.summary::<A>(name)?;
     println!("last entry  {}", backup.last);
-    println!("keys        {}", summary.keys);
+    if let Some(keys) = summary.keys {
+        println!("keys        {keys}");
+    }
     println!("bytes       {}", backup.state.size());
     println!("state hash  {:016x}", summary.state_hash);
     Ok(())
 }
 
-fn restore(file: &Path, id: NodeId, cluster: &str, data: &Path, storage: StorageKind) -> Result<()> {
+fn restore<A: Application>(
+    name: ApplicationName,
+    file: &Path,
+    id: NodeId,
+    cluster: &str,
+    data: &Path,
+    storage: StorageKind,
+) -> Result<()> {
     let backup = Backup::read(file)?;
     // Reads all of it, so that nothing is created if that is impossible.
-    print_contents(&backup)?;
-    let identity = identity(cluster, id);
+    print_contents::<A>(name, &backup)?;
+    let identity = name.identity(cluster, id);
     if identity.cluster == backup.cluster {
         return Err(format!(
             "the backup comes from a cluster with the name {cluster}, whose servers could join the new one: choose a name \
@@ -58,6 +75,7 @@ fn restore(file: &Path, id: NodeId, cluster: &str, data: &Path, storage: Storage
         )
         .into());
     }
+    claim_directory(data, name)?;
     let Some(directory) = NewDirectory::open(data)? else {
         return Err(StorageError::Occupied(data.to_owned()).into());
     };
@@ -67,10 +85,17 @@ fn restore(file: &Path, id: NodeId, cluster: &str, data: &Path, storage: Storage
     Ok(())
 }
 
-fn recover(file: &Path, id: NodeId, cluster: &str, data: &Path, lost: &[NodeId]) -> Result<()> {
-    let Survivor { backup, committed } = Survivor::read(data, identity(cluster, id), lost)?;
+fn recover<A: Application>(
+    name: ApplicationName,
+    file: &Path,
+    id: NodeId,
+    cluster: &str,
+    data: &Path,
+    lost: &[NodeId],
+) -> Result<()> {
+    let Survivor { backup, committed } = Survivor::read::<A>(name, data, name.identity(cluster, id), lost)?;
     backup.write(file)?;
-    print_contents(&backup)?;
+    print_contents::<A>(name, &backup)?;
     let last = backup.last;
     println!("Writes that were acknowledged after entry {last} are lost: {id} has not received them.");
     println!(

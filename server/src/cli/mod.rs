@@ -6,6 +6,7 @@
 //!   of three kinds of cluster: `simulated_cluster`, `in_process_cluster` (real servers in this process) or
 //!   `remote_cluster`. All of them report a `cluster_status`.
 //! - `serve`, `backup`, `torture` and `bench` are the commands of these names. `storage_kind` and `interrupt` support them.
+//! - `application` is the command line of all applications but the key-value store.
 
 mod arguments;
 mod extended_help;
@@ -20,16 +21,22 @@ mod backup;
 mod interrupt;
 mod torture;
 mod bench;
+mod application;
 
-use arguments::{Arguments, ConnectionOptions, Protocol, Task};
-use clap::Parser;
+pub use application::main;
+
+use crate::application_name::ApplicationName;
+use arguments::{Arguments, ConnectionOptions, OperatorTask, Protocol, Task};
+use clap::{CommandFactory, FromArgMatches};
 use prompt::{LineSource, Prompt};
 use prompt_backend::Backend;
 use prompt_commands::OperatorCommand;
+use seaworthy_core::Application;
+use seaworthy_core::kv::Store;
 use std::error::Error;
+use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
-use std::sync::Arc;
 use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::EnvFilter;
 
@@ -40,48 +47,72 @@ const USAGE: u8 = 2;
 
 /// The command line of the binary `seaworthy-server`, for the key-value store.
 pub fn store_main() -> ExitCode {
-    let arguments = match config_file::expand_arguments(std::env::args_os()).map(Arguments::try_parse_from) {
-        Ok(Ok(arguments)) => arguments,
-        Ok(Err(error)) => error.exit(),
-        Err(error) => {
-            eprintln!("error: {error}");
-            return ExitCode::from(USAGE);
-        }
+    let task = match parse::<Arguments>(Arguments::command(), std::env::args_os().collect()) {
+        Ok(arguments) => arguments.task.unwrap_or_default(),
+        Err(code) => return code,
     };
-    if let Err(error) = start_logging(&arguments) {
-        eprintln!("error: {error}");
-        return ExitCode::from(USAGE);
+    let threads = if let Task::Serve(serve) = &task { Some(serve.threads) } else { None };
+    with_runtime(threads, |runtime| run(task, runtime))
+}
+
+/// Parses the arguments, or prints the help or the error and returns the exit code.
+fn parse<T: FromArgMatches>(
+    command: clap::Command,
+    arguments: Vec<OsString>,
+) -> std::result::Result<T, ExitCode> {
+    let arguments = config_file::expand_arguments(arguments).map_err(usage_error)?;
+    command.try_get_matches_from(arguments).and_then(|matches| T::from_arg_matches(&matches)).map_err(
+        |error| {
+            // Fails only if the output is closed.
+            let _ = error.print();
+            if error.use_stderr() { ExitCode::from(USAGE) } else { ExitCode::SUCCESS }
+        },
+    )
+}
+
+fn usage_error(error: impl std::fmt::Display) -> ExitCode {
+    eprintln!("error: {error}");
+    ExitCode::from(USAGE)
+}
+
+/// Runs a command with logging and a runtime, and prints its error. `serve_threads` is `None` unless the command is `serve`.
+fn with_runtime(serve_threads: Option<u16>, run: impl FnOnce(&Runtime) -> Result<ExitCode>) -> ExitCode {
+    if let Err(error) = start_logging(if serve_threads.is_some() { "info" } else { "error" }) {
+        return usage_error(error);
     }
-    let ran = runtime(&arguments).map_err(Box::from).and_then(|runtime| run(arguments, &runtime));
+    let ran = runtime(serve_threads).map_err(Box::from).and_then(|runtime| run(&runtime));
     ran.unwrap_or_else(|error| {
         eprintln!("error: {error}");
         ExitCode::FAILURE
     })
 }
 
-/// A runtime with one thread per core, or for `serve` with `--threads`.
-fn runtime(arguments: &Arguments) -> io::Result<Runtime> {
-    let Some(Task::Serve(serve)) = &arguments.task else { return Runtime::new() };
+/// A runtime with this number of threads, or else with one per core.
+fn runtime(threads: Option<u16>) -> io::Result<Runtime> {
+    let Some(threads) = threads else { return Runtime::new() };
     // With two threads, most of the cost of a request is that they wake each other. A single thread avoids that.
-    let mut builder =
-        if serve.threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
-    builder.worker_threads(usize::from(serve.threads)).enable_all().build()
+    let mut builder = if threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
+    builder.worker_threads(usize::from(threads)).enable_all().build()
 }
 
 /// Logs to stderr, at the level of `SEAWORTHY_LOG`; in colours on a terminal, unless `NO_COLOR` is set.
-fn start_logging(arguments: &Arguments) -> Result<()> {
-    let default = if matches!(arguments.task, Some(Task::Serve(_))) { "info" } else { "error" };
+fn start_logging(default: &str) -> Result<()> {
     let level = std::env::var("SEAWORTHY_LOG").unwrap_or_else(|_| default.to_owned());
     let filter = EnvFilter::try_new(&level).map_err(|error| {
         format!("SEAWORTHY_LOG={level} is not a log level such as info or debug, nor a filter: {error}")
     })?;
     let colours = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|no| no.is_empty());
-    tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(io::stderr).init();
+    // The program of an application may have set up its own logging, which then stays.
+    let _ = tracing_subscriber::fmt()
+        .with_env_filter(filter)
+        .with_ansi(colours)
+        .with_writer(io::stderr)
+        .try_init();
     Ok(())
 }
 
-fn run(arguments: Arguments, runtime: &Runtime) -> Result<ExitCode> {
-    match arguments.task.unwrap_or_default() {
+fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
+    match task {
         Task::Start(start) => {
             let greeting = format!(
                 "Seaworthy {}: a cluster of {} {}.\nType HELP for a list of commands, EXIT to quit.",
@@ -108,8 +139,8 @@ fn run(arguments: Arguments, runtime: &Runtime) -> Result<ExitCode> {
             runtime.block_on(prompt.into_backend().close());
             Ok(code)
         }
-        Task::Serve(serve) => runtime.block_on(serve::serve(Arc::from(serve))),
-        Task::Backup { task } => runtime.block_on(backup::backup(task)),
+        Task::Serve(serve) => serve::serve::<Store>(ApplicationName::STORE, runtime, serve),
+        Task::Operator(task) => run_operator_task::<Store>(ApplicationName::STORE, runtime, task),
         Task::Torture(torture) => runtime.block_on(torture::torture(&torture)),
         Task::Bench(bench) => runtime.block_on(bench::bench(&bench)),
         Task::Client { connection, command } => {
@@ -125,12 +156,26 @@ fn run(arguments: Arguments, runtime: &Runtime) -> Result<ExitCode> {
                 prompt.run(LineSource::Lines(command))
             }
         }
-        Task::Status { connection } => run_operator_command(runtime, &connection, &OperatorCommand::Status),
-        Task::Member { connection, change } => run_operator_command(runtime, &connection, &change.command()),
-        Task::Transfer { connection, node } => {
+    }
+}
+
+fn run_operator_task<A: Application>(
+    name: ApplicationName,
+    runtime: &Runtime,
+    task: OperatorTask,
+) -> Result<ExitCode> {
+    match task {
+        OperatorTask::Backup { task } => backup::backup::<A>(name, runtime, task),
+        OperatorTask::Status { connection } => {
+            run_operator_command(runtime, &connection, &OperatorCommand::Status)
+        }
+        OperatorTask::Member { connection, change } => {
+            run_operator_command(runtime, &connection, &change.command())
+        }
+        OperatorTask::Transfer { connection, node } => {
             run_operator_command(runtime, &connection, &OperatorCommand::Transfer(node))
         }
-        Task::Snapshot { connection, node } => {
+        OperatorTask::Snapshot { connection, node } => {
             run_operator_command(runtime, &connection, &OperatorCommand::Snapshot(node))
         }
     }

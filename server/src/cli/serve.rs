@@ -2,34 +2,66 @@
 
 use super::Result;
 use super::arguments::Serve;
+use crate::application_name::ApplicationName;
 use crate::driver::{Server, ServerError};
 use crate::grpc::{self, Founder, Peers, Service, Tls};
 use crate::metrics;
 use crate::processes::wait_for_stdin_end;
-use crate::storage::{NewDirectory, StorageError, founders};
+use crate::storage::{NewDirectory, Storage, StorageError, claim_directory, founders};
+use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
-use seaworthy_core::journal::{Identity, RecoveryError};
-use seaworthy_core::kv::{Limits, Store};
+use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::founding_disk;
+use seaworthy_core::state_machine::Limits;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, ToSocketAddrs};
-use std::pin::pin;
+use std::pin::Pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
+use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
-use tokio::sync::oneshot;
 use tokio::time;
 
 /// How long open connections may take to close after the server has stopped.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Checks that the server may be exposed as asked, and runs it.
-pub(super) async fn serve(serve: Arc<Serve>) -> Result<ExitCode> {
+/// [`founding_disk`] for one application.
+type FoundingDisk = fn(Membership, Limits) -> DurableState;
+
+/// All that a server needs to start. Its type is the same for all applications, so that most of this file is compiled once.
+struct Resources {
+    config: Config,
+    storage: Box<dyn Storage>,
+    peers: Peers,
+    founders: BTreeMap<NodeId, u64>,
+    listener: TcpListener,
+    metrics: Option<TcpListener>,
+    stop_request: Pin<Box<dyn Future<Output = ()>>>,
+}
+
+pub(super) fn serve<A: Application>(
+    name: ApplicationName,
+    runtime: &Runtime,
+    serve: Box<Serve>,
+) -> Result<ExitCode> {
+    match prepare(name, runtime, &Arc::from(serve), founding_disk::<A>)? {
+        Some(resources) => runtime.block_on(run::<A>(resources)),
+        None => Ok(ExitCode::SUCCESS),
+    }
+}
+
+/// Checks that the server may be exposed as asked, and opens its resources. `None` if it is asked to stop meanwhile.
+fn prepare(
+    name: ApplicationName,
+    runtime: &Runtime,
+    serve: &Arc<Serve>,
+    founding_disk: FoundingDisk,
+) -> Result<Option<Resources>> {
     let tls = serve.read_certificates()?;
     if tls.is_none() && !serve.insecure && !is_loopback(&serve.listen)? {
         return Err(format!(
@@ -49,19 +81,19 @@ pub(super) async fn serve(serve: Arc<Serve>) -> Result<ExitCode> {
         )
         .into());
     }
-    let identity = identity(&serve.cluster, serve.id);
-    run(&serve, identity, tls).await
-}
-
-/// The identity of a server in the cluster of this name.
-pub(super) fn identity(cluster: &str, node: NodeId) -> Identity {
-    Identity { cluster: xxhash_rust::xxh3::xxh3_64(cluster.as_bytes()), node }
+    runtime.block_on(open_resources(name, serve, tls, founding_disk))
 }
 
 /// Creates the data directory at the first start, and does nothing at later ones. A founder first waits until all others
 /// have confirmed that there is no cluster yet.
-async fn create_data_directory(serve: &Serve, founder: Founder, listener: TcpListener) -> Result<()> {
+async fn create_data_directory(
+    serve: &Serve,
+    founder: Founder,
+    listener: TcpListener,
+    founding_disk: FoundingDisk,
+) -> Result<()> {
     let identity = founder.identity;
+    claim_directory(&serve.data, founder.application)?;
     if serve.join {
         return match serve.storage.create(&serve.data, identity, DurableState::default()) {
             Ok(()) | Err(StorageError::Occupied(_)) => Ok(()),
@@ -79,7 +111,7 @@ async fn create_data_directory(serve: &Serve, founder: Founder, listener: TcpLis
         )
     })?;
     directory.confirm(founders)?;
-    serve.storage.create(&serve.data, identity, founding_disk::<Store>(members, Limits::default()))?;
+    serve.storage.create(&serve.data, identity, founding_disk(members, Limits::default()))?;
     tracing::info!(node = %serve.id, "founded a new cluster");
     Ok(())
 }
@@ -110,7 +142,13 @@ fn duplicate(listener: TcpListener) -> std::io::Result<(TcpListener, TcpListener
     Ok((TcpListener::from_std(listener.try_clone()?)?, TcpListener::from_std(listener)?))
 }
 
-async fn run(serve: &Arc<Serve>, identity: Identity, tls: Option<Tls>) -> Result<ExitCode> {
+async fn open_resources(
+    application: ApplicationName,
+    serve: &Arc<Serve>,
+    tls: Option<Tls>,
+    founding_disk: FoundingDisk,
+) -> Result<Option<Resources>> {
+    let identity = application.identity(&serve.cluster, serve.id);
     let config = Config {
         election_timeout_min: serve.election_timeout,
         election_timeout_max: 2 * serve.election_timeout,
@@ -136,30 +174,37 @@ async fn run(serve: &Arc<Serve>, identity: Identity, tls: Option<Tls>) -> Result
         let hangups = signal(SignalKind::hangup())?;
         tokio::spawn(reload_certificates_at_sighup(Arc::clone(serve), tls.clone(), hangups));
     }
-    let mut stop_request = pin!(stop_request(serve.until_stdin_ends)?);
+    let mut stop_request = Box::pin(stop_request(serve.until_stdin_ends)?);
     let (founding_listener, listener) = duplicate(listener)?;
     let others = addresses.clone().into_iter().filter(|(node, _)| *node != serve.id).collect();
-    let founder = Founder { identity, directory: 0, address: address.clone(), others, tls: tls.clone() };
+    let founder =
+        Founder { application, identity, directory: 0, address: address.clone(), others, tls: tls.clone() };
     // Create the data directory last: after any error above the user can repeat the first start.
     tokio::select! {
-        created = create_data_directory(serve, founder, founding_listener) => created?,
-        () = &mut stop_request => return Ok(ExitCode::SUCCESS),
+        created = create_data_directory(serve, founder, founding_listener, founding_disk) => created?,
+        () = &mut stop_request => return Ok(None),
     }
     let founders = founders(&serve.data)?;
     let storage = serve.storage.open(&serve.data, identity).map_err(explain_storage_error)?;
-    let peers = Peers::new(identity, address, addresses, tls);
-    let mut server = Server::start(config, storage, peers.clone()).map_err(|error| match error {
-        ServerError::Storage(error) => explain_storage_error(error),
-        error => error.to_string(),
-    })?;
-    println!("{} listens on {}", serve.id, listener.local_addr()?);
+    let peers = Peers::for_application(application, identity, address, addresses, tls);
+    Ok(Some(Resources { config, storage, peers, founders, listener, metrics, stop_request }))
+}
+
+async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
+    let Resources { config, storage, peers, founders, listener, metrics, stop_request } = resources;
+    let id = config.id;
+    let mut server =
+        Server::<A>::start_application(config, storage, peers.clone()).map_err(|error| match error {
+            ServerError::Storage(error) => explain_storage_error(error),
+            error => error.to_string(),
+        })?;
+    println!("{id} listens on {}", listener.local_addr()?);
     if let Some(listener) = metrics {
-        println!("{} serves metrics at http://{}/metrics", serve.id, listener.local_addr()?);
+        println!("{id} serves metrics at http://{}/metrics", listener.local_addr()?);
         tokio::spawn(metrics::serve(server.handle(), listener));
     }
-    let (stop, stopped) = oneshot::channel::<()>();
     let service = Service::new(server.handle(), peers).with_founders(founders);
-    let mut serving = tokio::spawn(grpc::serve(service, listener, async { drop(stopped.await) }));
+    let (stop, mut serving) = grpc::spawn(service, listener);
     tokio::select! {
         // Exit without a shutdown: the server must not send anything that its disk does not hold.
         error = server.failed() => return Err(error.into()),
@@ -170,8 +215,7 @@ async fn run(serve: &Arc<Serve>, identity: Identity, tls: Option<Tls>) -> Result
         () = stop_request => {}
     }
     server.shut_down().await;
-    // Fails only if the service has already ended.
-    let _ = stop.send(());
+    drop(stop);
     let _ = time::timeout(SHUTDOWN_TIMEOUT, serving).await;
     Ok(ExitCode::SUCCESS)
 }

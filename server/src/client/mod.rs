@@ -29,16 +29,18 @@
 
 mod in_process;
 
-use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
-use seaworthy_core::kv::{Answer, Command};
+use seaworthy_core::Application;
+use seaworthy_core::kv::Store;
 use seaworthy_core::raft::{ReadMode, Refusal};
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId};
 use std::collections::BTreeSet;
+use std::marker::PhantomData;
 use std::time::Duration;
 use tokio::time::{self, Instant};
 
 /// Sends the requests of clients to servers.
-pub trait Transport: Send + Sync + 'static {
+pub trait Transport<A: Application = Store>: Send + Sync + 'static {
     /// The names of the known servers, such as their addresses.
     fn servers(&self) -> Vec<String>;
 
@@ -46,9 +48,9 @@ pub trait Transport: Send + Sync + 'static {
     fn execute(
         &self,
         server: &str,
-        request: Request,
+        request: Request<A::Command>,
         mode: ReadMode,
-    ) -> impl Future<Output = Result<Outcome, Failure>> + Send;
+    ) -> impl Future<Output = Result<Outcome<A::Answer>, Failure>> + Send;
 }
 
 /// Why one attempt to send a request to one server failed. Except for [`Failure::Unknown`], the request had no effect.
@@ -66,7 +68,8 @@ pub enum Failure {
     /// The server cannot be reached.
     #[error("{0}")]
     Unreachable(String),
-    /// Client and server use different protocols, such as TLS and plain text. Someone must change the configuration.
+    /// Client and server use different protocols, such as TLS and plain text, or belong to different applications.
+    /// Someone must change the configuration.
     #[error("{0}")]
     ProtocolMismatch(String),
     /// The request is invalid or not allowed. Every server would refuse it.
@@ -159,7 +162,7 @@ pub enum ClientError {
 
 /// A client of a cluster. It runs one operation at a time, and each at most once, however often it is sent.
 #[derive(Debug)]
-pub struct Client<T> {
+pub struct Client<T, A = Store> {
     transport: T,
     settings: Settings,
     /// `None` before the first write, and after the session has expired.
@@ -170,6 +173,7 @@ pub struct Client<T> {
     believed_leader: Option<String>,
     /// The position in [`Transport::servers`] of the server to ask if no leader is known.
     next_server: usize,
+    application: PhantomData<A>,
 }
 
 /// The first pause between two attempts. It doubles with each attempt.
@@ -177,11 +181,19 @@ const PAUSE: Duration = Duration::from_millis(10);
 /// How often the pause doubles at most.
 const PAUSE_DOUBLINGS: u32 = 5;
 
-impl<T: Transport> Client<T> {
+impl<T: Transport<A>, A: Application> Client<T, A> {
     /// A client without a session. It opens one before its first write.
     pub fn new(transport: T, settings: Settings) -> Self {
         let next_server = crate::randomness::random_below(1 << 16) as usize;
-        Self { transport, settings, session: None, sequence: 0, believed_leader: None, next_server }
+        Self {
+            transport,
+            settings,
+            session: None,
+            sequence: 0,
+            believed_leader: None,
+            next_server,
+            application: PhantomData,
+        }
     }
 
     /// The transport of this client.
@@ -193,7 +205,7 @@ impl<T: Transport> Client<T> {
     ///
     /// # Errors
     /// See [`ClientError`].
-    pub async fn execute(&mut self, command: Command) -> Result<Answer, ClientError> {
+    pub async fn execute(&mut self, command: A::Command) -> Result<A::Answer, ClientError> {
         self.execute_with_mode(command, ReadMode::Leader).await
     }
 
@@ -204,12 +216,12 @@ impl<T: Transport> Client<T> {
     /// See [`ClientError`].
     pub async fn execute_with_mode(
         &mut self,
-        command: Command,
+        command: A::Command,
         mode: ReadMode,
-    ) -> Result<Answer, ClientError> {
+    ) -> Result<A::Answer, ClientError> {
         let deadline = Instant::now() + self.settings.operation_timeout;
         loop {
-            let session = if command.is_read() { SessionId::ZERO } else { self.open(deadline).await? };
+            let session = if A::is_read(&command) { SessionId::ZERO } else { self.open(deadline).await? };
             self.sequence += 1;
             let operation = Operation::Command(command.clone());
             let request = Request { session, sequence: self.sequence, operation };
@@ -256,11 +268,11 @@ impl<T: Transport> Client<T> {
     /// attempt may have taken effect.
     async fn call(
         &mut self,
-        request: &Request,
+        request: &Request<A::Command>,
         mode: ReadMode,
         deadline: Instant,
-    ) -> Result<(Outcome, bool), ClientError> {
-        let reads = matches!(&request.operation, Operation::Command(command) if command.is_read());
+    ) -> Result<(Outcome<A::Answer>, bool), ClientError> {
+        let reads = matches!(&request.operation, Operation::Command(command) if A::is_read(command));
         let mut may_have_run = false;
         let mut attempts = 0;
         let mut mismatched = BTreeSet::new();

@@ -2,6 +2,7 @@
 //! to the disk.
 
 use crate::storage::{SnapshotFiles, StorageError};
+use seaworthy_core::Application;
 use seaworthy_core::background_work::{BackgroundWork, FinishedWork};
 use std::sync::{Arc, Weak};
 use std::thread;
@@ -10,8 +11,8 @@ use tokio::task::{JoinError, JoinSet};
 
 /// The threads that do background work for one server. Dropping this cancels the work.
 #[derive(Debug)]
-pub(super) struct BackgroundThreads {
-    results: JoinSet<WorkResult>,
+pub(super) struct BackgroundThreads<A: Application> {
+    results: JoinSet<WorkResult<A>>,
     /// `None` if snapshots go through the write queue.
     snapshot_files: Option<SnapshotFiles>,
     /// The threads hold weak references, by which they notice that the server has stopped.
@@ -19,15 +20,15 @@ pub(super) struct BackgroundThreads {
 }
 
 /// `None` if the work has no result for the state machine.
-type WorkResult = Result<Option<FinishedWork>, StorageError>;
+type WorkResult<A> = Result<Option<FinishedWork<A>>, StorageError>;
 
-impl BackgroundThreads {
+impl<A: Application> BackgroundThreads<A> {
     pub(super) fn new(snapshot_files: Option<SnapshotFiles>) -> Self {
         Self { results: JoinSet::new(), snapshot_files, server: Arc::default() }
     }
 
     /// Starts the work on a thread of its own.
-    pub(super) fn start(&mut self, work: BackgroundWork) {
+    pub(super) fn start(&mut self, work: BackgroundWork<A>) {
         let (server, files) = (Arc::downgrade(&self.server), self.snapshot_files.clone());
         self.results.spawn_blocking(move || {
             let mut pace = HalfPace::begin();
@@ -43,7 +44,7 @@ impl BackgroundThreads {
     }
 
     /// Waits for the next result. `None` if there is no work. An error if the thread panicked.
-    pub(super) async fn finished(&mut self) -> Option<Result<WorkResult, JoinError>> {
+    pub(super) async fn finished(&mut self) -> Option<Result<WorkResult<A>, JoinError>> {
         self.results.join_next().await
     }
 

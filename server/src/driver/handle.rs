@@ -1,38 +1,40 @@
 //! The interface to a running server of this process.
 
 use super::counters::{Counters, count};
-use seaworthy_core::kv::state_machine::{Operation, Outcome, Request, StateMachine};
+use seaworthy_core::Application;
+use seaworthy_core::kv::Store;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::Message;
 use seaworthy_core::raft::{Instruction, Raft, ReadMode, Refusal};
 use seaworthy_core::role::Role;
+use seaworthy_core::state_machine::{Operation, Outcome, Request, StateMachine};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 
 /// Sends the answer of a request or an instruction to its caller.
-pub(super) type ReplySender = oneshot::Sender<Result<Outcome, Refusal>>;
+pub(super) type ReplySender<R> = oneshot::Sender<Result<Outcome<R>, Refusal>>;
 
 /// A call from a handle to the task of its server.
 #[derive(Debug)]
-pub(super) enum Call {
-    Request { request: Request, mode: ReadMode, reply_sender: ReplySender },
-    Instruct { instruction: Instruction, reply_sender: ReplySender },
+pub(super) enum Call<A: Application> {
+    Request { request: Request<A::Command>, mode: ReadMode, reply_sender: ReplySender<A::Answer> },
+    Instruct { instruction: Instruction, reply_sender: ReplySender<A::Answer> },
     Status(oneshot::Sender<Status>),
-    Freeze(oneshot::Sender<FrozenState>),
+    Freeze(oneshot::Sender<FrozenState<A>>),
 }
 
 /// A copy of the replicated state, which later entries do not change. It takes constant time, whatever the size.
 #[derive(Debug)]
-pub(crate) struct FrozenState {
+pub(crate) struct FrozenState<A: Application> {
     /// The last entry that was applied to it.
     pub(crate) last: EntryId,
-    pub(crate) state: StateMachine,
+    pub(crate) state: StateMachine<A>,
 }
 
-impl FrozenState {
-    pub(super) fn of(raft: &Raft) -> Self {
+impl<A: Application> FrozenState<A> {
+    pub(super) fn of(raft: &Raft<A>) -> Self {
         let index = raft.applied();
         let term = raft.node().log().term(index).expect("the log begins at or before the last applied entry");
         Self { last: EntryId { term, index }, state: raft.machine().clone() }
@@ -42,10 +44,10 @@ impl FrozenState {
 /// Sends requests, instructions and messages to a server. Clones belong to the same server. A handle does not keep its
 /// server running.
 #[derive(Clone, Debug)]
-pub struct ServerHandle {
+pub struct ServerHandle<A: Application = Store> {
     id: NodeId,
     messages: mpsc::Sender<Message>,
-    calls: mpsc::Sender<Call>,
+    calls: mpsc::Sender<Call<A>>,
     failover_timeout: Duration,
     counters: Arc<Counters>,
 }
@@ -59,11 +61,11 @@ pub enum RequestError {
     Stopped,
 }
 
-impl ServerHandle {
+impl<A: Application> ServerHandle<A> {
     pub(super) fn new(
         id: NodeId,
         messages: mpsc::Sender<Message>,
-        calls: mpsc::Sender<Call>,
+        calls: mpsc::Sender<Call<A>>,
         failover_timeout: Duration,
         counters: Arc<Counters>,
     ) -> Self {
@@ -83,6 +85,11 @@ impl ServerHandle {
     /// The counters of the server.
     pub(crate) fn counters(&self) -> &Counters {
         &self.counters
+    }
+
+    /// The queue of messages from peers, whose type is the same for all applications. It closes when the server stops.
+    pub(crate) fn inbox(&self) -> &mpsc::Sender<Message> {
+        &self.messages
     }
 
     /// Delivers a message from a peer. Waits while the server's queue is full. Drops the message if the server has
@@ -107,8 +114,12 @@ impl ServerHandle {
     ///
     /// # Errors
     /// The server refuses, or has stopped.
-    pub async fn request(&self, request: Request, mode: ReadMode) -> Result<Outcome, RequestError> {
-        let reads = matches!(&request.operation, Operation::Command(command) if command.is_read());
+    pub async fn request(
+        &self,
+        request: Request<A::Command>,
+        mode: ReadMode,
+    ) -> Result<Outcome<A::Answer>, RequestError> {
+        let reads = matches!(&request.operation, Operation::Command(command) if A::is_read(command));
         count(if reads { &self.counters.reads } else { &self.counters.proposals }, 1);
         let (reply_sender, answer) = oneshot::channel();
         let begun = Instant::now();
@@ -124,7 +135,7 @@ impl ServerHandle {
     ///
     /// # Errors
     /// The server refuses, or has stopped.
-    pub async fn instruct(&self, instruction: Instruction) -> Result<Outcome, RequestError> {
+    pub async fn instruct(&self, instruction: Instruction) -> Result<Outcome<A::Answer>, RequestError> {
         let (reply_sender, answer) = oneshot::channel();
         self.outcome(Call::Instruct { instruction, reply_sender }, answer).await
     }
@@ -144,7 +155,7 @@ impl ServerHandle {
     ///
     /// # Errors
     /// The server is overloaded, or has stopped.
-    pub(crate) async fn freeze(&self) -> Result<FrozenState, RequestError> {
+    pub(crate) async fn freeze(&self) -> Result<FrozenState<A>, RequestError> {
         let (reply_sender, answer) = oneshot::channel();
         self.send(Call::Freeze(reply_sender))?;
         answer.await.map_err(|_| RequestError::Stopped)
@@ -152,9 +163,9 @@ impl ServerHandle {
 
     async fn outcome(
         &self,
-        call: Call,
-        answer: oneshot::Receiver<Result<Outcome, Refusal>>,
-    ) -> Result<Outcome, RequestError> {
+        call: Call<A>,
+        answer: oneshot::Receiver<Result<Outcome<A::Answer>, Refusal>>,
+    ) -> Result<Outcome<A::Answer>, RequestError> {
         let outcome = match self.send(call) {
             Ok(()) => answer.await.map_err(|_| RequestError::Stopped)?.map_err(RequestError::Refused),
             Err(error) => Err(error),
@@ -165,7 +176,7 @@ impl ServerHandle {
         outcome
     }
 
-    fn send(&self, call: Call) -> Result<(), RequestError> {
+    fn send(&self, call: Call<A>) -> Result<(), RequestError> {
         self.calls.try_send(call).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => RequestError::Refused(Refusal::Overloaded),
             mpsc::error::TrySendError::Closed(_) => RequestError::Stopped,
@@ -213,7 +224,7 @@ pub struct FollowerStatus {
 }
 
 impl Status {
-    pub(super) fn of(raft: &Raft) -> Self {
+    pub(super) fn of<A: Application>(raft: &Raft<A>) -> Self {
         let view = raft.view();
         let followers = view
             .followers

@@ -22,7 +22,9 @@ use disk_thread::DiskThread;
 use durability_gate::DurabilityGate;
 use handle::{Call, ReplySender};
 use merge_messages::CoalescingOutbox;
+use seaworthy_core::Application;
 use seaworthy_core::config::{Config, StartError};
+use seaworthy_core::kv::Store;
 use seaworthy_core::message::{Message, SnapshotRefusal};
 use seaworthy_core::raft::{Effects, Input, Instruction, Raft};
 use seaworthy_core::role::Role;
@@ -46,8 +48,8 @@ const QUEUE: usize = 256;
 
 /// A running server. Dropping it stops the server.
 #[derive(Debug)]
-pub struct Server {
-    handle: ServerHandle,
+pub struct Server<A: Application = Store> {
+    handle: ServerHandle<A>,
     /// Sending to it or dropping it stops the task.
     stop: Option<oneshot::Sender<()>>,
     /// `None` after the task has ended.
@@ -72,12 +74,24 @@ pub enum ServerError {
 }
 
 impl Server {
+    /// Starts a server of the key-value store.
+    ///
+    /// # Errors
+    /// As for [`start_application`](Self::start_application).
+    pub fn start(config: Config, storage: impl Storage, network: impl Network) -> Result<Self, ServerError> {
+        Self::start_application(config, storage, network)
+    }
+}
+
+impl<A: Application> Server<A> {
     /// Recovers the state from `storage` and starts the server. Must be called within a Tokio runtime, and blocks until
     /// the disk is read. Ignores the seed in `config`, since each start needs a new one.
     ///
+    /// The storage must belong to this application, see [`claim_directory`](crate::storage::claim_directory).
+    ///
     /// # Errors
     /// The disk cannot be read or is damaged, or the configuration is invalid.
-    pub fn start(
+    pub fn start_application(
         mut config: Config,
         mut storage: impl Storage,
         network: impl Network,
@@ -117,7 +131,7 @@ impl Server {
     }
 
     /// A handle for requests and messages to this server.
-    pub fn handle(&self) -> ServerHandle {
+    pub fn handle(&self) -> ServerHandle<A> {
         self.handle.clone()
     }
 
@@ -175,19 +189,19 @@ impl Clock {
 }
 
 /// The state of a server's task.
-struct Driver<N> {
-    raft: Raft,
+struct Driver<A: Application, N> {
+    raft: Raft<A>,
     clock: Clock,
     network: N,
     disk: DiskThread,
-    background_threads: BackgroundThreads,
+    background_threads: BackgroundThreads<A>,
     gate: DurabilityGate,
     /// Messages that are sent before the task waits again.
     outbox: CoalescingOutbox,
     /// The effects of the current step; kept between steps to reuse its memory.
-    effects: Effects,
+    effects: Effects<A>,
     /// The callers of unanswered requests and instructions.
-    reply_senders: BTreeMap<Token, ReplySender>,
+    reply_senders: BTreeMap<Token, ReplySender<A::Answer>>,
     next_token: Token,
     /// Members known to have lost their disks, each of which is logged once.
     nodes_with_lost_state: BTreeSet<NodeId>,
@@ -196,11 +210,11 @@ struct Driver<N> {
     counters: Arc<Counters>,
 }
 
-impl<N: Network> Driver<N> {
+impl<A: Application, N: Network> Driver<A, N> {
     async fn run(
         mut self,
         inbox: mpsc::Receiver<Message>,
-        calls: mpsc::Receiver<Call>,
+        calls: mpsc::Receiver<Call<A>>,
         stopped: oneshot::Receiver<()>,
     ) -> Result<(), ServerError> {
         let ended = self.serve(inbox, calls, stopped).await;
@@ -212,7 +226,7 @@ impl<N: Network> Driver<N> {
     async fn serve(
         &mut self,
         mut inbox: mpsc::Receiver<Message>,
-        mut calls: mpsc::Receiver<Call>,
+        mut calls: mpsc::Receiver<Call<A>>,
         mut stopped: oneshot::Receiver<()>,
     ) -> Result<(), ServerError> {
         loop {
@@ -266,7 +280,7 @@ impl<N: Network> Driver<N> {
         }
     }
 
-    fn step(&mut self, input: Input) {
+    fn step(&mut self, input: Input<A>) {
         self.raft.step(self.clock.now(), input, &mut self.effects);
         let released = self.gate.take(&mut self.effects.writes, &mut self.effects.sends);
         released.into_iter().for_each(|message| self.outbox.push(message));
@@ -323,7 +337,7 @@ impl<N: Network> Driver<N> {
         self.step(Input::Message(message));
     }
 
-    fn on_call(&mut self, call: Call) {
+    fn on_call(&mut self, call: Call<A>) {
         let token = self.next_token;
         let (input, reply_sender) = match call {
             Call::Status(reply_sender) => {

@@ -4,6 +4,7 @@ use super::connections::Kind;
 use super::listen::Caller;
 use super::tls::{CertificateRole, Tls};
 use super::{peer_codec, proto};
+use crate::application_name::ApplicationName;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::types::NodeId;
 use tonic::{Request, Status};
@@ -11,6 +12,7 @@ use tonic::{Request, Status};
 /// The server that is called, and what a caller must prove.
 #[derive(Clone, Debug)]
 pub(super) struct Access {
+    pub(super) application: ApplicationName,
     pub(super) identity: Identity,
     /// `None`: every caller has all permissions.
     pub(super) tls: Option<Tls>,
@@ -39,14 +41,16 @@ impl Access {
         Ok(())
     }
 
-    /// Checks that a peer belongs to this cluster, wants to reach this server, and may speak for its node, whose id is
-    /// returned.
+    /// Checks that a peer belongs to this application and cluster, wants to reach this server, and may speak for its
+    /// node, whose id is returned.
     pub(super) fn check_peer<T>(
         &self,
         request: &Request<T>,
         hello: Option<&proto::Hello>,
     ) -> Result<NodeId, Status> {
         let hello = hello.ok_or_else(|| Status::invalid_argument("the Hello is missing"))?;
+        let same = self.application.check("the calling server", &hello.application);
+        same.map_err(|error| Status::failed_precondition(error.to_string()))?;
         if hello.cluster != self.identity.cluster {
             return Err(Status::failed_precondition("this server belongs to another cluster"));
         }

@@ -4,51 +4,36 @@ use super::peer_codec::{self, DecodeError};
 use super::proto::{self, execute_reply::Reply, refusal::Reason};
 use crate::client::{Failure, refusal_text};
 use crate::driver::{FollowerStatus, Status};
-use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
-use seaworthy_core::kv::{Answer, Command, ValueType};
+use seaworthy_core::kv::{Answer, ValueType};
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::role::Role;
+use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Bytes, LogIndex, NodeId, SessionId, Term};
 
-/// Encodes a client request.
-pub(super) fn encode_request(request: &Request, mode: ReadMode) -> proto::ExecuteRequest {
-    let command = match &request.operation {
-        Operation::Register => None,
-        Operation::Command(command) => Some(command.to_string()),
-    };
+pub(super) fn encode_mode(mode: ReadMode) -> i32 {
     let mode = match mode {
         ReadMode::Leader => proto::ReadMode::Leader,
         ReadMode::Lease => proto::ReadMode::Lease,
         ReadMode::Follower => proto::ReadMode::Follower,
         ReadMode::Stale => proto::ReadMode::Stale,
     };
-    proto::ExecuteRequest {
-        session: request.session.0,
-        sequence: request.sequence,
-        command,
-        mode: mode.into(),
-    }
+    mode.into()
 }
 
-/// Decodes a client request, or returns the error message for the client.
-pub(super) fn decode_request(request: proto::ExecuteRequest) -> Result<(Request, ReadMode), String> {
-    let mode = match request.mode() {
+pub(super) fn decode_mode(mode: proto::ReadMode) -> ReadMode {
+    match mode {
         proto::ReadMode::Leader => ReadMode::Leader,
         proto::ReadMode::Lease => ReadMode::Lease,
         proto::ReadMode::Follower => ReadMode::Follower,
         proto::ReadMode::Stale => ReadMode::Stale,
-    };
-    let operation = match request.command {
-        None => Operation::Register,
-        Some(line) => Operation::Command(Command::parse(&line).map_err(|error| error.to_string())?),
-    };
-    Ok((Request { session: SessionId(request.session), sequence: request.sequence, operation }, mode))
+    }
 }
 
 /// Encodes the result of a client request. `address` returns the address of a node.
-pub(super) fn encode_reply(
-    result: Result<Outcome, Refusal>,
+pub(super) fn encode_reply<R>(
+    result: Result<Outcome<R>, Refusal>,
+    encode_answer: fn(R) -> proto::Answer,
     address: impl Fn(NodeId) -> Option<String>,
 ) -> proto::ExecuteReply {
     let reply = match result {
@@ -64,11 +49,10 @@ pub(super) fn encode_reply(
     proto::ExecuteReply { reply: Some(reply) }
 }
 
-/// The approximate number of bytes that an outcome has in memory while it is encoded and sent.
-pub(super) fn answer_size(outcome: &Outcome) -> usize {
+/// The approximate number of bytes that an answer of the store has in memory while it is encoded and sent.
+pub(super) fn answer_size(answer: &Answer) -> usize {
     /// What each element needs besides its bytes.
     const ELEMENT: usize = 64;
-    let Outcome::Answer(answer) = outcome else { return 0 };
     match answer {
         Answer::Value(value) => value.len(),
         Answer::Pairs(pairs) => {
@@ -80,7 +64,10 @@ pub(super) fn answer_size(outcome: &Outcome) -> usize {
 }
 
 /// Decodes the result of a client request.
-pub(super) fn decode_reply(reply: proto::ExecuteReply) -> Result<Outcome, Failure> {
+pub(super) fn decode_reply<R>(
+    reply: proto::ExecuteReply,
+    decode_answer: fn(proto::Answer) -> Option<R>,
+) -> Result<Outcome<R>, Failure> {
     let invalid = || Failure::Unknown { reason: "the server sent an invalid reply".to_owned(), leader: None };
     match reply.reply.ok_or_else(invalid)? {
         Reply::Session(session) => Ok(Outcome::Registered(SessionId(session))),
@@ -122,6 +109,7 @@ pub(super) fn decode_refusal(refusal: proto::Refusal) -> Failure {
         Reason::NotLeader => Failure::NotLeader { leader },
         Reason::Overloaded | Reason::Busy | Reason::TransferFailed => Failure::RetryLater(refusal.text),
         Reason::TooLarge | Reason::Invalid => Failure::Invalid(refusal.text),
+        Reason::OtherApplication => Failure::ProtocolMismatch(refusal.text),
         Reason::Unknown | Reason::Unspecified => Failure::Unknown { reason: refusal.text, leader },
     }
 }
@@ -145,7 +133,7 @@ fn decode_kind(kind: i32) -> Option<Option<ValueType>> {
     })
 }
 
-fn encode_answer(answer: Answer) -> proto::Answer {
+pub(super) fn encode_answer(answer: Answer) -> proto::Answer {
     use proto::answer::Answer as Wire;
     let answer = match answer {
         Answer::Ok => Wire::Ok(proto::Ok {}),
@@ -168,7 +156,7 @@ fn encode_answer(answer: Answer) -> proto::Answer {
     proto::Answer { answer: Some(answer) }
 }
 
-fn decode_answer(answer: proto::Answer) -> Option<Answer> {
+pub(super) fn decode_answer(answer: proto::Answer) -> Option<Answer> {
     use proto::answer::Answer as Wire;
     Some(match answer.answer? {
         Wire::Ok(_) => Answer::Ok,
@@ -184,6 +172,7 @@ fn decode_answer(answer: proto::Answer) -> Option<Answer> {
         Wire::Type(kind) => Answer::Type(decode_kind(kind)?),
         Wire::WrongType(kind) => Answer::WrongType { holds: decode_kind(kind)?? },
         Wire::TooLarge(_) => Answer::TooLarge,
+        Wire::Encoded(_) => return None,
     })
 }
 

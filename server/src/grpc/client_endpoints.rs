@@ -1,25 +1,33 @@
 //! Sends the requests of clients and operators to servers.
 
+use super::application_codec::Codec;
 use super::client_stream_pool::RequestStreams;
 use super::peer_connections::{describe, endpoint, tls_mismatch};
 use super::proto::{self, admin_client};
 use super::{REPLY_MAX, Tls, client_codec};
+use crate::application_name::ApplicationName;
 use crate::backup::{Backup, BackupError, BackupFile};
 use crate::client::{Failure, Transport};
 use crate::driver::Status;
 use crate::unpoisoned_lock::lock_unpoisoned;
-use seaworthy_core::kv::state_machine::{Outcome, Request};
+use seaworthy_core::Application;
+use seaworthy_core::kv::{Answer, Command, Store};
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::ReadMode;
+use seaworthy_core::state_machine::{Outcome, Request};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 use std::error::Error as _;
+use std::marker::PhantomData;
 use std::path::Path;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use tonic::Code;
 use tonic::transport::Channel;
 
 /// The addresses of servers, and the open connections to them. Clones share the connections.
+///
+/// It is the transport for clients of the key-value store. The calls of operators work with every application.
 #[derive(Clone, Debug)]
 pub struct Endpoints {
     servers: Arc<Vec<String>>,
@@ -27,10 +35,25 @@ pub struct Endpoints {
     channels: Arc<Mutex<BTreeMap<String, Arc<RequestStreams>>>>,
 }
 
+/// The transport for clients of any application, see [`Endpoints::for_application`].
+#[derive(Clone, Debug)]
+pub struct TypedEndpoints<A> {
+    endpoints: Endpoints,
+    name: ApplicationName,
+    application: PhantomData<A>,
+}
+
+type PendingReply<'a> = Pin<Box<dyn Future<Output = Result<proto::ExecuteReply, Failure>> + Send + 'a>>;
+
 impl Endpoints {
     /// The servers at these addresses, each a host and a port. Connections are opened when they are needed.
     pub fn new(servers: Vec<String>, tls: Option<Tls>) -> Self {
         Self { servers: Arc::new(servers), tls, channels: Arc::default() }
+    }
+
+    /// The same connections, for clients of the application of this name.
+    pub fn for_application<A: Application>(self, name: ApplicationName) -> TypedEndpoints<A> {
+        TypedEndpoints { endpoints: self, name, application: PhantomData }
     }
 
     /// The status of a server, and the addresses of all servers that it knows.
@@ -78,7 +101,8 @@ impl Endpoints {
         self.result(server, client.take_snapshot(proto::TakeSnapshotRequest {}).await)
     }
 
-    /// Saves a backup of the cluster to a new file. Any server can take it.
+    /// Saves a backup of the cluster to a new file. Any server of the key-value store can take it; of other
+    /// applications, only the leader.
     ///
     /// # Errors
     /// The server cannot be reached or knows no leader, or the file exists or cannot be written.
@@ -91,6 +115,19 @@ impl Endpoints {
             file.write(&piece)?;
         }
         file.finish()
+    }
+
+    async fn send(
+        &self,
+        server: &str,
+        request: proto::ExecuteRequest,
+    ) -> Result<proto::ExecuteReply, Failure> {
+        self.channel(server).await?.execute(request).await.map_err(|status| self.failure(server, &status))
+    }
+
+    /// Without the box, the crate of each application would compile the gRPC client again.
+    fn send_boxed<'a>(&'a self, server: &'a str, request: proto::ExecuteRequest) -> PendingReply<'a> {
+        Box::pin(self.send(server, request))
     }
 
     fn result(
@@ -158,9 +195,31 @@ impl Transport for Endpoints {
         self.servers.to_vec()
     }
 
-    async fn execute(&self, server: &str, request: Request, mode: ReadMode) -> Result<Outcome, Failure> {
-        let channel = self.channel(server).await?;
-        let reply = channel.execute(client_codec::encode_request(&request, mode)).await;
-        client_codec::decode_reply(reply.map_err(|status| self.failure(server, &status))?)
+    async fn execute(
+        &self,
+        server: &str,
+        request: Request<Command>,
+        mode: ReadMode,
+    ) -> Result<Outcome<Answer>, Failure> {
+        let codec = Codec::<Store>::new();
+        let request = codec.encode_request(ApplicationName::STORE, &request, mode);
+        client_codec::decode_reply(self.send(server, request).await?, codec.decode_answer)
+    }
+}
+
+impl<A: Application> Transport<A> for TypedEndpoints<A> {
+    fn servers(&self) -> Vec<String> {
+        self.endpoints.servers()
+    }
+
+    async fn execute(
+        &self,
+        server: &str,
+        request: Request<A::Command>,
+        mode: ReadMode,
+    ) -> Result<Outcome<A::Answer>, Failure> {
+        let codec = Codec::<A>::new();
+        let request = codec.encode_request(self.name, &request, mode);
+        client_codec::decode_reply(self.endpoints.send_boxed(server, request).await?, codec.decode_answer)
     }
 }

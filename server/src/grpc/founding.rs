@@ -17,6 +17,7 @@ use super::listen::accept;
 use super::peer_connections::{describe, endpoint};
 use super::proto::{self, founding_client, founding_server, introduce_reply::Answer};
 use super::tls::Tls;
+use crate::application_name::ApplicationName;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,6 +42,8 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// A server that is about to found a cluster together with others.
 #[derive(Clone, Debug)]
 pub struct Founder {
+    /// The application, which all founders must run.
+    pub application: ApplicationName,
     /// The cluster and the id of the server.
     pub identity: Identity,
     /// The random id of its data directory.
@@ -68,7 +71,7 @@ impl Founder {
         if self.others.is_empty() {
             return Ok(BTreeMap::new());
         }
-        let access = Access { identity: self.identity, tls: self.tls.clone() };
+        let access = Access { application: self.application, identity: self.identity, tls: self.tls.clone() };
         let service = Introductions {
             access,
             reply: Reply::New { directory: self.directory, members: self.members() },
@@ -131,6 +134,7 @@ impl Founder {
         let channel = endpoint.map_err(|error| error.to_string())?.connect().await;
         let channel = channel.map_err(|error| describe(&error))?;
         let hello = proto::Hello {
+            application: self.application.as_str().to_owned(),
             cluster: self.identity.cluster,
             from: self.identity.node.get(),
             to: node.get(),
@@ -220,6 +224,7 @@ mod tests {
         for (place, listener) in listeners.into_iter().enumerate() {
             let others = members[place].iter().filter(|node| **node != place as u64 + 1);
             let founder = Founder {
+                application: ApplicationName::STORE,
                 identity: Identity { cluster: 7, node: NodeId::new(place as u64 + 1) },
                 directory: 100 + place as u64,
                 address: addresses[place].clone(),

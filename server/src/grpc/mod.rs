@@ -6,9 +6,13 @@
 //! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
 //! `take_backup` takes backups. `client_stream_pool` and `reply_stream` are the two sides of a client's streams.
+//!
+//! `application_codec` and `application_service` know the types of the application. The gRPC stack around them does not,
+//! so that it is compiled only once.
 
 mod peer_codec;
 mod client_codec;
+mod application_codec;
 mod tls;
 mod connections;
 mod session_rate;
@@ -19,14 +23,16 @@ mod access;
 mod founding;
 mod take_backup;
 mod reply_stream;
+mod application_service;
 mod service;
 mod peer_connections;
 mod client_stream_pool;
 mod client_endpoints;
 
-pub use client_endpoints::Endpoints;
+pub use client_endpoints::{Endpoints, TypedEndpoints};
 pub use founding::{ClusterExists, Founder};
 pub use peer_connections::Peers;
+pub(crate) use service::spawn;
 pub use service::{ServeError, Service, serve};
 pub use tls::{CertificateRole, Tls, TlsError};
 

@@ -2,6 +2,7 @@
 
 use super::proto::{self, item, peer_client};
 use super::{Tls, peer_codec};
+use crate::application_name::ApplicationName;
 use crate::driver::Network;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::journal::Identity;
@@ -43,6 +44,7 @@ pub struct Peers(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
+    application: ApplicationName,
     identity: Identity,
     /// The address at which this server is reached.
     address: String,
@@ -65,9 +67,20 @@ struct PeerStreams {
 }
 
 impl Peers {
+    /// As [`for_application`](Self::for_application), for a server of the key-value store.
+    pub fn new(
+        identity: Identity,
+        address: String,
+        configured: BTreeMap<NodeId, String>,
+        tls: Option<Tls>,
+    ) -> Self {
+        Self::for_application(ApplicationName::STORE, identity, address, configured, tls)
+    }
+
     /// Opens streams from the server `identity` to all `configured` servers. `address` is the own address, which is
     /// announced to them. Servers that are not configured become reachable when they connect and announce theirs.
-    pub fn new(
+    pub fn for_application(
+        application: ApplicationName,
         identity: Identity,
         address: String,
         configured: BTreeMap<NodeId, String>,
@@ -75,10 +88,23 @@ impl Peers {
     ) -> Self {
         let others: Vec<NodeId> = configured.keys().copied().filter(|node| *node != identity.node).collect();
         let (announced, peers, channels) = Default::default();
-        let peers = Self(Arc::new(Inner { identity, address, tls, configured, announced, peers, channels }));
+        let peers = Self(Arc::new(Inner {
+            application,
+            identity,
+            address,
+            tls,
+            configured,
+            announced,
+            peers,
+            channels,
+        }));
         // Open the streams now, before there are messages: the others can only reach a new server that has connected.
         others.into_iter().for_each(|node| peers.open(node));
         peers
+    }
+
+    pub(super) fn application(&self) -> ApplicationName {
+        self.0.application
     }
 
     pub(super) fn identity(&self) -> Identity {
@@ -142,6 +168,7 @@ impl Inner {
     /// What identifies both ends of a connection to `node`.
     fn hello(&self, node: NodeId) -> proto::Hello {
         proto::Hello {
+            application: self.application.as_str().to_owned(),
             cluster: self.identity.cluster,
             from: self.identity.node.get(),
             to: node.get(),
@@ -194,6 +221,7 @@ async fn read_snapshots(mut unread: mpsc::Receiver<Message>, read: mpsc::Sender<
 async fn keep_stream_open(inner: std::sync::Weak<Inner>, node: NodeId, queue: mpsc::Receiver<Message>) {
     let queue = Arc::new(Mutex::new(queue));
     let mut pause = PAUSE_MIN;
+    let mut logged_refusal = String::new();
     loop {
         let Some(strong) = inner.upgrade() else { return };
         // Prefer the configured address: the announced one may not be reachable from here.
@@ -206,7 +234,7 @@ async fn keep_stream_open(inner: std::sync::Weak<Inner>, node: NodeId, queue: mp
         drop(strong);
         if let Some(address) = address {
             let begun = time::Instant::now();
-            let ended = run_stream(&address, tls.as_ref(), &inner, hello, &queue).await;
+            let ended = run_stream(&address, tls.as_ref(), &inner, hello, &queue, &mut logged_refusal).await;
             tracing::debug!(peer = %node, %address, reason = ended, "a stream to a peer has ended");
             if PAUSE_MAX < begun.elapsed() {
                 pause = PAUSE_MIN;
@@ -233,6 +261,7 @@ async fn run_stream(
     inner: &std::sync::Weak<Inner>,
     hello: proto::Hello,
     queue: &Queue,
+    logged_refusal: &mut String,
 ) -> String {
     let node = NodeId::new(hello.to);
     let endpoint = match endpoint(address, tls, Some(node)) {
@@ -249,7 +278,15 @@ async fn run_stream(
     let stream = OutgoingStream { hello: Some(hello), queue: Arc::clone(queue) };
     match peer_client::PeerClient::new(channel).exchange(stream).await {
         Ok(_) => "closed by this server".to_owned(),
-        Err(status) => status.message().to_owned(),
+        Err(status) => {
+            let reason = status.message();
+            // An operator must correct the configuration. One line is enough for all attempts.
+            if status.code() == tonic::Code::FailedPrecondition && reason != logged_refusal {
+                tracing::warn!(peer = %node, %address, %reason, "a peer refuses this server");
+                reason.clone_into(logged_refusal);
+            }
+            reason.to_owned()
+        }
     }
 }
 

@@ -1,24 +1,29 @@
 //! Takes a backup of a running server, and divides it into pieces.
 
+use super::application_codec::Codec;
 use super::proto::BackupPiece;
+use crate::application_name::ApplicationName;
 use crate::backup::Backup;
 use crate::driver::background_work::HalfPace;
 use crate::driver::{FrozenState, RequestError, ServerHandle};
-use seaworthy_core::kv::Command;
-use seaworthy_core::kv::state_machine::{Operation, Request};
+use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::types::{Bytes, SessionId};
+use seaworthy_core::state_machine::Request;
+use seaworthy_core::types::SessionId;
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_blocking;
 use tokio_stream::Stream;
 
 /// The state after all writes that were acknowledged before.
-pub(super) async fn take(handle: &ServerHandle, cluster: u64) -> Result<Backup, RequestError> {
-    // The answer to a linearizable read shows that the server has applied them.
-    let operation = Operation::Command(Command::Exists { key: Bytes::default() });
-    let read = Request { session: SessionId::ZERO, sequence: 0, operation };
-    handle.request(read, ReadMode::Follower).await?;
+pub(super) async fn take<A: Application>(
+    handle: &ServerHandle<A>,
+    application: ApplicationName,
+    cluster: u64,
+) -> Result<Backup, RequestError> {
+    let operation = (Codec::<A>::new().barrier)();
+    let barrier = Request { session: SessionId::ZERO, sequence: 0, operation };
+    handle.request(barrier, ReadMode::Follower).await?;
     let FrozenState { last, state } = handle.freeze().await?;
     // The thread notices by its weak reference that the caller has gone.
     let caller = Arc::new(());
@@ -31,7 +36,7 @@ pub(super) async fn take(handle: &ServerHandle, cluster: u64) -> Result<Backup, 
             pace.pause();
             waiting.upgrade()?;
         }
-        Some(Backup { cluster, last, state: bytes.into() })
+        Some(Backup { application: application.as_str().to_owned(), cluster, last, state: bytes.into() })
     });
     // It fails only with the runtime, and is cancelled only if the caller has gone.
     encoded.await.ok().flatten().ok_or(RequestError::Stopped)
@@ -42,7 +47,7 @@ pub(super) fn pieces<E>(
     backup: Backup,
     permit: OwnedSemaphorePermit,
 ) -> impl Stream<Item = Result<BackupPiece, E>> {
-    let header = BackupPiece { piece: backup.header().to_vec() };
+    let header = BackupPiece { piece: backup.header() };
     let parts: Vec<_> = backup.state.parts().collect();
     let state = parts.into_iter().map(move |part| {
         let _until_the_end = &permit;

@@ -7,6 +7,7 @@
 //! | [`MemoryStorage`] | tests and examples | nothing survives the process |
 
 mod directory;
+mod application_record;
 mod founding_record;
 mod file_storage;
 mod free_deleted_files;
@@ -14,12 +15,15 @@ mod json;
 mod memory;
 mod journal_file_io;
 
+pub(crate) use application_record::check_application;
+pub use application_record::claim_directory;
 pub use file_storage::FileStorage;
 pub use founding_record::{NewDirectory, founders};
 pub use journal_file_io::SnapshotFiles;
 pub use json::JsonStorage;
 pub use memory::MemoryStorage;
 
+use crate::application_name::OtherApplication;
 use directory::Directory;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::Record;
@@ -121,6 +125,14 @@ pub enum StorageError {
         path: PathBuf,
         /// The owner or version that was found.
         source: RecoveryError,
+    },
+    /// The files belong to another application. They are unchanged.
+    #[error("{}: {source}", path.display())]
+    OtherApplication {
+        /// The directory.
+        path: PathBuf,
+        /// The names of both applications.
+        source: OtherApplication,
     },
     /// The files are damaged. They are unchanged.
     #[error("{}: {source}; the server cannot continue with it: remove it from the cluster, and add it again with a new id and an empty directory", path.display())]

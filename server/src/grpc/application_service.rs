@@ -1,0 +1,208 @@
+//! The part of the services that depends on the application: it runs the requests of clients, within their limits.
+
+use super::application_codec::Codec;
+use super::listen::Caller;
+use super::reply_stream::LimitedReply;
+use super::request_limits::UntilDelivered;
+use super::session_rate::SessionRate;
+use super::{Peers, REPLY_MAX, client_codec, proto, take_backup};
+use crate::backup::Backup;
+use crate::driver::counters::Counters;
+use crate::driver::{self, RequestError, ServerHandle};
+use prost::Message as _;
+use seaworthy_core::Application;
+use seaworthy_core::message::Message;
+use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use std::fmt;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::{Semaphore, mpsc};
+use tokio::task::spawn_blocking;
+use tokio::time;
+use tonic::codegen::BoxFuture;
+use tonic::{Code, Status};
+
+/// How long a call may take. A client with a longer timeout sends its request again.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The most bytes of large answers that have not been delivered. Further ones wait.
+const UNDELIVERED_MAX: u32 = 64 << 20;
+
+/// An answer with more bytes than this is large.
+const LARGE_ANSWER: usize = 64 << 10;
+
+/// The most long reads at the same time, such as those of whole hashes and sets. Each takes the server a few milliseconds,
+/// in which it sends no heartbeats.
+const LONG_READS_MAX: usize = 16;
+
+/// The most bytes that a stream adds to a reply.
+const STREAM_OVERHEAD: usize = 16;
+
+type PendingCall<'a, T> = Pin<Box<dyn Future<Output = Result<T, RequestError>> + Send + 'a>>;
+
+/// A running server, without the type of its application. Most methods are those of [`ServerHandle`].
+pub(super) trait ApplicationService: fmt::Debug + Send + Sync {
+    /// Answers a request of a client that has the permission.
+    fn reply(
+        self: Arc<Self>,
+        request: proto::ExecuteRequest,
+        caller: Option<Arc<Caller>>,
+    ) -> BoxFuture<LimitedReply, Status>;
+    fn inbox(&self) -> &mpsc::Sender<Message>;
+    fn counters(&self) -> &Counters;
+    fn status(&self) -> PendingCall<'_, driver::Status>;
+    fn instruct(&self, instruction: Instruction) -> PendingCall<'_, ()>;
+    fn backup(&self) -> PendingCall<'_, Backup>;
+}
+
+/// The [`ApplicationService`] of one application.
+pub(super) struct TypedService<A: Application> {
+    handle: ServerHandle<A>,
+    codec: Codec<A>,
+    peers: Peers,
+    /// One permit per byte of the requests in progress.
+    in_progress: Arc<Semaphore>,
+    /// One permit per byte, see [`UNDELIVERED_MAX`].
+    undelivered: Arc<Semaphore>,
+    long_reads: Semaphore,
+    session_rate: SessionRate,
+}
+
+impl<A: Application> TypedService<A> {
+    pub(super) fn new(handle: ServerHandle<A>, peers: Peers, in_progress: Arc<Semaphore>) -> Self {
+        Self {
+            handle,
+            codec: Codec::new(),
+            peers,
+            in_progress,
+            undelivered: Arc::new(Semaphore::new(UNDELIVERED_MAX as usize)),
+            long_reads: Semaphore::new(LONG_READS_MAX),
+            session_rate: SessionRate::default(),
+        }
+    }
+
+    async fn execute(
+        &self,
+        request: proto::ExecuteRequest,
+        caller: Option<&Caller>,
+    ) -> Result<LimitedReply, Status> {
+        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
+        let Ok(_permit) = self.in_progress.try_acquire_many(size) else {
+            return Err(Status::new(Code::ResourceExhausted, "the server is overloaded"));
+        };
+        let (request, mode) = match self.codec.decode_request(self.peers.application(), request) {
+            Ok(request) => request,
+            Err(refusal) => return Ok((refuse(refusal), None)),
+        };
+        if matches!(request.operation, Operation::Register)
+            && let Some(caller) = caller
+            && !self.session_rate.allows(caller.origin(), Instant::now())
+        {
+            return Err(Status::resource_exhausted("this client opens too many sessions: try again later"));
+        }
+        let result = answer(self.request(request, mode)).await??;
+        let Codec { answer_size, encode_answer, .. } = self.codec;
+        let size = if let Ok(Outcome::Answer(answer)) = &result { answer_size(answer) } else { 0 };
+        if size < LARGE_ANSWER {
+            return Ok((
+                client_codec::encode_reply(result, encode_answer, |node| self.peers.address(node)),
+                None,
+            ));
+        }
+        let size = u32::try_from(size).unwrap_or(u32::MAX).min(UNDELIVERED_MAX);
+        let permit = answer(Arc::clone(&self.undelivered).acquire_many_owned(size)).await?;
+        let permit = permit.expect("the semaphore is never closed");
+        // In a thread of its own, because the one of the server may be the only other one.
+        let encoded = spawn_blocking(move || encode_large(result, encode_answer)).await;
+        let reply = encoded.map_err(|_| Status::internal("the answer cannot be encoded"))?;
+        Ok((reply, Some(UntilDelivered::new(permit, caller.map(|caller| caller.connection.clone())))))
+    }
+
+    /// Runs a request of a client, once there is room for it.
+    async fn request(
+        &self,
+        request: Request<A::Command>,
+        mode: ReadMode,
+    ) -> Result<Result<Outcome<A::Answer>, Refusal>, Status> {
+        let _permit = match &request.operation {
+            Operation::Command(command) if (self.codec.is_long_read)(command) => {
+                Some(self.long_reads.acquire().await.expect("the semaphore is never closed"))
+            }
+            _ => None,
+        };
+        match self.handle.request(request, mode).await {
+            Ok(outcome) => Ok(Ok(outcome)),
+            Err(RequestError::Refused(refusal)) => Ok(Err(refusal)),
+            Err(RequestError::Stopped) => Err(stopped()),
+        }
+    }
+}
+
+impl<A: Application> ApplicationService for TypedService<A> {
+    fn reply(
+        self: Arc<Self>,
+        request: proto::ExecuteRequest,
+        caller: Option<Arc<Caller>>,
+    ) -> BoxFuture<LimitedReply, Status> {
+        Box::pin(async move { self.execute(request, caller.as_deref()).await })
+    }
+
+    fn inbox(&self) -> &mpsc::Sender<Message> {
+        self.handle.inbox()
+    }
+
+    fn counters(&self) -> &Counters {
+        self.handle.counters()
+    }
+
+    fn status(&self) -> PendingCall<'_, driver::Status> {
+        Box::pin(self.handle.status())
+    }
+
+    fn instruct(&self, instruction: Instruction) -> PendingCall<'_, ()> {
+        Box::pin(async move { self.handle.instruct(instruction).await.map(drop) })
+    }
+
+    fn backup(&self) -> PendingCall<'_, Backup> {
+        Box::pin(take_backup::take(&self.handle, self.peers.application(), self.peers.identity().cluster))
+    }
+}
+
+impl<A: Application> fmt::Debug for TypedService<A> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("TypedService").field("id", &self.handle.id()).finish_non_exhaustive()
+    }
+}
+
+/// Encodes a large answer. A client takes a reply above its limit for a refusal without effect, although the command ran:
+/// such a reply is replaced with an unknown outcome.
+fn encode_large<R>(
+    result: Result<Outcome<R>, Refusal>,
+    encode_answer: fn(R) -> proto::Answer,
+) -> proto::ExecuteReply {
+    let reply = client_codec::encode_reply(result, encode_answer, |_| None);
+    if reply.encoded_len() + STREAM_OVERHEAD <= REPLY_MAX {
+        return reply;
+    }
+    refuse(proto::Refusal {
+        reason: proto::refusal::Reason::Unknown.into(),
+        text: format!("the command ran, but its answer exceeds the limit of {} MiB", REPLY_MAX >> 20),
+        leader: String::new(),
+    })
+}
+
+fn refuse(refusal: proto::Refusal) -> proto::ExecuteReply {
+    proto::ExecuteReply { reply: Some(proto::execute_reply::Reply::Refusal(refusal)) }
+}
+
+/// Waits for an answer of the server, at most [`ANSWER_TIMEOUT`].
+pub(super) async fn answer<T>(answer: impl Future<Output = T>) -> Result<T, Status> {
+    let answer = time::timeout(ANSWER_TIMEOUT, answer).await;
+    answer.map_err(|_| Status::deadline_exceeded(format!("no answer within {ANSWER_TIMEOUT:?}")))
+}
+
+pub(super) fn stopped() -> Status {
+    Status::unavailable("the server has stopped")
+}
