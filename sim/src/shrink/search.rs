@@ -379,9 +379,10 @@ impl<'a> Search<'a> {
     /// The result of the search.
     pub(super) fn finish(self) -> ShrunkScenario {
         let (report, _) = self.recorded();
+        let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
         ShrunkScenario {
             stopped: (self.options.stop)(),
-            scenario: labelled(self.best, self.property, &report),
+            scenario: Scenario { seeds, ..labelled(self.best, self.property, &report) },
             seed: self.seed,
             any_seed: self.any_seed,
             property: self.property,
