@@ -185,6 +185,7 @@ impl Explanation<'_> {
     fn line(&mut self, line: &TraceLine) {
         let importance = match line.record {
             None => Some(true),
+            Some(Record::Booted { .. }) if 0 < line.at.0 => Some(true),
             // The meaning of such a message is not known. One that repeats a recent one is probably a heartbeat.
             Some(Record::Delivered { message: MessageFacts { kind: MessageKind::Other(_), .. } }) => {
                 let mut recent = self.lines.iter().rev().take(EXPLANATION_LINES);
@@ -298,7 +299,12 @@ impl Explanation<'_> {
             let room = limit.saturating_sub(1);
             let mut excess = all - room;
             lines.retain(|(important, _)| *important || !take_one(&mut excess));
-            lines.drain(..lines.len().saturating_sub(room));
+            // The last few crashes that may have lost writes stay: their effect often shows much later.
+            let is_crash =
+                |line: &TraceLine| matches!(line.record, Some(Record::Crashed { pending: 1.., .. }));
+            let crashes = lines.iter().filter(|(_, line)| is_crash(line)).count();
+            let mut old_crashes = crashes.saturating_sub(room / 8);
+            lines.retain(|(_, line)| is_crash(line) && !take_one(&mut old_crashes) || !take_one(&mut excess));
         }
         let left_out = all - lines.len();
         let mut shown: Vec<TraceLine> = lines.into_iter().map(|(_, line)| line).collect();
