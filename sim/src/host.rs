@@ -65,6 +65,8 @@ pub(crate) struct PendingRequest {
 pub(crate) struct Timer {
     armed: Option<Time>,
     timer_id: u32,
+    /// The time and the applied index of the last timeout, and the number of timeouts with both.
+    repeated: ((Time, LogIndex), u32),
 }
 
 impl<R: Replica> Host<R> {
@@ -116,6 +118,13 @@ impl Timer {
             self.armed = None;
         }
         counts
+    }
+
+    /// Counts a timeout. Returns whether there were too many without any progress of time or of the applied index.
+    pub(crate) fn is_stuck(&mut self, now: Time, applied: LogIndex) -> bool {
+        let (last, count) = self.repeated;
+        self.repeated = ((now, applied), if last == (now, applied) { count + 1 } else { 1 });
+        10_000 < self.repeated.1
     }
 
     pub(crate) fn disarm(&mut self) {

@@ -138,6 +138,11 @@ impl<R: Replica> World<'_, R> {
             self.arm_timer(node);
             return Ok(());
         }
+        if host.timer.is_stuck(self.observers.now, host.view.applied) {
+            let detail =
+                format!("{} times out again and again: a timeout must move its deadline on", host.id);
+            return Err(Violation { property: Property::Liveness, node: Some(host.id), detail }.into());
+        }
         self.observers.note(Record::Timeout { node: host.id });
         self.step_replica(node, Input::Timeout)
     }
