@@ -26,6 +26,14 @@ impl<'a, A: Application> Cluster<'a, A> {
         self.nodes.iter()
     }
 
+    /// Those of them that must converge: without spares, removed members, and nodes that have lost their disk.
+    pub fn members(&self) -> impl Iterator<Item = &RunningNode<'a, A>> + Clone {
+        let newest = self.nodes().max_by_key(|node| (node.view.applied, node.view.last));
+        self.nodes().filter(move |node| {
+            !node.has_lost_disk && newest.is_some_and(|newest| newest.view.membership.contains(node.id()))
+        })
+    }
+
     /// The nodes that have applied entries or have started since the last step. An `always` property about each single
     /// application is many times faster with these, and misses nothing. For other properties these are all nodes.
     pub fn nodes_that_applied(&self) -> impl Iterator<Item = &RunningNode<'a, A>> + Clone {
@@ -42,6 +50,7 @@ impl<'a, A: Application> Cluster<'a, A> {
 /// A node that is not down.
 pub struct RunningNode<'a, A: Application> {
     pub(crate) has_applied: bool,
+    pub(crate) has_lost_disk: bool,
     pub(crate) view: &'a View,
     pub(crate) application: Option<&'a A>,
     pub(crate) commands: &'a [A::Command],

@@ -27,6 +27,7 @@ impl<R: Replica> World<'_, R> {
             let commands = operations.executed_up_to(host.view.applied);
             Some(RunningNode {
                 has_applied,
+                has_lost_disk: host.wiped,
                 view: &host.view,
                 application: replica.application(),
                 commands,
