@@ -15,8 +15,14 @@ use std::process::ExitCode;
 /// The command line of the real server if the first argument is `server`, otherwise that of the simulator.
 pub fn simulate_or_serve<A>(name: &'static str, system: System<Raft<A>>) -> ExitCode
 where
-    A: TestedApplication<Command: Serialize + DeserializeOwned, Answer: Serialize + DeserializeOwned>,
+    A: TestedApplication<Command: DeserializeOwned, Answer: Serialize>,
 {
-    let _ = name;
+    let mut arguments = std::env::args_os().skip(1);
+    if arguments.next().is_some_and(|first| first == "server") {
+        return seaworthy_server::main::<A>(
+            name,
+            [format!("{name} server").into()].into_iter().chain(arguments),
+        );
+    }
     system.main()
 }

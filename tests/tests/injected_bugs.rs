@@ -190,11 +190,13 @@ enum Proof {
     Scenario(&'static str),
     /// With this bug, in the swarm.
     Swarm(&'static str),
+    /// In this test file of `examples/`: it takes a system other than the built-in one.
+    Example(&'static str),
 }
 
 /// For each property, a proof that its checker can find a bug. A new property does not compile here without one.
 fn proof(property: Property) -> Proof {
-    use Proof::{Scenario, Swarm};
+    use Proof::{Example, Scenario, Swarm};
     match property {
         P::ElectionSafety => Swarm("elected_twice"),
         P::VoteOnce => Scenario("votes-twice"),
@@ -223,10 +225,13 @@ fn proof(property: Property) -> Proof {
         P::Liveness => Scenario("no-backtracking"),
         P::Availability => Swarm("quorum_not_checked"),
         P::LeaderStability => Swarm("contact_needs_new_entries"),
+        P::NoPanic => Example("replica_without_raft_state.rs"),
+        P::DeterministicApplication | P::CompleteEncoding => Example("application_mistakes.rs"),
+        P::Custom(_) => Example("custom_properties.rs"),
     }
 }
 
-const PROPERTIES: [Property; 27] = [
+const PROPERTIES: [Property; 30] = [
     P::ElectionSafety,
     P::VoteOnce,
     P::LeaderQuorum,
@@ -254,12 +259,15 @@ const PROPERTIES: [Property; 27] = [
     P::Liveness,
     P::Availability,
     P::LeaderStability,
+    P::NoPanic,
+    P::DeterministicApplication,
+    P::CompleteEncoding,
 ];
 
 #[test]
 fn every_property_is_the_first_to_find_some_injected_bug() {
-    for (position, property) in PROPERTIES.into_iter().enumerate() {
-        assert_eq!(property as usize, position, "PROPERTIES must have all properties, in order");
+    assert!(PROPERTIES.is_sorted_by(|one, next| one < next), "PROPERTIES has each property once");
+    for property in PROPERTIES {
         match proof(property) {
             // The test above checks that the scenario does violate the property.
             Proof::Scenario(name) => {
@@ -267,6 +275,15 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
                     expected_violation(&scenario(&format!("injected/{name}.json"))),
                     Some(property),
                     "{name}"
+                );
+            }
+            Proof::Example(file) => {
+                let tests = std::fs::read_to_string(
+                    seaworthy_tests::root().join("examples/tests/examples").join(file),
+                );
+                assert!(
+                    tests.unwrap().contains(&format!("Property::{property:?}")),
+                    "{file} lacks {property:?}"
                 );
             }
             Proof::Swarm(name) => {

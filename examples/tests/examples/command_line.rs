@@ -1,0 +1,88 @@
+//! The programs of the examples, as a user runs them.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+const BANK: &str = env!("CARGO_BIN_EXE_bank");
+const PRIMARY_BACKUP: &str = env!("CARGO_BIN_EXE_primary_backup");
+
+/// Runs a program in a folder, checks its exit code, and returns all that it printed.
+#[track_caller]
+fn run(folder: impl AsRef<Path>, program: &str, arguments: &str, code: i32) -> String {
+    let output = Command::new(program).args(arguments.split(' ')).current_dir(folder).output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{arguments}\n{text}");
+    text
+}
+
+#[test]
+fn each_application_passes_a_sweep_and_is_deterministic() {
+    let folder = tempfile::tempdir().unwrap();
+    for program in [BANK, env!("CARGO_BIN_EXE_queue"), env!("CARGO_BIN_EXE_lock")] {
+        run(&folder, program, "sweep --seeds 1 --swarm-seeds 100..105 --verify-determinism", 0);
+        assert!(run(&folder, program, "server --help", 0).contains("send"));
+    }
+}
+
+#[test]
+fn a_failure_of_another_system_is_replayed_shrunk_and_kept_by_its_program_only() {
+    let folder = tempfile::tempdir().unwrap();
+    let report = run(&folder, PRIMARY_BACKUP, "sweep swarm --max-failures 1", 1);
+    let advice = report.lines().find(|line| line.starts_with("Replay:")).unwrap();
+    assert!(advice.contains(PRIMARY_BACKUP), "{advice}");
+    let saved = advice.rsplit(' ').next().unwrap();
+
+    let replay = run(&folder, PRIMARY_BACKUP, &format!("replay {saved} --html run.html"), 1);
+    assert!(replay.contains("same violation, same fingerprint"), "{replay}");
+    assert!(fs::read_to_string(folder.path().join("run.html")).unwrap().contains("\"Stored\""));
+    run(&folder, PRIMARY_BACKUP, &format!("keep {saved} --candidates 600 -o kept.json"), 0);
+    run(&folder, PRIMARY_BACKUP, "run kept.json", 1);
+
+    let error = run(&folder, BANK, &format!("replay {saved}"), 2);
+    assert!(error.contains("is a run of primary-backup") && error.contains(PRIMARY_BACKUP), "{error}");
+}
+
+#[test]
+fn a_scenario_is_checked_against_the_system() {
+    let folder = tempfile::tempdir().unwrap();
+    let refuse = |program, action: &str| {
+        let text =
+            format!(r#"{{ "name": "a", "claim": "b", "timeline": [{{ "at": "1s", "do": {action} }}] }}"#);
+        fs::write(folder.path().join("a.json"), text).unwrap();
+        run(&folder, program, "run a.json", 2)
+    };
+    let error = refuse(BANK, r#"{ "invoke": { "client": 1, "command": { "Deposit": { "to": 1 } } } }"#);
+    assert!(error.contains("missing field `amount`") && error.contains("a.json:1:"), "{error}");
+    let error = refuse(PRIMARY_BACKUP, r#"{ "wipe": 2 }"#);
+    assert!(error.contains("primary-backup does not support the fault `wipe`"), "{error}");
+}
+
+#[test]
+fn a_new_scenario_suits_the_system() {
+    for program in [BANK, PRIMARY_BACKUP] {
+        let folder = tempfile::tempdir().unwrap();
+        run(&folder, program, "new a.json", 0);
+        run(&folder, program, "run a.json", 0);
+    }
+}
+
+#[test]
+fn injected_bugs_are_found_in_another_system() {
+    let folder = tempfile::tempdir().unwrap();
+    assert!(run(&folder, BANK, "bugs follower_reads_locally", 0).contains("linearizability"));
+    assert!(run(&folder, PRIMARY_BACKUP, "bugs votes_twice", 2).contains("primary-backup has none"));
+}
+
+#[test]
+fn a_new_crate_holds_the_primary_with_backups() {
+    let folder = tempfile::tempdir().unwrap();
+    run(&folder, BANK, "new --system primary-backup", 0);
+    let created = folder.path().join("primary-backup");
+    assert_eq!(
+        fs::read_to_string(created.join("src/main.rs")).unwrap(),
+        include_str!("../../src/bin/primary_backup.rs")
+    );
+    assert!(run(created, env!("CARGO"), "metadata --no-deps --offline", 0).contains("seaworthy-sim"));
+    assert!(run(&folder, BANK, "new --system primary-backup", 2).contains("already exists"));
+}

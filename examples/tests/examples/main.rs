@@ -1,0 +1,9 @@
+//! Tests of the examples, and through them of everything that the simulator does for systems other than its own.
+
+mod applications;
+mod application_mistakes;
+mod custom_properties;
+mod replica_without_raft_state;
+mod replica_with_raft_state;
+mod command_line;
+mod real_servers;

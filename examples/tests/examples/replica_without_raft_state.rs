@@ -1,0 +1,202 @@
+//! The checkers and guarantees for any replica, each proven by a bug of a server without replication.
+
+use seaworthy_examples::bank::{Bank, Order};
+use seaworthy_sim::prelude::*;
+use seaworthy_sim::scenario::{Scenario, parse};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+type Entry = (Token, Request<Order>);
+
+/// Node 1 writes each request twice, and answers it when both copies are durable. Other nodes do nothing.
+struct Server<const SHOWS_ENTRIES: bool> {
+    id: NodeId,
+    bug: String,
+    service: Service<Bank>,
+    unsynced: Vec<(WriteSeq, Entry)>,
+}
+
+impl<const SHOWS_ENTRIES: bool> Replica for Server<SHOWS_ENTRIES> {
+    const SYSTEM: &'static str = "server";
+    const CAPABILITIES: Capabilities = Capabilities {
+        shows: if SHOWS_ENTRIES { Shows::AppliedEntries } else { Shows::Answers },
+        ..Capabilities::BASIC
+    };
+    const BUGS: &'static [&'static str] = &[
+        "answers_early",
+        "not_atomic",
+        "stores_other_order",
+        "runs_retries",
+        "keeps_reads",
+        "refuses_and_runs",
+        "keeps_deadline",
+    ];
+
+    type Application = Bank;
+    type Message = ();
+    type Write = Entry;
+    type DurableState = Vec<Entry>;
+
+    fn boot(boot: &Boot<'_>, _: Instant, log: &Vec<Entry>, effects: &mut Effects<Self>) -> Self {
+        assert!(log.len().is_multiple_of(2), "half of a write has survived");
+        let mut service = Service::new(boot);
+        log.iter().step_by(2).for_each(|(token, request)| service.apply(*token, request, effects));
+        Self { id: boot.config.id, bug: boot.injected.concat(), service, unsynced: Vec::new() }
+    }
+
+    fn step(&mut self, _: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        let mut durable = WriteSeq(if self.bug == "answers_early" { u64::MAX } else { 0 });
+        match input {
+            Input::Request { token, request, .. } if self.id.get() == 1 => {
+                let mut stored = (token, request.clone());
+                match (self.bug.as_str(), &mut stored.1.operation) {
+                    ("stores_other_order", Operation::Command(Order::Deposit { amount, .. })) => *amount ^= 1,
+                    ("refuses_and_runs", Operation::Command(_)) => effects.reply(token, Err(Refusal::Busy)),
+                    _ => {}
+                }
+                let seq = match self.bug.as_str() {
+                    "not_atomic" => effects.write(stored.clone()).max(effects.write(stored)),
+                    _ => effects.write_atomically([stored.clone(), stored]),
+                };
+                self.unsynced.push((seq, (token, request)));
+            }
+            Input::Persisted { seq } => durable = seq,
+            _ => {}
+        }
+        for (_, (token, request)) in self.unsynced.extract_if(.., |(seq, _)| *seq <= durable) {
+            self.service.apply(token, &request, effects);
+        }
+        effects.applied.iter_mut().for_each(|entry| entry.executed |= self.bug == "runs_retries");
+    }
+
+    fn deadline(&self) -> Instant {
+        if self.bug == "keeps_deadline" { Instant(0) } else { Instant::NEVER }
+    }
+
+    fn persist(log: &mut Vec<Entry>, entry: Entry) {
+        log.push(entry);
+    }
+
+    fn view(&self, view: &mut View) {
+        view.usage.pending_reads = (self.bug == "keeps_reads").then_some(self.service.applied());
+    }
+}
+
+fn crashes(bug: Option<&str>) -> Scenario {
+    let text = r#"{
+        "name": "crashes", "claim": "No answer is lost.", "duration": "4s",
+        "cluster": { "nodes": 1, "max_pending_reads": 10 },
+        "disk": { "sync": { "constant": "30ms" } },
+        "workload": { "clients": 2, "resend": 0.1 },
+        "nemesis": [
+            { "fault": "crash", "every": { "constant": "1100ms" }, "for": { "constant": "20ms" } },
+            { "fault": "crash_mid_step", "every": { "constant": "2500ms" }, "for": { "constant": "200ms" } }
+        ]
+    }"#;
+    Scenario { injected: bug.into_iter().map(Into::into).collect(), ..parse("crashes.json", text).unwrap() }
+}
+
+#[test]
+fn a_correct_server_passes() {
+    Sweep::<Server<true>>::scenario(crashes(None)).seeds(0..100).assert_holds();
+    Sweep::<Server<false>>::scenario(crashes(None)).seeds(0..100).assert_holds();
+}
+
+#[test]
+fn each_bug_is_found_by_its_property() {
+    for (bug, property) in [
+        ("answers_early", Property::Durability),
+        ("not_atomic", Property::NoPanic),
+        ("stores_other_order", Property::ReplicasAgree),
+        ("runs_retries", Property::ExactlyOnce),
+        ("keeps_deadline", Property::Liveness),
+        ("keeps_reads", Property::BoundedResources),
+        ("refuses_and_runs", Property::Linearizability),
+    ] {
+        Sweep::<Server<true>>::scenario(crashes(Some(bug))).seeds(0..100).assert_violates(property);
+    }
+}
+
+#[test]
+fn answers_alone_show_a_lost_write() {
+    Sweep::<Server<false>>::scenario(crashes(Some("answers_early")))
+        .seeds(0..100)
+        .assert_violates(Property::Linearizability);
+}
+
+#[test]
+fn a_node_that_never_catches_up_violates_liveness() {
+    let mut scenario = crashes(None);
+    scenario.cluster.nodes = 2;
+    let found = Sweep::<Server<true>>::scenario(scenario).assert_violates(Property::Liveness);
+    assert!(found.detail.contains("n2 has applied up to index 0"), "{found}");
+}
+
+/// Sends the time to the first two nodes, and panics unless it ascends.
+struct Clock<const OVER_TCP: bool> {
+    id: NodeId,
+    heard: BTreeMap<NodeId, Option<Instant>>,
+    interval: Duration,
+    deadline: Instant,
+}
+
+#[derive(Clone, Debug)]
+struct Tick(NodeId, Instant);
+
+impl<const OVER_TCP: bool> Replica for Clock<OVER_TCP> {
+    const SYSTEM: &'static str = "clock";
+    const CAPABILITIES: Capabilities = Capabilities {
+        assumes_ordered_links: OVER_TCP,
+        assumes_no_duplicates: OVER_TCP,
+        unchecked: &[Property::Liveness],
+        ..Capabilities::BASIC
+    };
+
+    type Application = Store;
+    type Message = Tick;
+    type Write = ();
+    type DurableState = ();
+
+    fn boot(boot: &Boot<'_>, now: Instant, _: &(), _: &mut Effects<Self>) -> Self {
+        let (heard, interval) =
+            (boot.founders.nodes().map(|node| (node, None)).collect(), boot.config.heartbeat_interval);
+        Self { id: boot.config.id, heard, interval, deadline: now + interval }
+    }
+
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Timeout => {
+                self.deadline = now + self.interval;
+                self.heard.keys().take(2).for_each(|to| effects.send(*to, Tick(self.id, now)));
+            }
+            Input::Message(Tick(from, at)) => assert!(self.heard.insert(from, Some(at)).flatten() < Some(at)),
+            _ => {}
+        }
+    }
+
+    fn deadline(&self) -> Instant {
+        self.deadline
+    }
+
+    fn persist(_: &mut (), _: ()) {}
+}
+
+#[test]
+fn random_scenarios_keep_to_what_a_system_assumes_of_its_links() {
+    Sweep::<Clock<true>>::swarm().seeds(0..100).assert_holds();
+    Sweep::<Clock<true>>::message_orders().seeds(0..200).assert_holds();
+    Sweep::<Clock<false>>::swarm().assert_violates(Property::NoPanic);
+}
+
+#[test]
+fn a_rule_names_a_kind_of_message_of_the_system() {
+    let scenario = |kind: &str| {
+        let rule = format!(r#"{{ "kind": {{ "other": "{kind}" }}, "verdict": {{ "duplicate": "1s" }} }}"#);
+        parse("rule.json", &format!(r#"{{ "name": "rule", "claim": "Time ascends.", "rules": [{rule}] }}"#))
+            .unwrap()
+    };
+    Sweep::<Clock<false>>::scenario(scenario("Tick")).assert_violates(Property::NoPanic);
+    Sweep::<Clock<false>>::scenario(scenario("Tock")).assert_holds();
+    let refused = System::<Clock<true>>::new().simulator().system().validate(&scenario("Tick")).unwrap_err();
+    assert_eq!(refused[0].message, "clock does not support messages that overtake each other");
+}
