@@ -26,8 +26,12 @@ impl<R: Replica> World<'_, R> {
         self.disturbed_at = self.observers.now;
     }
 
-    /// Reports the environment after a change.
-    pub(super) fn report_environment(&mut self) -> Result<(), Stop> {
+    /// Reports the environment if it has changed since the last report.
+    pub(super) fn report_environment_if_changed(&mut self) -> Result<(), Stop> {
+        if std::mem::take(&mut self.environment_changed) { self.report_environment() } else { Ok(()) }
+    }
+
+    fn report_environment(&mut self) -> Result<(), Stop> {
         if self.observers.checkers.is_none() {
             return Ok(());
         }

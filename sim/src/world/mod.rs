@@ -280,16 +280,19 @@ impl<'a, R: Replica> World<'a, R> {
         if self.custom.is_some() && steps < self.observers.steps {
             self.check_custom_properties()?;
         }
-        if std::mem::take(&mut self.environment_changed) {
-            self.report_environment()?;
-        }
+        self.report_environment_if_changed()?;
         if self.options.max_steps <= self.observers.steps {
             return Err(Stop::Cutoff(Cutoff::Steps));
         }
         if MAX_PENDING < self.queue.len() {
             return Err(Stop::Cutoff(Cutoff::Pending));
         }
-        if self.phase == Phase::Healed { self.check_settled() } else { Ok(()) }
+        if self.phase == Phase::Healed {
+            self.check_settled()?;
+            // The recovery check may have sent an instruction, which the leader may carry out in the next event.
+            self.report_environment_if_changed()?;
+        }
+        Ok(())
     }
 
     fn handle(&mut self, event: Event<R>) -> Result<(), Stop> {

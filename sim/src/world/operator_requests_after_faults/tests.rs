@@ -5,6 +5,7 @@ use crate::run::run_recorded;
 use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use crate::scenario::{Scenario, parse};
+use crate::time::Span;
 use crate::trace::{AppliedAction, TraceLine};
 
 fn scenario(cluster: &str, fields: &str) -> Scenario {
@@ -65,6 +66,18 @@ fn instructions_of_the_recovery_check_are_recorded_as_actions() {
 fn a_single_server_only_steps_down() {
     let (report, trace) = run(&scenario(r#""nodes": 1"#, RECOVERY_CHECK), 1);
     assert_eq!((report.verdict, instructions(&trace)), (Verdict::Ok, vec!["step down"]));
+}
+
+/// The checkers learned of an instruction only after the next event, in which the leader had already stepped down.
+#[test]
+fn a_leader_that_is_told_to_step_down_after_a_long_calm_is_not_accused() {
+    // With so few steps the recovery check begins more than ten election timeouts after the end of the faults.
+    let cluster = r#""nodes": 1, "heartbeat_interval": "100ms", "election_timeout_max": "160ms""#;
+    let scenario = Scenario { duration: Span(100_000_000), ..scenario(cluster, RECOVERY_CHECK) };
+    for seed in 0..3 {
+        let (report, trace) = run(&scenario, seed);
+        assert_eq!((report.violation, instructions(&trace)), (None, vec!["step down"]), "seed {seed}");
+    }
 }
 
 /// When the recovery check chose a successor, a membership change that removed its vote was in flight to the leader.
