@@ -105,7 +105,10 @@ impl Log {
         let Some(term) = self.term(index).filter(|_| self.base.index < index) else { return Vec::new() };
         let first_kept = self.position(index.next()).expect("the index lies above the base");
         self.base = EntryId { term, index };
-        let kept = self.entries.split_off(first_kept);
+        // The log may grow to twice this length before the next snapshot. A vector that grows copies all entries in one
+        // step, which takes tens of milliseconds for a long log. Room that is never written to costs only addresses.
+        let mut kept = Vec::with_capacity(2 * self.entries.len());
+        kept.extend(self.entries.drain(first_kept..));
         mem::replace(&mut self.entries, kept)
     }
 
@@ -190,6 +193,13 @@ mod tests {
         assert_eq!(log.base(), EntryId::new(2, 3), "compaction never moves the base back");
         log.compact(LogIndex(99));
         assert_eq!(log, Log::after(EntryId::new(3, 5)));
+    }
+
+    #[test]
+    fn a_compacted_log_has_room_for_the_entries_until_the_next_snapshot() {
+        let mut log = log(&[1; 100]);
+        assert_eq!(log.compact(LogIndex(90)).len(), 90);
+        assert!(200 <= log.entries.capacity());
     }
 
     #[test]
