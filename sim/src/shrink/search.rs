@@ -342,16 +342,19 @@ impl<'a> Search<'a> {
             let longest = self.longest.max(scenario.duration);
             scenario.duration = Span(2 * scenario.duration.0 + GRACE.0).min(longest);
         }
-        // Nodes that had no time to converge would violate most properties about the end.
-        let needs_liveness = self.best.liveness.check && self.when() == Some(When::AtEnd);
-        if self.options.simulator.system().validate(&scenario).is_err()
-            || needs_liveness && !scenario.liveness.check
-        {
+        if self.options.simulator.system().validate(&scenario).is_err() || self.drops_premise(&scenario) {
             return Outcome::Skipped;
         }
         // A panic is another bug than the one that is shrunk.
         let broken = catch_panic(|| self.breaks(&scenario, &trial.seeds)).ok().flatten();
         broken.map_or(Outcome::Held, |at| Outcome::Broke { scenario: Box::new(scenario), at })
+    }
+
+    /// Whether a candidate lacks something without which correct code would violate the property, too.
+    fn drops_premise(&self, candidate: &Scenario) -> bool {
+        let drops = |has: fn(&Scenario) -> bool| has(&self.best) && !has(candidate);
+        self.when() == Some(When::AtEnd) && drops(|scenario| scenario.liveness.check)
+            || self.property == Property::Availability && drops(|scenario| scenario.cluster.check_quorum)
     }
 
     /// The latest time at which the property is violated, if that happens at all seeds, and at none without the
