@@ -51,9 +51,12 @@ fn install_hook() {
 }
 
 fn describe(info: &PanicHookInfo<'_>) -> Panic {
+    let location = info.location().map_or_else(|| "unknown location".to_owned(), ToString::to_string);
+    // The path of a downloaded crate differs between machines up to its name.
+    let in_crate = location.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
     Panic {
         message: info.payload_as_str().unwrap_or("a panic without a message").to_owned(),
-        location: info.location().map_or_else(|| "unknown location".to_owned(), ToString::to_string),
+        location: in_crate.map_or(&*location, |(_, path)| path).to_owned(),
     }
 }
 
