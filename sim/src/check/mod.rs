@@ -229,18 +229,7 @@ impl Checkers {
                 Ok(())
             }
             Fact::SnapshotWritten { node, ref snapshot, compacted } => {
-                let link = snapshot_matches_log::on_written(&self.observed, &self.unchecked, node, snapshot)?;
-                let last = snapshot.last.index;
-                self.unchecked.filter(self.snapshot_progress.on_snapshot(
-                    &self.observed,
-                    &self.limits,
-                    node,
-                    last,
-                    compacted,
-                ))?;
-                self.observed.write_snapshot(node, snapshot, link);
-                self.crash_consistency.on_snapshot_written(&self.observed, node, snapshot.last);
-                Ok(())
+                self.on_snapshot_written(node, snapshot, compacted)
             }
             Fact::DurableHardState { node, hard_state } => self.on_durable_hard_state(node, hard_state),
             Fact::DurableAppend { node, log } => self.on_durable_append(node, log),
@@ -280,6 +269,26 @@ impl Checkers {
             Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
             Fact::Ended => self.unchecked.filter(self.liveness.on_end(Some(&self.observed))),
         }
+    }
+
+    fn on_snapshot_written(
+        &mut self,
+        node: NodeId,
+        snapshot: &SnapshotFact<'_>,
+        compacted: LogIndex,
+    ) -> Result<(), Violation> {
+        let link = snapshot_matches_log::on_written(&self.observed, &self.unchecked, node, snapshot)?;
+        let last = snapshot.last.index;
+        self.unchecked.filter(self.snapshot_progress.on_snapshot(
+            &self.observed,
+            &self.limits,
+            node,
+            last,
+            compacted,
+        ))?;
+        self.observed.write_snapshot(node, snapshot, link);
+        self.crash_consistency.on_snapshot_written(&self.observed, node, snapshot.last);
+        Ok(())
     }
 
     /// A node answered a request.
