@@ -26,6 +26,8 @@ pub struct Capabilities {
     pub assumes_no_duplicates: bool,
     /// The smallest number of voters with which a cluster works.
     pub min_voters: u64,
+    /// When a Raft begins to use a new configuration.
+    pub activation: Activation,
     /// The features that the system has.
     pub features: &'static [Feature],
     /// Faults that the system is not meant to survive, besides those that need a feature which it lacks.
@@ -46,6 +48,16 @@ pub enum Shows {
     /// Also role, term, vote, log, commit index and followers, through the `view` and `describe_…` methods of
     /// [`Replica`](crate::Replica): all properties.
     RaftState,
+}
+
+/// When a Raft begins to use the configuration in a log entry. `membership_safety` checks the rules that go with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Activation {
+    /// When it appends the entry (thesis §4.1).
+    WhenAppended,
+    /// When it applies the entry, as etcd and raft-rs do. If a leader commits more entries by the new configuration in the
+    /// same step, it must [show](crate::replica::Effects::show) the state in between.
+    WhenApplied,
 }
 
 /// Something that only some systems can do.
@@ -82,6 +94,7 @@ impl Capabilities {
         assumes_ordered_links: false,
         assumes_no_duplicates: false,
         min_voters: 1,
+        activation: Activation::WhenAppended,
         features: &[],
         unsupported_faults: &[],
         unchecked: &[],

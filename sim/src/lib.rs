@@ -155,7 +155,7 @@ pub mod fuzzing;
 mod cli;
 pub mod prelude;
 
-pub use capabilities::{Capabilities, Feature, Shows};
+pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;
 #[cfg(feature = "cli")]
 pub use cli::main;

@@ -6,10 +6,14 @@
 //! - Before that, the leader must also have committed an entry of its own term (Ongaro, raft-dev, 2015).
 //! - Every quorum of a configuration overlaps every quorum of the next.
 //! - A leader that removes itself steps down when that configuration is committed, not before (thesis §4.2.2).
+//!
+//! With [`Activation::WhenApplied`] a node uses the last configuration that it has applied. Its leader needs no entry of
+//! its own term before a change: that rule protects against uncommitted configurations in use, and there are none.
 
 use super::node_and_membership_text::{MembershipText, NodeAtTerm};
 use super::observed_cluster::ObservedCluster;
 use super::violation;
+use crate::capabilities::Activation;
 use crate::observation::View;
 use crate::property::{Property, Violation};
 use seaworthy_core::role::Role;
@@ -17,10 +21,17 @@ use seaworthy_core::types::LogIndex;
 use std::sync::Arc;
 
 /// A node has taken a step. Blank nodes are skipped: they have no configuration yet.
-pub(super) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+pub(super) fn on_step(
+    observed: &ObservedCluster,
+    view: &View,
+    activation: Activation,
+) -> Result<(), Violation> {
     let node = observed.node(view.node);
     if node.is_blank() {
         return Ok(());
+    }
+    if activation == Activation::WhenApplied {
+        return check_applied_configuration(observed, view);
     }
     let me = NodeAtTerm(view.node, view.term);
     let (index, latest) = node.configurations.latest();
@@ -35,7 +46,7 @@ pub(super) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         ));
     }
     if node.appended_from.is_some_and(|first| first <= index) {
-        on_change(observed, view)?;
+        on_change(observed, view, activation)?;
     }
     let leads_without_vote =
         view.role == Role::Leader && !latest.voters.contains(view.node) && !latest.is_joint();
@@ -48,9 +59,29 @@ pub(super) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     Ok(())
 }
 
-/// The configuration in force is new. If this node appended it as leader, the rules for changes must hold.
+/// The same for a node that uses the last configuration that it has applied.
+#[inline(never)]
+fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+    let node = observed.node(view.node);
+    if node.appended_from.is_some_and(|first| first <= node.configurations.latest().0) {
+        on_change(observed, view, Activation::WhenApplied)?;
+    }
+    let applied = node.configurations.at(view.applied);
+    let mistake = if *view.membership != *applied {
+        format!("uses {}", MembershipText(&view.membership))
+    } else if view.role == Role::Leader && !applied.voters.contains(view.node) {
+        "is leader without a vote".into()
+    } else {
+        return Ok(());
+    };
+    let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
+    let detail = format!("{me} {mistake}: the last configuration that it has applied is {applied}");
+    Err(violation(Property::MembershipSafety, view.node, detail))
+}
+
+/// The last configuration in the log is new. If this node appended it as leader, the rules for changes must hold.
 #[cold]
-fn on_change(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let (index, latest) = node.configurations.latest();
     let term = node.log.get(index).map(|link| link.term);
@@ -69,7 +100,7 @@ fn on_change(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
             view.commit
         ));
     }
-    if !commits_in_own_term(observed, view) {
+    if activation == Activation::WhenAppended && !commits_in_own_term(observed, view) {
         return failure(format!(
             "{me} appended a configuration at index {index}, but has not committed an entry of its own term"
         ));

@@ -81,7 +81,7 @@ pub(crate) use linearizable_by_search::LinearizableBySearch;
 pub(crate) use linearizable_in_applied_order::LinearizableInAppliedOrder;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::capabilities::Shows;
+use crate::capabilities::{Activation, Capabilities};
 use crate::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
 use crate::property::{Property, Unchecked, Violation};
 use crate::time::Span;
@@ -110,6 +110,7 @@ pub struct Checkers {
     unchecked: Unchecked,
     /// Replaces the checkers of nodes if the system shows no Raft state.
     without_raft_state: Option<WithoutRaftState>,
+    activation: Activation,
     limits: Limits,
     observed: ObservedCluster,
     requests: OpenRequests,
@@ -139,6 +140,7 @@ impl Checkers {
             visibility: Visibility::All,
             unchecked: Unchecked::default(),
             without_raft_state: None,
+            activation: Activation::WhenAppended,
             limits,
             requests: OpenRequests::new(count),
             inflight_messages: InflightMessages::new(count),
@@ -157,12 +159,12 @@ impl Checkers {
     }
 
     /// Checks only the properties that apply to a system, and are not switched off.
-    pub(crate) fn for_system(mut self, shows: Shows, unchecked: Unchecked) -> Self {
-        if shows != Shows::RaftState {
+    pub(crate) fn for_system(mut self, system: &Capabilities, unchecked: Unchecked) -> Self {
+        if !system.shows_raft_state() {
             self.visibility = Visibility::Clients;
-            self.without_raft_state = Some(WithoutRaftState::new(shows));
+            self.without_raft_state = Some(WithoutRaftState::new(system.shows));
         }
-        Self { unchecked, ..self }
+        Self { unchecked, activation: system.activation, ..self }
     }
 
     /// Also checks when sessions expire. `limits` are those with which the cluster starts.

@@ -66,7 +66,7 @@ impl Checkers {
         if let Some(settling) = self.settling {
             self.unchecked.filter(leader_stability::on_step(observed, view, at, settling))?;
         }
-        self.unchecked.filter(membership_safety::on_step(observed, view))?;
+        self.unchecked.filter(membership_safety::on_step(observed, view, self.activation))?;
         self.unchecked.filter(snapshot_matches_log::on_step(observed, &self.replicas_agree, view))?;
         self.unchecked.filter(self.replicas_agree.on_step(observed, view))?;
         let outside = bounded_resources::Outside {

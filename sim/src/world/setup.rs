@@ -57,7 +57,7 @@ pub(super) fn checkers(
     if scenario.cluster.check_quorum || expects_violation {
         checkers = checkers.with_availability_checks(patience);
     }
-    checkers.for_system(system.shows, unchecked.clone())
+    checkers.for_system(system, unchecked.clone())
 }
 
 /// The limits with which all members start.
