@@ -36,6 +36,14 @@ fn the_index_lists_exactly_the_bundled_scenarios() {
 }
 
 #[test]
+fn each_bundled_scenario_says_for_which_systems_it_holds() {
+    for file in bundled() {
+        let scenario = parse(file.path, file.text).unwrap();
+        assert!(scenario.holds_for.is_some(), "scenarios/{} lacks \"holds_for\"", file.path);
+    }
+}
+
+#[test]
 fn the_schema_matches_the_types() {
     assert_current("scenario.schema.json", &schema());
 }

@@ -1,5 +1,6 @@
 //! The scenarios that come with the program, and their index.
 
+use super::model::HoldsFor;
 use super::parse;
 use std::fmt::Write;
 
@@ -40,20 +41,27 @@ pub fn index() -> String {
          Each scenario is a claim about Raft, and is checked by running it: `seaworthy run scenarios/PATH`. Scenarios in\n\
          `injected/` contain an injected bug, which the checkers must find. Scenarios in `limits/` show what correct Raft\n\
          cannot do. Scenarios in `regressions/` once found a real bug. Editors complete and check the files by\n\
-         `scenario.schema.json`.\n",
+         `scenario.schema.json`. The sweep of another system runs those that hold for it, if it supports what they use.\n",
     );
     let mut topic = None;
     for bundled in bundled() {
         if topic.replace(bundled.topic()) != Some(bundled.topic()) {
             let name = bundled.topic();
             let title = if name.is_empty() { "other" } else { name };
-            write!(text, "\n## {title}\n| scenario | claim |\n|---|---|\n").expect("a string takes all");
+            write!(text, "\n## {title}\n| scenario | claim | holds for |\n|---|---|---|\n")
+                .expect("a string takes all");
         }
         let Bundled { path, text: json } = bundled;
         let scenario =
             parse(path, json).unwrap_or_else(|problems| panic!("a bundled scenario is valid\n{problems}"));
         let claim = scenario.claim.replace('|', "\\|").replace('\n', " ");
-        writeln!(text, "| [{}]({path}) | {claim} |", bundled.stem()).expect("a string takes all");
+        let holds_for = match scenario.holds_for {
+            Some(HoldsFor::AnySystem) => "any system",
+            Some(HoldsFor::AnyRaft) => "any Raft",
+            Some(HoldsFor::Seaworthy) | None => "Seaworthy",
+        };
+        writeln!(text, "| [{}]({path}) | {claim} | {holds_for} |", bundled.stem())
+            .expect("a string takes all");
     }
     text
 }
