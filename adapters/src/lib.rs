@@ -3,9 +3,9 @@
 
 pub mod disk_content;
 pub mod kv_service;
-mod convert;
-mod message_facts;
-mod ticks;
-pub mod raft_rs_0_4;
+pub mod ticks;
 pub mod raft_rs;
-pub mod supported_scenarios;
+pub mod omni_paxos;
+
+pub use omni_paxos::OmniPaxos;
+pub use raft_rs::{RaftRs04, RaftRs07};

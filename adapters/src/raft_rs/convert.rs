@@ -1,40 +1,84 @@
 //! Converts between the types of `disk_content` and those of the library.
 
-use crate::disk_content::{Entry, HardState, Snapshot};
-use raft::eraftpb;
-use seaworthy_core::membership::Membership;
-use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
-
-/// Converts a node id of the library, where 0 means `None`.
-pub(crate) fn node(number: u64) -> Option<NodeId> {
-    NodeId::try_new(number)
-}
-
-pub(crate) fn hard_state(from: &eraftpb::HardState) -> HardState {
-    HardState { term: Term(from.term), vote: node(from.vote), commit: LogIndex(from.commit) }
-}
+use crate::disk_content::{Disk, Entry, HardState, Snapshot};
+use raft::eraftpb::{self, ConfChangeType, EntryType};
+use seaworthy_core::membership::{Change, ChangeError, Membership};
+use seaworthy_core::quorum::{JointMajority, Majority};
+use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId};
+use std::collections::BTreeSet;
 
 pub(crate) fn to_hard_state(from: HardState) -> eraftpb::HardState {
     let vote = from.vote.map_or(0, NodeId::get);
     eraftpb::HardState { term: from.term.0, vote, commit: from.commit.0, ..Default::default() }
 }
 
-pub(crate) fn entry(from: &eraftpb::Entry) -> Entry {
-    Entry { id: EntryId::new(from.term, from.index), data: Bytes::new(&from.data) }
+/// Converts entries that are about to be appended to `disk`.
+pub(crate) fn entries(from: &[eraftpb::Entry], disk: &Disk) -> Vec<Entry> {
+    let mut latest = None;
+    let convert = |entry: &eraftpb::Entry| {
+        let membership = changes(entry).map(|changes| {
+            let before = latest.as_ref().or_else(|| disk.membership_before(LogIndex(from[0].index)));
+            let after = changed(before.expect("a running node has a snapshot"), &changes);
+            Box::new(latest.insert(after.expect("only valid changes are proposed")).clone())
+        });
+        Entry { id: EntryId::new(entry.term, entry.index), data: Bytes::new(&entry.data), membership }
+    };
+    from.iter().map(convert).collect()
 }
 
-pub(crate) fn to_entry(from: &Entry) -> eraftpb::Entry {
-    let EntryId { term, index } = from.id;
-    eraftpb::Entry { term: term.0, index: index.0, data: from.data.to_vec().into(), ..Default::default() }
+/// The result of an entry with these changes, by the library's documentation. The checkers compare it with the
+/// configuration that the library computes.
+pub(crate) fn changed(before: &Membership, changes: &[Change]) -> Result<Membership, ChangeError> {
+    match changes {
+        [] => before.leave_joint(),
+        [_] => before.simple_change(changes),
+        _ => before.enter_joint(changes, true),
+    }
+}
+
+/// The membership changes in an entry; `None` if it is of another type.
+fn changes(entry: &eraftpb::Entry) -> Option<Vec<Change>> {
+    let change = |kind, number| match kind {
+        ConfChangeType::AddNode => Change::AddVoter(NodeId::new(number)),
+        ConfChangeType::AddLearnerNode => Change::AddLearner(NodeId::new(number)),
+        ConfChangeType::RemoveNode => Change::Remove(NodeId::new(number)),
+    };
+    match entry.entry_type {
+        EntryType::EntryNormal => None,
+        EntryType::EntryConfChange => {
+            let one: eraftpb::ConfChange = decode(&entry.data);
+            Some(vec![change(one.change_type, one.node_id)])
+        }
+        EntryType::EntryConfChangeV2 => {
+            let all: eraftpb::ConfChangeV2 = decode(&entry.data);
+            Some(all.changes.iter().map(|one| change(one.change_type, one.node_id)).collect())
+        }
+    }
+}
+
+pub(crate) fn to_change(from: Change) -> eraftpb::ConfChangeSingle {
+    let (change_type, node) = match from {
+        Change::AddVoter(node) => (ConfChangeType::AddNode, node),
+        Change::AddLearner(node) => (ConfChangeType::AddLearnerNode, node),
+        Change::Remove(node) => (ConfChangeType::RemoveNode, node),
+    };
+    eraftpb::ConfChangeSingle { change_type, node_id: node.get(), ..Default::default() }
+}
+
+pub(crate) fn decode<T: protobuf::Message>(bytes: &[u8]) -> T {
+    T::parse_from_bytes(bytes).expect("the library has encoded it")
+}
+
+/// `change_type` is the type of entry that this version of the library uses for membership changes.
+pub(crate) fn to_entry(from: &Entry, change_type: EntryType) -> eraftpb::Entry {
+    let entry_type = if from.membership.is_some() { change_type } else { EntryType::EntryNormal };
+    let (term, index) = (from.id.term.0, from.id.index.0);
+    eraftpb::Entry { entry_type, term, index, data: from.data.to_vec().into(), ..Default::default() }
 }
 
 pub(crate) fn snapshot(from: &eraftpb::Snapshot) -> Snapshot {
     let metadata = from.get_metadata();
-    let nodes = |numbers: &[u64]| numbers.iter().copied().filter_map(node).collect::<Vec<_>>();
-    let conf_state = metadata.get_conf_state();
-    let mut learners = nodes(&conf_state.learners);
-    learners.sort();
-    let membership = Membership { learners, ..Membership::new(nodes(&conf_state.voters)) };
+    let membership = membership(metadata.get_conf_state());
     Snapshot { last: EntryId::new(metadata.term, metadata.index), membership, data: Bytes::new(&from.data) }
 }
 
@@ -47,7 +91,27 @@ pub(crate) fn to_snapshot(from: &Snapshot) -> eraftpb::Snapshot {
     to
 }
 
+pub(crate) fn membership(from: &eraftpb::ConfState) -> Membership {
+    let nodes = |numbers: &[u64]| numbers.iter().copied().map(NodeId::new).collect::<BTreeSet<_>>();
+    Membership {
+        voters: JointMajority {
+            incoming: Majority::new(nodes(&from.voters)),
+            outgoing: Majority::new(nodes(&from.voters_outgoing)),
+        },
+        learners: Vec::from_iter(nodes(&from.learners)),
+        learners_next: Vec::from_iter(nodes(&from.learners_next)),
+        auto_leave: from.auto_leave,
+    }
+}
+
 pub(crate) fn conf_state(from: &Membership) -> eraftpb::ConfState {
     let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.get()).collect::<Vec<_>>();
-    (numbers(from.voters.incoming.voters()), numbers(&from.learners)).into()
+    eraftpb::ConfState {
+        voters: numbers(from.voters.incoming.voters()),
+        voters_outgoing: numbers(from.voters.outgoing.voters()),
+        learners: numbers(&from.learners),
+        learners_next: numbers(&from.learners_next),
+        auto_leave: from.auto_leave,
+        ..Default::default()
+    }
 }

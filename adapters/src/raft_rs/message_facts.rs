@@ -1,17 +1,11 @@
 //! Describes the messages of the library for the checkers: above all, what a sender promises with a message.
 
-use crate::convert::node;
 use raft::eraftpb::{Message, MessageType};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use seaworthy_sim::observation::Promise;
 use seaworthy_sim::replica::{MessageFacts, MessageKind};
 
-/// The library sets sender and receiver of every message that it returns.
-fn required_node(number: u64) -> NodeId {
-    node(number).expect("a message has a sender and a receiver")
-}
-
-pub(crate) fn describe_message(message: &Message) -> MessageFacts {
+pub(crate) fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
     let last = EntryId::new(message.log_term, message.index);
     let matched = LogIndex(message.index);
     let granted = !message.reject;
@@ -50,6 +44,5 @@ pub(crate) fn describe_message(message: &Message) -> MessageFacts {
         local => unreachable!("{local:?} is sent only by followers that forward proposals or transfers"),
     };
     let entries = u32::try_from(message.entries.len()).unwrap_or(u32::MAX);
-    let (from, to, term) = (required_node(message.from), required_node(message.to), Term(message.term));
-    MessageFacts { from, to, term, kind, promise, about, entries, granted }
+    MessageFacts { from, to, term: Term(message.term), kind, promise, about, entries, granted }
 }

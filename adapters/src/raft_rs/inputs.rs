@@ -1,0 +1,92 @@
+//! Passes time, messages and requests to the library, and keeps it from elections that it would get wrong.
+
+use super::{Library, RaftRs, bugs};
+use raft::eraftpb::MessageType;
+use seaworthy_core::quorum::VoteResult;
+use seaworthy_core::raft::Instruction;
+use seaworthy_sim::prelude::*;
+
+impl<L: Library> RaftRs<L> {
+    pub(super) fn pass_time(&mut self, now: Instant) {
+        let skips = !self.library.leads() && !self.may_campaign();
+        let timeout = self.ticks.election_timeout();
+        self.ticks.catch_up(now, || skips || self.library.tick(timeout));
+        // The library applies only entries that its own disk has, but its heartbeats keep the others from an election.
+        let disk_hangs = self.disk_worked_at + 3 * self.settings.election_timeout_max <= now;
+        if disk_hangs && self.library.leads() && !self.has_bug(bugs::LEADS_ON_HANGING_DISK) {
+            self.library.set_role(Role::Follower);
+        }
+        // Without a report the library never sends a lost snapshot again.
+        let patience = self.settings.election_timeout_max;
+        for (to, _) in self.sent_snapshots.extract_if(.., |_, sent| *sent + patience <= now) {
+            self.library.report_lost_snapshot(to);
+        }
+    }
+
+    pub(super) fn on_input(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Persisted { seq } => self.durable = seq,
+            Input::Message(message)
+                if message.msg_type != MessageType::MsgTimeoutNow || self.may_campaign() =>
+            {
+                self.library.receive(message);
+            }
+            Input::Request { token, request, mode } => {
+                let answer = self.service.on_request(&mut self.library, now, token, &request, mode);
+                effects.replies.extend(answer.map(|answer| (token, answer)));
+            }
+            Input::Instruct { token, instruction } => {
+                let result = self.on_instruction(&instruction, effects);
+                effects.reply(token, result.map(|()| Outcome::Done));
+            }
+            // The library checks whether a node is a voter after an election timeout, but not in `campaign`.
+            Input::Campaign
+                if self.may_campaign() && (self.is_voter() || self.has_bug(bugs::LEARNER_CAMPAIGNS)) =>
+            {
+                self.library.campaign();
+            }
+            Input::Timeout | Input::Message(_) | Input::Campaign | Input::WorkFinished(_) => {}
+        }
+    }
+
+    /// Begins to carry out an instruction. Operators watch the cluster for the result.
+    fn on_instruction(
+        &mut self,
+        instruction: &Instruction,
+        effects: &mut Effects<Self>,
+    ) -> Result<(), Refusal> {
+        match instruction {
+            Instruction::TakeSnapshot => self.take_snapshot(effects),
+            _ if !self.library.leads() => return Err(Refusal::NotLeader { leader: self.library.leader() }),
+            Instruction::TransferLeadership(to) => self.library.transfer_leadership(*to),
+            Instruction::StepDown => self.library.set_role(Role::Follower),
+            Instruction::ChangeMembership(_) if self.library.has_pending_change() => {
+                return Err(Refusal::Busy);
+            }
+            Instruction::ChangeMembership(changes) => self.library.propose_changes(changes)?,
+        }
+        Ok(())
+    }
+
+    /// Whether the library may start an election. It would panic while a received snapshot is being written: it looks for
+    /// the unapplied entries that the snapshot has replaced.
+    pub(super) fn may_campaign(&self) -> bool {
+        let is_installing = self.durable < self.installed && !self.has_bug(bugs::CAMPAIGNS_WHILE_INSTALLING);
+        !is_installing && !self.is_sole_voter()
+    }
+
+    fn is_sole_voter(&self) -> bool {
+        let own_vote = self.membership.voters.vote(|voter| Some(voter == self.settings.id));
+        own_vote == VoteResult::Won && !self.has_bug(bugs::SOLE_VOTER_LEADS_AT_ONCE)
+    }
+
+    /// Makes an only voter a candidate, and a leader once its vote is durable. The library would do both at once, and
+    /// could lead the same term again after a crash.
+    pub(super) fn elect_sole_voter(&mut self, now: Instant, effects: &mut Effects<Self>) {
+        if !self.library.leads() && self.durable == effects.last_write() && self.is_sole_voter() {
+            let has_voted = self.library.role() == Role::Candidate;
+            self.library.set_role(if has_voted { Role::Leader } else { Role::Candidate });
+            self.drain(now, effects);
+        }
+    }
+}
