@@ -1,0 +1,26 @@
+//! omnipaxos 0.2.
+
+use seaworthy_adapters::OmniPaxos;
+use seaworthy_sim::Sweep;
+
+#[test]
+fn random_scenarios_hold_on_ordered_links() {
+    Sweep::<OmniPaxos>::swarm().seeds(0..100).assert_holds();
+}
+
+#[test]
+fn bundled_scenarios_hold() {
+    Sweep::<OmniPaxos>::all_bundled().seeds(0..5).assert_holds();
+}
+
+#[test]
+fn known_defects_on_ordered_links_are_found() {
+    Sweep::<OmniPaxos>::file("scenarios/omnipaxos").assert_holds();
+}
+
+/// The scenario expects a debug assertion of the library to fail.
+#[cfg(debug_assertions)]
+#[test]
+fn reordered_messages_cut_off_decided_entries() {
+    Sweep::<OmniPaxos<false>>::file("scenarios/omnipaxos-on-any-links").assert_holds();
+}
