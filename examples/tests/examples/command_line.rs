@@ -54,6 +54,9 @@ fn a_scenario_is_checked_against_the_system() {
     };
     let error = refuse(BANK, r#"{ "invoke": { "client": 1, "command": { "Deposit": { "to": 1 } } } }"#);
     assert!(error.contains("missing field `amount`") && error.contains("a.json:1:"), "{error}");
+    let error =
+        refuse(BANK, r#"{ "invoke": { "client": 1, "command": { "Balance": { "of": 1, "x": 2 } } } }"#);
+    assert!(error.contains("unknown field `x`"), "{error}");
     let error = refuse(PRIMARY_BACKUP, r#"{ "wipe": 2 }"#);
     assert!(error.contains("primary-backup does not support the fault `wipe`"), "{error}");
 }

@@ -16,6 +16,15 @@ pub(crate) fn write<T: Serialize + Debug>(value: &T) -> String {
 /// Reads the text of a value.
 pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     serde_json::from_value(Value::from(text)).or_else(|as_string| {
+        // Serde would take a misspelt optional field for a missing one.
+        let mut unknown = None;
+        let _: Result<T, _> =
+            serde_ignored::deserialize(&mut serde_json::Deserializer::from_str(text), |path| {
+                if let serde_ignored::Path::Map { key, .. } = path {
+                    unknown = Some(format!("unknown field `{key}`"));
+                }
+            });
+        unknown.map_or(Ok(()), Err)?;
         serde_json::from_str(text).map_err(|as_json| {
             let message = if as_json.is_data() { as_json } else { as_string }.to_string();
             message.split(" at line ").next().unwrap_or(&message).to_owned()
