@@ -49,8 +49,16 @@ pub fn explanation_lines(report: &RunReport, recording: &Recording, limit: usize
     }
     let past = CausalPast::of(report.violation.as_ref(), &recording.trace);
     let detail = report.violation.as_ref().map_or("", |found| &found.detail);
-    let mut explanation =
-        Explanation { detail, acknowledged: BTreeMap::new(), lost: Vec::new(), lines: Vec::new() };
+    let is_about_answers =
+        matches!(report.violated(), Some(Property::Linearizability | Property::StaleReads));
+    let mut explanation = Explanation {
+        detail,
+        is_about_answers,
+        has_other_messages: false,
+        acknowledged: BTreeMap::new(),
+        lost: Vec::new(),
+        lines: Vec::new(),
+    };
     let mut actions = recording.actions.iter().peekable();
     for (line, inside) in recording.trace.iter().zip(&past.inside) {
         while let Some(applied) = actions.next_if(|applied| applied.at <= line.at) {
@@ -152,6 +160,10 @@ impl CausalPast {
 struct Explanation<'a> {
     /// Description of the violation. Entries that it names are important.
     detail: &'a str,
+    /// Whether the violation is a wrong answer.
+    is_about_answers: bool,
+    /// Whether messages have arrived that Raft does not have.
+    has_other_messages: bool,
     /// The last acknowledged index by sender and receiver, so that a repeated acknowledgement is shown once.
     acknowledged: BTreeMap<(NodeId, NodeId), LogIndex>,
     /// The lost messages so far, so that a message that is lost repeatedly is shown once.
@@ -188,8 +200,13 @@ impl Explanation<'_> {
             Some(Record::Booted { .. }) if 0 < line.at.0 => Some(true),
             // The meaning of such a message is not known. One that repeats a recent one is probably a heartbeat.
             Some(Record::Delivered { message: MessageFacts { kind: MessageKind::Other(_), .. } }) => {
+                self.has_other_messages = true;
                 let mut recent = self.lines.iter().rev().take(EXPLANATION_LINES);
-                recent.all(|(_, other)| other.text != line.text).then_some(true)
+                recent.all(|(_, other)| other.text != line.text).then_some(!self.is_about_answers)
+            }
+            // Without roles and terms, nothing else says which node has answered.
+            Some(Record::ReplyDelivered { .. }) if self.is_about_answers && self.has_other_messages => {
+                Some(true)
             }
             Some(record) => self.importance(&record),
         };
