@@ -5,6 +5,7 @@ use crate::history::HistoryEvent;
 use crate::network::Owner;
 use crate::report::RunReport;
 use crate::scenario::Scenario;
+use crate::scenario::message_wording::count;
 use crate::scenario::model::Action;
 use crate::trace::{AppliedAction, Recording};
 use std::fmt;
@@ -46,6 +47,7 @@ impl Size {
 impl fmt::Display for Size {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { nodes, faults, operations, events, .. } = self;
-        write!(f, "{nodes} nodes, {faults} faults, {operations} operations, {events} events")
+        let parts = [(nodes, "node"), (faults, "fault"), (operations, "operation"), (events, "event")];
+        f.write_str(&parts.map(|(number, noun)| count(*number, noun)).join(", "))
     }
 }
