@@ -1,7 +1,9 @@
 //! The properties that checkers verify, and their violations.
 
+use crate::serialized_name::serialized_name;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 /// The properties that checkers verify, by their names in files and reports.
@@ -118,6 +120,16 @@ impl Property {
     /// Whether the other checkers can go on after a violation.
     pub(crate) fn can_be_switched_off(self) -> bool {
         !matches!(self, Self::Order | Self::StateMachineSafety | Self::NoPanic)
+    }
+}
+
+impl fmt::Display for Property {
+    /// The name in reports, as in `election_safety`. That of a custom property is quoted.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Custom(name) => write!(f, "{:?}", name.0),
+            built_in => f.write_str(&serialized_name(built_in)),
+        }
     }
 }
 

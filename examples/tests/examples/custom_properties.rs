@@ -3,6 +3,7 @@
 use seaworthy_examples::bank::{self, Bank};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::scenario::Scenario;
+use seaworthy_sim::scenario::model::{Expectation, Predicate};
 use seaworthy_sim::time::{Span, Time};
 use std::path::Path;
 use std::process::Command;
@@ -69,7 +70,10 @@ fn a_failing_test_leaves_a_regression_test_and_a_page() {
     assert!(std::fs::read_to_string(page).unwrap().contains(NAME));
     let kept = page.with_extension("json");
     Sweep::file(&kept).system(system()).assert_violates(Property::custom(NAME));
-    Sweep::file(&kept).system(bank::system()).assert_holds();
+    Sweep::<Raft<Bank>>::file(&kept).always(NAME, |_| true).assert_holds();
+    // Without the property it would pass although the bug is there.
+    let refused = bank::system().simulator().system().load(&kept).unwrap_err().to_string();
+    assert!(refused.contains("has no property"), "{refused}");
 
     // The program has the same system, but not this property.
     let saved = page.parent().unwrap();
@@ -77,4 +81,12 @@ fn a_failing_test_leaves_a_regression_test_and_a_page() {
     let error = String::from_utf8(replay.stderr).unwrap();
     assert!(error.contains(NAME) && error.contains("made by: SEAWORTHY_SEED="), "{error}");
     std::fs::remove_dir_all(saved).unwrap();
+}
+
+#[test]
+fn an_expected_violation_that_does_not_happen_is_named() {
+    let mut scenario = Scenario::named("fixed", "The bug is still there.");
+    scenario.expect.push(Expectation { at: None, that: Predicate::Violated(Property::custom("mine")) });
+    let report = bank::system().always("mine", |_| true).simulator().run(&scenario, 0);
+    assert_eq!(report.missed.unwrap(), "expected \"mine\" to be violated; nothing is");
 }

@@ -31,12 +31,16 @@ pub(super) fn keep(
         None => return Ok(Exit::Interrupted),
     };
     let path = create(arguments.output.as_deref(), scenario)?;
-    let system = if simulator.system().is_built_in() { "Raft" } else { "YourSystem" };
+    let (system, with) = match simulator.system() {
+        own if !own.properties.is_empty() => ("", ".system(your_system())"),
+        own if !own.is_built_in() => ("::<YourSystem>", ""),
+        _ => ("::<Raft>", ""),
+    };
     let file = shell_quoted(&path.to_string_lossy());
     output.line(format_args!("{GOOD}kept{GOOD:#} as {file}: it fails until the bug is fixed"))?;
     output.line(format_args!("Run:     {} sweep {file}", program()))?;
     output.line(format_args!(
-        "Test:    Sweep::<{system}>::file({:?}).assert_holds()",
+        "Test:    Sweep{system}::file({:?}){with}.assert_holds()",
         path.to_string_lossy()
     ))?;
     output.flush()?;

@@ -2,7 +2,6 @@
 
 use super::{Cutoff, Fingerprint, FoundViolation, RunReport, VERSION, Verdict};
 use crate::property::Property;
-use crate::serialized_name::serialized_name;
 use std::fmt;
 
 /// The line that says how a run ended, as its first word and the rest, so that the word can be coloured: `VIOLATION`
@@ -44,8 +43,5 @@ pub fn run_identity(report: &RunReport) -> String {
 
 /// The name of a property in files and reports, as in `election_safety`. That of a custom property is quoted.
 pub fn property_name(property: Property) -> String {
-    match property {
-        Property::Custom(name) => format!("{:?}", name.0),
-        built_in => serialized_name(&built_in),
-    }
+    property.to_string()
 }

@@ -4,7 +4,6 @@ use super::model::Predicate;
 use crate::history::{ClientId, Completion};
 use crate::observation::View;
 use crate::property::Property;
-use crate::serialized_name::serialized_name;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Term};
@@ -61,13 +60,8 @@ pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> 
         Predicate::AnsweredAtMost(most) => at_most(*most, "number of answers", state.answered),
         Predicate::Answered { client, with } => answered(*client, with, state),
         Predicate::Violated(property) => {
-            let found =
-                || state.violated.map_or("nothing is".to_owned(), |found| serialized_name(&found) + " is");
-            verdict(
-                state.violated == Some(*property),
-                || serialized_name(property) + " to be violated",
-                found,
-            )
+            let found = || state.violated.map_or("nothing is".to_owned(), |found| format!("{found} is"));
+            verdict(state.violated == Some(*property), || format!("{property} to be violated"), found)
         }
     }
 }

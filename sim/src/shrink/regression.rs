@@ -2,6 +2,7 @@
 
 use super::ShrunkScenario;
 use super::name_and_claim::regression_claim;
+use crate::property::Property;
 use crate::run::Simulator;
 use crate::scenario::Scenario;
 
@@ -17,6 +18,9 @@ impl ShrunkScenario {
     pub fn regression(&self, simulator: &Simulator) -> Scenario {
         let mut scenario = self.scenario.clone();
         scenario.expect.retain(|expectation| !expectation.is_violation());
+        if let Property::Custom(name) = self.property {
+            scenario.needs_properties = vec![name.0.to_owned()];
+        }
         let report = simulator.run(&scenario, self.seed);
         scenario.claim = regression_claim(&scenario, self.property, &report);
         if !self.any_seed {

@@ -74,6 +74,7 @@ pub fn generate(seed: u64) -> Scenario {
         nemesis,
         liveness: Liveness { check: true, within, surviving_quorum: false, recovery_check: false },
         expect: Vec::new(),
+        needs_properties: Vec::new(),
         injected: Vec::new(),
     };
     generator.extend(&mut scenario);

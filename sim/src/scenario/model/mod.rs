@@ -74,6 +74,9 @@ pub struct Scenario {
     /// What must hold at given times, or at the end of the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub expect: Vec<Expectation>,
+    /// Custom properties that the scenario is about. A program that lacks one refuses the scenario, instead of passing it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub needs_properties: Vec<String>,
     /// Injected bugs, by their names in the catalogue (`seaworthy bugs`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub injected: Vec<String>,
@@ -309,6 +312,7 @@ impl Scenario {
             nemesis: Vec::new(),
             liveness: Liveness::default(),
             expect: Vec::new(),
+            needs_properties: Vec::new(),
             injected: Vec::new(),
         }
     }

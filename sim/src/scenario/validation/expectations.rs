@@ -3,13 +3,16 @@
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
 use crate::property::Property;
 use crate::scenario::json_path::Path;
-use crate::scenario::message_wording::count;
+use crate::scenario::message_wording::{count, quoted};
 use crate::scenario::model::{Action, Expectation, Predicate};
 use crate::time::Span;
 use std::collections::BTreeSet;
 
 impl Validator<'_> {
     pub(super) fn expectations(&mut self) {
+        for (position, name) in self.scenario.needs_properties.iter().enumerate() {
+            self.custom_property(&Path::ROOT.key("needs_properties").index(position), name);
+        }
         let root = Path::ROOT.key("expect");
         let expectations = &self.scenario.expect;
         self.at_most(&root, expectations.len(), MAX_TIMELINE_EVENTS);
@@ -132,6 +135,14 @@ impl Validator<'_> {
         })
     }
 
+    fn custom_property(&mut self, path: &Path<'_>, name: &str) {
+        if self.system.when(Property::custom(name)).is_none() {
+            let help =
+                "run this with the `System` that defines it; in a test, add `.system(…)` to the `Sweep`";
+            self.report("E0211", path, format!("this system has no property {}", quoted(name)), help);
+        }
+    }
+
     fn violated(&mut self, path: &Path<'_>, at: Option<Span>, property: Property, again: bool) {
         let that = path.key("that");
         let that = that.key("violated");
@@ -139,9 +150,8 @@ impl Validator<'_> {
             let help = "leave `at` out: a run ends when it violates a property";
             self.report("E0211", &path.key("at"), "a violation cannot be expected at a given time", help);
         }
-        if matches!(property, Property::Custom(_)) && self.system.when(property).is_none() {
-            let help = "use the program that defines it, and its name in `always`, `eventually` or `at_end`";
-            self.report("E0211", &that, "this program has no such property", help);
+        if let Property::Custom(name) = property {
+            self.custom_property(&that, name.0);
         }
         if again {
             let help = "expect one violation per scenario: the run ends at the first";
