@@ -44,6 +44,11 @@ fn failure(path: &str, scenario: Scenario, seeds: u64) -> Option<String> {
 }
 
 #[test]
+fn claims_about_any_system_hold() {
+    assert_holds("any-system", 2);
+}
+
+#[test]
 fn claims_about_clients_hold() {
     assert_holds("clients", 8);
 }
