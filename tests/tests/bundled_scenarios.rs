@@ -7,7 +7,8 @@ use seaworthy_tests::{expected_violation, scenario, topic};
 use std::collections::BTreeSet;
 
 /// The topics that have a test below.
-const TOPICS: [&str; 14] = [
+const TOPICS: [&str; 15] = [
+    "any-system",
     "clients",
     "clocks",
     "crashes",
