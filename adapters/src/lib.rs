@@ -1,8 +1,6 @@
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
-pub mod disk_content;
-pub mod kv_service;
 pub mod ticks;
 pub mod raft_rs;
 pub mod omni_paxos;

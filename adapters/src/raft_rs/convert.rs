@@ -1,10 +1,10 @@
 //! Converts between the types of `disk_content` and those of the library.
 
-use crate::disk_content::{Disk, Entry, HardState, Snapshot};
 use raft::eraftpb::{self, ConfChangeType, EntryType};
 use seaworthy_core::membership::{Change, ChangeError, Membership};
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId};
+use seaworthy_sim::replica::disk_content::{Disk, Entry, HardState, Snapshot};
 use std::collections::BTreeSet;
 
 pub(crate) fn to_hard_state(from: HardState) -> eraftpb::HardState {

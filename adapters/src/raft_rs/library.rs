@@ -1,12 +1,12 @@
 //! What the adapter needs of a version of raft-rs. Messages and records have the types of 0.7.
 
-use crate::disk_content::{Disk, HardState, Snapshot};
-use crate::kv_service::Consensus;
 use crate::ticks::Ticks;
 use raft::eraftpb::{Entry, Message};
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::types::{Bytes, EntryId, LogIndex};
 use seaworthy_sim::observation::FollowerView;
+use seaworthy_sim::replica::disk_content::{Disk, HardState, Snapshot};
+use seaworthy_sim::replica::kv_service::Consensus;
 use seaworthy_sim::{Activation, prelude::*};
 
 pub(super) const SHARED_CAPABILITIES: Capabilities = Capabilities {

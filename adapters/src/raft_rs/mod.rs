@@ -9,8 +9,6 @@ mod version_0_4;
 mod convert;
 mod message_facts;
 
-use crate::disk_content::{Disk, Write};
-use crate::kv_service::KvService;
 use crate::ticks::Ticks;
 use library::Library;
 use raft::eraftpb::Message;
@@ -19,6 +17,8 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::LogIndex;
 use seaworthy_sim::observation::{HardStateFact, LogFacts, SnapshotFact};
 use seaworthy_sim::prelude::*;
+use seaworthy_sim::replica::disk_content::{Disk, Write};
+use seaworthy_sim::replica::kv_service::KvService;
 use seaworthy_sim::replica::{InitialState, MessageFacts, WriteFacts};
 use std::collections::{BTreeMap, VecDeque};
 

@@ -2,10 +2,10 @@
 
 use super::library::Output;
 use super::{Library, RaftRs, bugs, convert};
-use crate::disk_content::{Entry, Snapshot, Write};
 use raft::eraftpb::MessageType;
 use seaworthy_core::types::{EntryId, LogIndex};
 use seaworthy_sim::prelude::*;
+use seaworthy_sim::replica::disk_content::{Entry, Snapshot, Write};
 use std::sync::Arc;
 
 impl<L: Library> RaftRs<L> {

@@ -5,7 +5,6 @@
 
 use super::library::{Library, Output, SHARED_CAPABILITIES, shared_config};
 use super::{bugs, convert};
-use crate::disk_content::Disk;
 use crate::ticks::Ticks;
 use raft::eraftpb::{ConfChange, ConfChangeSingle, EntryType, Message};
 use raft_0_4::eraftpb::{Entry, Snapshot};
@@ -13,6 +12,7 @@ use raft_0_4::{RaftState, RawNode, ReadOnlyOption, Storage, StorageError};
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::types::LogIndex;
 use seaworthy_sim::prelude::*;
+use seaworthy_sim::replica::disk_content::Disk;
 
 impl Library for RawNode<Disk> {
     const SYSTEM: &'static str = "raft-rs 0.4";

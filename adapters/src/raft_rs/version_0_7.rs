@@ -2,13 +2,13 @@
 
 use super::library::{Library, Output, SHARED_CAPABILITIES, shared_config};
 use super::{bugs, convert};
-use crate::disk_content::Disk;
 use crate::ticks::Ticks;
 use raft::eraftpb::{self, ConfChangeV2, Entry, EntryType, Message};
 use raft::{GetEntriesContext, RaftState, RawNode, ReadOnlyOption, Storage, StorageError};
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::types::LogIndex;
 use seaworthy_sim::prelude::*;
+use seaworthy_sim::replica::disk_content::Disk;
 use slog::{Discard, Logger, o};
 
 impl Library for RawNode<Disk> {

@@ -5,6 +5,8 @@ mod service;
 mod message_facts;
 mod message_name;
 mod storage_format;
+pub mod disk_content;
+pub mod kv_service;
 
 pub use effects::{BackgroundWork, Effects, ReplyOf};
 pub use message_facts::{MessageFacts, MessageKind};
