@@ -51,7 +51,8 @@ pub enum Shows {
 }
 
 /// When a Raft begins to use the configuration in a log entry. `membership_safety` checks the rules that go with it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Activation {
     /// When it appends the entry (thesis §4.1).
     WhenAppended,
@@ -61,10 +62,17 @@ pub enum Activation {
 }
 
 /// Something that only some systems can do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "snake_case")]
 pub enum Feature {
     /// It makes progress while a minority of the nodes stays down.
     MinorityDown,
+    /// It obeys `cluster.pre_vote`.
+    PreVote,
+    /// It obeys `cluster.check_quorum`.
+    CheckQuorum,
+    /// Its followers answer linearizable reads.
+    FollowerReads,
     /// It has members without a vote.
     Learners,
     /// It adds and removes members.
@@ -105,6 +113,9 @@ impl Capabilities {
         shows: Shows::RaftState,
         features: &[
             Feature::MinorityDown,
+            Feature::PreVote,
+            Feature::CheckQuorum,
+            Feature::FollowerReads,
             Feature::Learners,
             Feature::MembershipChanges,
             Feature::LeadershipTransfer,

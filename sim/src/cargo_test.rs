@@ -198,7 +198,7 @@ fn first_run(
     }
     let interrupt = AtomicBool::new(false);
     // The tests of a crate already run in parallel.
-    let options = Options { jobs: NonZeroUsize::MIN, verify_determinism: false, interrupt: &interrupt };
+    let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
     let mut first = Ok(None);
     sweep(batches, options, &|scenario, seed| simulator.run(scenario, seed), &mut |batch, seed, outcome| {
         first = match outcome {

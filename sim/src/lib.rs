@@ -141,6 +141,8 @@ pub mod trace;
 pub mod report;
 pub mod run;
 pub mod system;
+#[cfg(feature = "process")]
+pub mod process;
 pub mod explanation;
 pub mod sweep;
 pub mod protocol_coverage;

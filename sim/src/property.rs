@@ -81,8 +81,10 @@ pub enum Property {
     /// A leader keeps its leadership if no fault, no operator and no change of the membership has disturbed any node for
     /// a while, however busy the nodes and however slow their disks are.
     LeaderStability,
-    /// No code panics during a run.
+    /// No code panics during a run, and no process under test ends.
     NoPanic,
+    /// A process under test answers each input in time, with one valid line.
+    ProcessProtocol,
     /// In equal states, a command gives the same answer and the same next state, on every node and at any time.
     DeterministicApplication,
     /// The state of an application is restored from its snapshot, and its commands and answers from their bytes.
@@ -119,7 +121,7 @@ impl Property {
 
     /// Whether the other checkers can go on after a violation.
     pub(crate) fn can_be_switched_off(self) -> bool {
-        !matches!(self, Self::Order | Self::StateMachineSafety | Self::NoPanic)
+        !matches!(self, Self::Order | Self::StateMachineSafety | Self::NoPanic | Self::ProcessProtocol)
     }
 }
 

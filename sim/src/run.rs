@@ -24,6 +24,13 @@ type Run = dyn Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording)
 pub struct Simulator {
     system: SystemDescription,
     run: Arc<Run>,
+    determinism_check: Option<Arc<dyn DeterminismCheck>>,
+}
+
+/// For a system that can be checked more strictly than by repeating a run.
+pub(crate) trait DeterminismCheck: Send + Sync {
+    fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport;
+    fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String>;
 }
 
 impl Default for Simulator {
@@ -44,7 +51,12 @@ impl Simulator {
         system: SystemDescription,
         run: impl Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording) + Send + Sync + 'static,
     ) -> Self {
-        Self { system, run: Arc::new(run) }
+        Self { system, run: Arc::new(run), determinism_check: None }
+    }
+
+    #[cfg(feature = "process")]
+    pub(crate) fn with_determinism_check(self, check: impl DeterminismCheck + 'static) -> Self {
+        Self { determinism_check: Some(Arc::new(check)), ..self }
     }
 
     /// The system, to read and validate scenarios for it.
@@ -55,6 +67,22 @@ impl Simulator {
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
     pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
         self.run_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
+    }
+
+    /// The same run, to verify determinism. A system in another process gets one process per node this time.
+    pub fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        match &self.determinism_check {
+            Some(check) => {
+                RunReport { seed, system: self.system.name.clone(), ..check.run_again(scenario, seed) }
+            }
+            None => self.run(scenario, seed),
+        }
+    }
+
+    /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
+    /// likely cause.
+    pub fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
+        self.determinism_check.as_ref()?.first_difference(scenario, seed)
     }
 
     /// The same run with its trace, history and actions.

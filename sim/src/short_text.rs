@@ -14,6 +14,15 @@ pub(crate) fn short_debug(value: &impl Debug) -> String {
     text.0
 }
 
+/// Text from outside as a part of one line: without control characters, and cut after `length_max` characters.
+pub(crate) fn printable(text: &str, length_max: usize) -> String {
+    let mut characters =
+        text.trim_end().chars().map(|character| if character.is_control() { ' ' } else { character });
+    let mut line: String = characters.by_ref().take(length_max).collect();
+    line.extend(characters.next().map(|_| '…'));
+    line
+}
+
 /// Fails when it is full, so that the rest of a large value is not formatted.
 struct Limited(String);
 

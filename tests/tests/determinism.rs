@@ -21,7 +21,8 @@ fn outcomes(jobs: usize, verify_determinism: bool) -> Vec<(usize, u64, Outcome)>
         sources.into_iter().map(|source| Batch { source, seeds: (0..1).into() }).collect();
     batches.push(Batch { source: Source::SWARM, seeds: SEEDS.into() });
     let jobs = NonZeroUsize::new(jobs).expect("there is at least one thread");
-    let options = Options { jobs, verify_determinism, interrupt: &AtomicBool::new(false) };
+    let options =
+        Options { jobs, second_run: verify_determinism.then_some(&run), interrupt: &AtomicBool::new(false) };
     let mut outcomes = Vec::new();
     sweep(&batches, options, &run, &mut |batch, seed, outcome| {
         outcomes.push((batch, seed, outcome));

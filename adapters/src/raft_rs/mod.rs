@@ -14,7 +14,6 @@ use library::Library;
 use raft::eraftpb::Message;
 use seaworthy_core::config::Config as Settings;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::types::LogIndex;
 use seaworthy_sim::observation::{HardStateFact, LogFacts, SnapshotFact};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::disk_content::{Disk, Write};
@@ -73,12 +72,8 @@ impl<L: Library> Replica for RaftRs<L> {
 
     fn boot(boot: &Boot<'_>, now: Instant, disk: &Disk, effects: &mut Effects<Self>) -> Self {
         let mut disk = disk.clone();
-        if disk.snapshot().is_none() {
-            // The log holds only changes of the membership. A later member must know to which founders they apply.
-            let (membership, limits) = (boot.founders.clone(), boot.limits);
-            disk = Disk::founding(&InitialState { membership, limits, ..InitialState::default() });
-            let snapshot = disk.snapshot().expect("a founder has a snapshot").clone();
-            effects.write(Write::Snapshot { snapshot, compacted: LogIndex::ZERO });
+        if let Some(write) = disk.name_founders_if_blank(boot) {
+            effects.write(write);
         }
         let service = KvService::new(boot.config, disk.snapshot());
         let ticks = Ticks::new(boot.config, now);

@@ -20,6 +20,9 @@ impl Library for RawNode<Disk> {
         min_voters: 2,
         features: &[
             Feature::MinorityDown,
+            Feature::PreVote,
+            Feature::CheckQuorum,
+            Feature::FollowerReads,
             Feature::Learners,
             Feature::MembershipChanges,
             Feature::LeadershipTransfer,

@@ -16,6 +16,9 @@ impl Library for RawNode<Disk> {
     const CAPABILITIES: Capabilities = Capabilities {
         features: &[
             Feature::MinorityDown,
+            Feature::PreVote,
+            Feature::CheckQuorum,
+            Feature::FollowerReads,
             Feature::Learners,
             Feature::MembershipChanges,
             Feature::LeadershipTransfer,

@@ -1,6 +1,8 @@
 //! The commands and options of the command line, and their help.
 
+use super::argument_values::{node, positive, seed, seeds};
 use super::check_arguments::CheckArguments;
+use super::process::{ProcessArguments, SystemArguments};
 use crate::artifact::DEFAULT_OUT;
 use crate::shrink::CANDIDATES;
 use crate::sweep::Shard;
@@ -26,6 +28,7 @@ Examples:
   seaworthy sweep                           test everything, for about a minute
   seaworthy run elections/first-election    run one bundled scenario
   seaworthy new my.json                     start a scenario of your own
+  seaworthy --system 'node raft.js' sweep   test your own Raft
 
 Exit codes:
     0  all results as expected
@@ -80,6 +83,7 @@ Examples:
   seaworthy sweep
   seaworthy sweep my.json --seeds 10000 --jobs 8
   seaworthy sweep scenarios/regressions     all scenarios in a folder
+  seaworthy sweep crash-test                one row per class of faults
   seaworthy sweep --shard 2/4               the second of four machines
   seaworthy sweep --no-swarm --format json";
 
@@ -157,6 +161,8 @@ Examples:
     max_term_width = 80
 )]
 pub(super) struct Arguments {
+    #[command(flatten)]
+    pub(super) system: SystemArguments,
     #[command(subcommand)]
     pub(super) command: Command,
 }
@@ -177,6 +183,8 @@ pub(super) enum Command {
     Keep(KeepArguments),
     /// Check whether recorded histories of any system are linearizable
     Check(CheckArguments),
+    /// Check or debug a Raft in another language, for --system
+    Process(ProcessArguments),
     /// Print the JSON Schema of scenario files, for editors
     Schema,
     /// Create a scenario file, or a crate to test your own protocol
@@ -398,97 +406,4 @@ pub(super) enum Format {
 pub(super) enum BugsFormat {
     Human,
     Json,
-}
-
-/// A seed: decimal, or hexadecimal after `0x`.
-fn seed(text: &str) -> Result<u64, String> {
-    let number = match text.strip_prefix("0x") {
-        Some(digits) => u64::from_str_radix(digits, 16),
-        None => text.parse(),
-    };
-    number.map_err(|_| format!("a seed is a whole number from 0 to {}", u64::MAX))
-}
-
-/// A number that must not be zero.
-pub(super) fn positive<N: std::str::FromStr>(text: &str) -> Result<N, String> {
-    text.parse().map_err(|_| "this must be a whole number, at least 1".to_owned())
-}
-
-/// A range of seeds: `A..B` without B, `A..=B` with B, or `N` for the first N seeds.
-fn seeds(text: &str) -> Result<Range<u64>, String> {
-    const RIGHT: &str =
-        "a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N";
-    let wrong = |_| RIGHT.to_owned();
-    let (start, end) = match text.split_once("..") {
-        Some((start, end)) => match end.strip_prefix('=') {
-            Some(last) => (seed(start).map_err(wrong)?, after(seed(last).map_err(wrong)?)?),
-            None => (seed(start).map_err(wrong)?, seed(end).map_err(wrong)?),
-        },
-        None => (0, seed(text).map_err(wrong)?),
-    };
-    if start <= end {
-        Ok(start..end)
-    } else {
-        Err(format!("{start} is greater than {end}; did you mean {end}..{start}?"))
-    }
-}
-
-fn after(last: u64) -> Result<u64, String> {
-    last.checked_add(1).ok_or_else(|| "the last seed of a range is at most 18446744073709551614".to_owned())
-}
-
-/// A node: `1` or `n1`.
-fn node(text: &str) -> Result<NodeId, String> {
-    let number = text.strip_prefix('n').unwrap_or(text).parse().ok().and_then(NodeId::try_new);
-    number.ok_or_else(|| "a node is a number from 1 on, such as 1 or n1".to_owned())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use clap::CommandFactory;
-
-    #[test]
-    fn clap_accepts_the_definitions() {
-        Arguments::command().debug_assert();
-    }
-
-    #[test]
-    fn a_wrong_range_of_seeds_is_answered_with_the_right_form() {
-        let cases =
-            ["0..20", "5..5", "3..=7", "7", "0x10..0x20", "5..2", "abc", "1..", "..2", "-1..3", "1.5", ""];
-        let last = format!("0..={}", u64::MAX);
-        let lines: Vec<String> = cases
-            .into_iter()
-            .chain([last.as_str()])
-            .map(|text| match seeds(text) {
-                Ok(range) => format!("{text:?} is {range:?}"),
-                Err(error) => format!("{text:?}: {error}"),
-            })
-            .collect();
-        insta::assert_snapshot!(lines.join("\n"), @r#"
-            "0..20" is 0..20
-            "5..5" is 5..5
-            "3..=7" is 3..8
-            "7" is 0..7
-            "0x10..0x20" is 16..32
-            "5..2": 5 is greater than 2; did you mean 2..5?
-            "abc": a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N
-            "1..": a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N
-            "..2": a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N
-            "-1..3": a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N
-            "1.5": a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N
-            "": a range of seeds is written A..B, such as 0..100 for the seeds 0 to 99, or N for the first N
-            "0..=18446744073709551615": the last seed of a range is at most 18446744073709551614
-        "#);
-    }
-
-    #[test]
-    fn a_node_is_written_as_in_the_trace_or_as_a_number() {
-        assert_eq!(node("n3"), Ok(NodeId::new(3)));
-        assert_eq!(node("3"), Ok(NodeId::new(3)));
-        for wrong in ["0", "n", "leader", "-1", "nn1"] {
-            assert!(node(wrong).is_err(), "{wrong}");
-        }
-    }
 }

@@ -57,8 +57,7 @@ fn search(
 ) -> Result<Exit, Error> {
     let batches = [Batch::new(Source::SWARM.for_system(simulator.system()), &arguments.seeds, None)];
     let with_bug = |scenario: &Scenario| Scenario { injected: vec![name.to_owned()], ..scenario.clone() };
-    let options =
-        Options { jobs: threads(arguments.jobs), verify_determinism: false, interrupt: interrupt::watch() };
+    let options = Options { jobs: threads(arguments.jobs), second_run: None, interrupt: interrupt::watch() };
     let mut found = None;
     sweep(
         &batches,

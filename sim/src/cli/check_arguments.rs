@@ -1,6 +1,6 @@
 //! The options of `seaworthy check`, and their help.
 
-use super::arguments::positive;
+use super::argument_values::positive;
 use clap::{Args, ValueEnum};
 use seaworthy_history::formats::Format;
 use seaworthy_history::report::StandardModel;

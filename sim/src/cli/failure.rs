@@ -147,17 +147,29 @@ fn not_deterministic(
     output.line(format_args!("{BAD}NOT DETERMINISTIC{BAD:#}: {}", difference(first, second)))?;
     output.line(format_args!("{FAINT}{}{FAINT:#}", run_identity(first)))?;
     let seed = first.seed;
+    match simulator.first_difference(&source.scenario(seed), seed) {
+        Some(difference) => output.line(difference)?,
+        None => difference_of_traces(simulator, output, source, seed)?,
+    }
+    output.line(format_args!("Repeat:  {}", verify_command(source.argument(), seed)))
+}
+
+fn difference_of_traces(
+    simulator: &Simulator,
+    output: &mut Output,
+    source: &Source,
+    seed: u64,
+) -> io::Result<()> {
     let traces = catch_panic(|| {
         let scenario = source.scenario(seed);
         let [one, other] = [(); 2].map(|()| simulator.run_recorded(&scenario, seed).1.trace);
         compare_traces(&one, &other)
     });
     match traces {
-        Ok(Some(difference)) => human_output::difference(output, &difference)?,
+        Ok(Some(difference)) => human_output::difference(output, &difference),
         Ok(None) => {
-            output.line("the traces of two recorded runs are equal: the difference is not in the trace")?
+            output.line("the traces of two recorded runs are equal: the difference is not in the trace")
         }
-        Err(panic) => output.line(format_args!("a recorded run panicked: {panic}"))?,
+        Err(panic) => output.line(format_args!("a recorded run panicked: {panic}")),
     }
-    output.line(format_args!("Repeat:  {}", verify_command(source.argument(), seed)))
 }

@@ -6,6 +6,7 @@
 )]
 
 mod arguments;
+mod argument_values;
 mod bugs;
 mod parallel_bug_searches;
 mod bugs_shrink;
@@ -26,6 +27,7 @@ mod json_output;
 mod junit_output;
 mod keep;
 mod output;
+mod process;
 mod progress;
 mod check_input_files;
 mod replay;
@@ -35,11 +37,13 @@ mod bugs_detection_study;
 mod sweep;
 
 use crate::artifact::{ArtifactError, shell_quoted};
+use crate::process::{ProcessSystem, StartError};
 use crate::program::{program, set_program};
 use crate::run::Simulator;
 use crate::sweep::{Source, SourceError};
 use crate::system::{Simulated, System};
 use arguments::{Arguments, Command};
+use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory, FromArgMatches};
 use exit_code::Exit;
 use output::Output;
@@ -60,6 +64,12 @@ enum Error {
     /// An artifact cannot be read.
     #[error(transparent)]
     Artifact(#[from] ArtifactError),
+    /// The process of `--system` does not speak the protocol.
+    #[error(transparent)]
+    Process(#[from] StartError),
+    /// That process is not deterministic, so that no failure could be repeated.
+    #[error("the system is not deterministic: {0}")]
+    NotDeterministic(String),
     /// The results could not be written.
     #[error("cannot write the output: {0}")]
     Io(#[from] io::Error),
@@ -89,11 +99,23 @@ impl Simulator {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let is_own = !self.system().is_built_in() || !self.system().properties.is_empty();
         let path = std::env::args_os().next().filter(|_| is_own);
-        set_program(path.map_or_else(|| "seaworthy".into(), |path| shell_quoted(&path.to_string_lossy())));
-        let matches = with_program_name(Arguments::command()).try_get_matches();
+        let name = path.map_or_else(|| "seaworthy".into(), |path| shell_quoted(&path.to_string_lossy()));
+        let matches = with_program_name(Arguments::command(), &name).try_get_matches();
         let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
-            Ok(arguments) => dispatch(self, arguments.command).unwrap_or_else(|error| report_error(&error)),
-            Err(error) => {
+            Ok(arguments) => {
+                set_program(name + &arguments.system.as_options());
+                dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
+            }
+            Err(mut error) => {
+                if error
+                    .get(ContextKind::InvalidArg)
+                    .is_some_and(|option| option.to_string().starts_with("--system"))
+                {
+                    let tip =
+                        format!("this option goes before the command: {name} --system 'node raft.js' sweep");
+                    error.remove(ContextKind::SuggestedArg);
+                    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+                }
                 // If the reader has closed the pipe, the help cannot be printed; that is no failure.
                 let _ = error.print();
                 if error.use_stderr() { Exit::BadInput } else { Exit::Ok }
@@ -104,14 +126,19 @@ impl Simulator {
 }
 
 /// Puts the name of this program into the examples of the help.
-fn with_program_name(mut command: clap::Command) -> clap::Command {
+fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
     if let Some(help) = command.get_after_help().map(ToString::to_string) {
-        command = command.after_help(help.replace("seaworthy ", &format!("{} ", program())));
+        command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
     }
-    command.mut_subcommands(with_program_name)
+    command.mut_subcommands(|command| with_program_name(command, name))
 }
 
-fn dispatch(simulator: &Simulator, command: Command) -> Result<Exit, Error> {
+fn dispatch(built_in: &Simulator, Arguments { system, command }: Arguments) -> Result<Exit, Error> {
+    let process = if let Command::Process(_) = command { None } else { system.start()? };
+    if let (Some(process), Command::Sweep(_) | Command::Bugs(_)) = (&process, &command) {
+        process.check_determinism().map_err(Error::NotDeterministic)?;
+    }
+    let simulator = &process.as_ref().map_or_else(|| built_in.clone(), ProcessSystem::simulator);
     let mut output = Output::stdout();
     match command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
@@ -122,6 +149,7 @@ fn dispatch(simulator: &Simulator, command: Command) -> Result<Exit, Error> {
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         Command::Check(arguments) => check::check(&arguments, &mut output),
+        Command::Process(arguments) => process::process(&system, &arguments, &mut output),
         Command::Schema => file_generators::schema(&mut output),
         Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
@@ -159,7 +187,8 @@ fn report_error(error: &Error) -> Exit {
         error => anstream::eprintln!("{}error:{:#} {error}", output::BAD, output::BAD),
     }
     match error {
-        Error::Input(_) | Error::Source(_) | Error::Artifact(_) => Exit::BadInput,
+        Error::Input(_) | Error::Source(_) | Error::Artifact(_) | Error::Process(_) => Exit::BadInput,
+        Error::NotDeterministic(_) => Exit::NotDeterministic,
         Error::Io(_) => Exit::Internal,
     }
 }

@@ -71,9 +71,13 @@ fn run_one(
 ) -> Result<(), Error> {
     let (seed, format) = (seeds.at(0), arguments.outcome.format);
     let started = Instant::now();
-    let outcome = run_seed(source, seed, arguments.outcome.verify_determinism, &|scenario, seed| {
-        simulator.run(scenario, seed)
-    });
+    let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
+    let outcome = run_seed(
+        source,
+        seed,
+        arguments.outcome.verify_determinism.then_some(&run_again),
+        &|scenario, seed| simulator.run(scenario, seed),
+    );
     let wall = started.elapsed();
     let record = arguments.trace.trace || arguments.trace.html.is_some();
     let processed = process_outcome(

@@ -42,9 +42,10 @@ pub(super) fn sweep(
         return Ok(Exit::NothingRan);
     }
     let interrupt = interrupt::watch();
+    let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
     let options = Options {
         jobs: threads(arguments.jobs),
-        verify_determinism: arguments.outcome.verify_determinism,
+        second_run: arguments.outcome.verify_determinism.then_some(&run_again),
         interrupt,
     };
     let mut summary = Summary::new(&batches);

@@ -2,6 +2,7 @@
 
 use super::Replica;
 use crate::observation::View;
+use crate::property::Violation;
 use seaworthy_core::Application;
 use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
@@ -25,6 +26,10 @@ pub struct Effects<R: Replica> {
     pub background_work: Vec<BackgroundWork>,
     /// States in the middle of the step, each with the numbers of writes, applied entries and replies before it.
     pub(crate) shown: Vec<([usize; 3], View)>,
+    /// Lines for the trace.
+    pub(crate) logged: Vec<String>,
+    /// A mistake that the replica has found in the system behind it. It ends the run before any effect.
+    pub(crate) violation: Option<Violation>,
     /// The last write of the node before this step.
     pub(crate) written: WriteSeq,
 }
@@ -74,6 +79,11 @@ impl<R: Replica> Effects<R> {
         self.shown.push((self.counts(), view));
     }
 
+    /// Adds a line to the trace, for debugging. It is not a part of the fingerprint.
+    pub fn log(&mut self, line: impl Into<String>) {
+        self.logged.push(line.into());
+    }
+
     pub(crate) fn counts(&self) -> [usize; 3] {
         [self.writes.len(), self.applied.len(), self.replies.len()]
     }
@@ -88,6 +98,8 @@ impl<R: Replica> Default for Effects<R> {
             applied: Vec::new(),
             background_work: Vec::new(),
             shown: Vec::new(),
+            logged: Vec::new(),
+            violation: None,
             written: WriteSeq::ZERO,
         }
     }

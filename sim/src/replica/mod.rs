@@ -24,6 +24,7 @@ use seaworthy_core::journal::{Identity, JournalConfig};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::state_machine::Limits;
 use seaworthy_core::types::{Instant, LogIndex, NodeId, Term};
+use std::any::Any;
 use std::fmt::Debug;
 use std::ops::AddAssign;
 
@@ -152,6 +153,9 @@ pub struct Boot<'a> {
     pub injected: &'a [String],
     /// Those among them that are bugs of `seaworthy-core`.
     pub bugs: InjectedBugs,
+    /// The connection to the process, for a system in another one.
+    #[cfg_attr(not(feature = "process"), expect(dead_code))]
+    pub(crate) context: &'a dyn Any,
 }
 
 impl Boot<'_> {

@@ -71,7 +71,10 @@ impl SystemDescription {
     pub(crate) fn check_bug(&self, name: &str) -> Result<(), String> {
         match self.own_bugs {
             Some(own) if own.contains(&name) => Ok(()),
-            Some([]) => Err(format!("{} has none: `Replica::BUGS` declares them", self.name)),
+            Some([]) => Err(format!(
+                "{} has none: `Replica::BUGS` declares them, or `bugs` in the `hello` of a process",
+                self.name
+            )),
             Some(own) => Err(format!("{} has: {}", self.name, own.join(", "))),
             None if bug_catalogue::find(name).is_some() => Ok(()),
             None => Err(match bug_catalogue::nearest(name) {
@@ -88,7 +91,9 @@ impl SystemDescription {
             Some(HoldsFor::AnyRaft) => self.capabilities.shows_raft_state(),
             Some(HoldsFor::Seaworthy) | None => self.is_built_in(),
         };
-        applies && self.validate(scenario).is_ok()
+        applies
+            && scenario.needs_features.iter().all(|feature| self.capabilities.has(*feature))
+            && self.validate(scenario).is_ok()
     }
 
     /// Changes a random scenario for the built-in system into one for this system; `None` if that is not possible.

@@ -8,7 +8,7 @@ use crate::scenario::scalar::Target;
 use crate::time::Span;
 
 /// The time without a change after which a cluster that stands still is noticed, in longest election timeouts.
-const NOTICED_AFTER: u64 = 20;
+pub(super) const NOTICED_AFTER: u64 = 20;
 
 impl Generator {
     /// Replaces the faults of some scenarios by one lasting fault, if the run is long enough to judge the cluster under
@@ -49,7 +49,7 @@ impl Generator {
 
     /// A majority whose members reach each other. Each other voter has lost its links to a random part of the cluster,
     /// some of them in one direction only.
-    fn partial_partition(&mut self, voters: &[u64]) -> Vec<Action> {
+    pub(super) fn partial_partition(&mut self, voters: &[u64]) -> Vec<Action> {
         let mut others = voters.to_vec();
         let majority: Vec<u64> = (0..voters.len() / 2 + 1)
             .map(|_| others.swap_remove(self.below(others.len() as u64) as usize))
@@ -71,7 +71,7 @@ impl Generator {
     }
 
     /// A minority whose disks hang: writes do not become durable any more.
-    fn hanging_disks(&mut self, cluster: &Cluster, voters: &[u64]) -> Vec<Action> {
+    pub(super) fn hanging_disks(&mut self, cluster: &Cluster, voters: &[u64]) -> Vec<Action> {
         let mut healthy = voters.to_vec();
         let count = self.between(1, (voters.len() as u64 - 1) / 2);
         let sync = Distribution::Constant(Span(1_000 * cluster.election_timeout_max.0));

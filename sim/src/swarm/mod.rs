@@ -20,13 +20,14 @@ mod rare_conditions;
 mod lasting_faults;
 mod description;
 pub mod random_message_order;
+pub mod fault_classes;
 
 #[cfg(test)]
 mod tests;
 
 use crate::randomness::{Randomness, Stream};
 use crate::scenario::Scenario;
-use crate::scenario::model::{Cpus, Liveness};
+use crate::scenario::model::{Cluster, Cpus, Liveness, Workload};
 use crate::scenario::scalar::Ppm;
 use crate::time::Span;
 pub use description::describe;
@@ -39,7 +40,6 @@ const STEPS: u64 = 60_000;
 pub fn generate(seed: u64) -> Scenario {
     let mut generator = Generator::seeded(seed);
     let cluster = generator.cluster();
-    let timeout = cluster.election_timeout_min;
     let duration = generator.duration(&cluster);
     // With so few entries in flight, a follower with a slower link or disk than the others would never catch up.
     let narrow = cluster.max_batch_entries * cluster.max_inflight_messages < 8;
@@ -48,19 +48,13 @@ pub fn generate(seed: u64) -> Scenario {
     let clocks = generator.clocks(&cluster);
     let workload = generator.workload(&cluster, duration);
     let nemesis = generator.nemeses(&cluster);
-    // A long limit costs nothing: a run ends when the cluster has converged. A node that was down for the whole run
-    // needs about as long to catch up; elections and operations may need several attempts.
-    let within = Span(
-        4 * duration.0
-            + 40 * cluster.election_timeout_max.0
-            + 4 * workload.operation_timeout.0
-            + 40 * timeout.0,
-    );
+    let within = liveness_limit(&cluster, duration, &workload);
     let mut scenario = Scenario {
         schema: None,
         name: format!("swarm-{seed}"),
         claim: String::new(),
         holds_for: None,
+        needs_features: Vec::new(),
         seeds: Vec::new(),
         duration,
         cluster,
@@ -86,6 +80,13 @@ pub fn generate(seed: u64) -> Scenario {
     scenario.cpu = generator.cpus(&scenario.cluster);
     scenario.claim = format!("All properties hold with {}.", describe(&scenario));
     scenario
+}
+
+/// A long limit costs nothing: a run ends when the cluster has converged. A node that was down for the whole run needs
+/// about as long to catch up; elections and operations may need several attempts.
+fn liveness_limit(cluster: &Cluster, duration: Span, workload: &Workload) -> Span {
+    let timeouts = cluster.election_timeout_min.0 + cluster.election_timeout_max.0;
+    Span(4 * duration.0 + 40 * timeouts + 4 * workload.operation_timeout.0)
 }
 
 struct Generator {

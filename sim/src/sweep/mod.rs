@@ -49,12 +49,12 @@ impl Batch {
 }
 
 /// How a sweep is made. No option changes an outcome.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub struct Options<'a> {
     /// Number of threads that run scenarios.
     pub jobs: NonZeroUsize,
-    /// Whether each seed is run twice and the two runs are compared.
-    pub verify_determinism: bool,
+    /// To verify determinism: runs each seed a second time. The two runs must be equal.
+    pub second_run: Option<Runner<'a>>,
     /// Once this is true, no further run is started. Those that have started are finished and consumed.
     pub interrupt: &'a AtomicBool,
 }
@@ -91,7 +91,7 @@ pub fn sweep(
 ) {
     let attempt = |index| {
         let (batch, seed) = locate(batches, index);
-        run_seed(&batches[batch].source, seed, options.verify_determinism, runner)
+        run_seed(&batches[batch].source, seed, options.second_run, runner)
     };
     run_parallel_ordered(runs(batches), options.jobs, options.interrupt, &attempt, &mut |index, outcome| {
         let (batch, seed) = locate(batches, index);
@@ -99,12 +99,12 @@ pub fn sweep(
     });
 }
 
-/// Runs one seed once, or twice if `verify_determinism` is true.
-pub fn run_seed(source: &Source, seed: u64, verify_determinism: bool, runner: Runner<'_>) -> Outcome {
+/// Runs one seed with `runner`, and compares the report with that of `second_run`.
+pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runner: Runner<'_>) -> Outcome {
     let result = catch_panic(|| {
         let scenario = source.scenario(seed);
         let first = runner(&scenario, seed);
-        let second = verify_determinism.then(|| runner(&scenario, seed));
+        let second = second_run.map(|runner| runner(&scenario, seed));
         (first, second)
     });
     match result {

@@ -5,6 +5,7 @@ use crate::program::program;
 use crate::scenario::model::Expectation;
 use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled, parse};
 use crate::swarm;
+use crate::swarm::fault_classes::{FAULT_CLASSES, FaultClass};
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
@@ -13,6 +14,9 @@ pub const SWARM: &str = "swarm";
 
 /// The argument that selects small random scenarios, in which messages arrive in any order.
 pub const MESSAGE_ORDERS: &str = "message-orders";
+
+/// The argument that selects all [classes of faults](FAULT_CLASSES) which a system is meant to survive.
+const CRASH_TEST: &str = "crash-test";
 
 /// After the name of a scenario with injected bugs, this selects the same scenario without them.
 const WITHOUT_BUGS: &str = "#without-bugs";
@@ -64,6 +68,16 @@ pub enum SourceError {
         /// What would be right.
         right: String,
     },
+    /// The system is not meant to survive this class of faults.
+    #[error(
+        "{system} does not support the faults of {argument}; `sweep {CRASH_TEST}` runs those that it does"
+    )]
+    Unsupported {
+        /// The argument.
+        argument: &'static str,
+        /// The name of the system.
+        system: String,
+    },
     /// The scenario has no injected bugs that could be left out.
     #[error("{argument:?} has no injected bugs: name it without {WITHOUT_BUGS}")]
     NoBugs {
@@ -107,6 +121,14 @@ impl Source {
         {
             return Ok(random.for_system(system));
         }
+        if let Some(&FaultClass { argument, generate, applies_to }) =
+            FAULT_CLASSES.iter().find(|class| class.argument == argument)
+        {
+            if !applies_to(&system.capabilities) {
+                return Err(SourceError::Unsupported { argument, system: system.name.clone() });
+            }
+            return Ok(Self::Generated { argument, generate, system: None }.for_system(system));
+        }
         let path = Path::new(argument);
         if path.exists() && !path.is_dir() {
             let (scenario, diagnostics) = system.load(path)?;
@@ -135,7 +157,10 @@ impl Source {
                 if let Some(right) = folder(argument) {
                     return Err(SourceError::Folder { argument: argument.to_owned(), right });
                 }
-                let near = nearest(wanted, names().map(|(name, _)| name));
+                let near = nearest(
+                    wanted,
+                    names().map(|(name, _)| name).chain(FAULT_CLASSES.map(|class| class.argument)),
+                );
                 Err(SourceError::Unknown { argument: argument.to_owned(), near })
             }
             several => {
@@ -226,7 +251,7 @@ impl Source {
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
             Self::Generated { generate, system: None, .. } => Cow::Owned(generate(seed)),
             Self::Generated { argument, generate, system: Some(system) } => Cow::Owned(Scenario {
-                name: format!("{argument}-{seed}"),
+                name: format!("{}-{seed}", stem(argument)),
                 ..generate_for(system, *generate, seed)
             }),
         }
@@ -267,7 +292,10 @@ pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, Source
 /// If it names no scenario, or one that is not valid.
 pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     let path = Path::new(argument);
-    let names: Vec<String> = if path.join(RESULT).is_file() {
+    let names: Vec<String> = if argument == CRASH_TEST {
+        let classes = FAULT_CLASSES.iter().filter(|class| (class.applies_to)(&system.capabilities));
+        classes.map(|class| class.argument.to_owned()).collect()
+    } else if path.join(RESULT).is_file() {
         Vec::new()
     } else if path.is_dir() {
         scenario_files(path).iter().map(|file| file.to_string_lossy().into_owned()).collect()
@@ -331,6 +359,9 @@ fn folder(argument: &str) -> Option<String> {
                 format!("name a file in it, such as {}", shell_quoted(&path.join(first).to_string_lossy()))
             },
         ));
+    }
+    if argument == CRASH_TEST {
+        return Some(format!("name a class of faults, such as {}", FAULT_CLASSES[0].argument));
     }
     let first = bundled().iter().find(|entry| entry.topic() == topic(argument))?;
     Some(format!("name a scenario in it, such as {}", bare(first.path)))

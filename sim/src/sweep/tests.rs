@@ -43,7 +43,7 @@ fn runner(scenario: &Scenario, seed: u64) -> RunReport {
 
 fn options(jobs: usize) -> Options<'static> {
     static NEVER: AtomicBool = AtomicBool::new(false);
-    Options { jobs: NonZeroUsize::new(jobs).unwrap(), verify_determinism: false, interrupt: &NEVER }
+    Options { jobs: NonZeroUsize::new(jobs).unwrap(), second_run: None, interrupt: &NEVER }
 }
 
 fn summary(jobs: usize, failures_max: usize) -> Summary {
@@ -154,7 +154,7 @@ fn a_run_that_is_not_deterministic_is_found_by_running_it_twice() {
     };
     let batches = [batch("nondeterministic", 0..5)];
     let mut summary = Summary::new(&batches);
-    let options = Options { verify_determinism: true, ..options(2) };
+    let options = Options { second_run: Some(&nondeterministic), ..options(2) };
     sweep(&batches, options, &nondeterministic, &mut |position, seed, outcome| {
         let failure = summary.count(position, seed, &outcome);
         summary.failures.extend(failure);

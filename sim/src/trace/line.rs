@@ -17,15 +17,20 @@ pub struct TraceLine {
     pub node: Option<NodeId>,
     /// The event in the notation of [`trace`](super), as in `n1@3 ⇨ leader`.
     pub text: String,
-    /// The same as data. `None` for events of clients, which are in the history, and for lines that were read from a
-    /// file.
+    /// The same as data. `None` for events of clients, which are in the history, for logged lines, and for lines
+    /// that were read from a file.
     pub record: Option<Record>,
 }
 
 impl TraceLine {
     /// Whether a node changed its role.
     pub fn is_role_change(&self) -> bool {
-        self.node.is_some() && self.text.contains('⇨')
+        self.node.is_some() && self.text.contains('⇨') && !self.is_logged()
+    }
+
+    /// Whether a node has logged it.
+    pub fn is_logged(&self) -> bool {
+        self.node.is_some() && self.text.split(' ').nth(1) == Some("logs:")
     }
 }
 

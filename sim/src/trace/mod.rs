@@ -15,11 +15,16 @@ pub use trace_event::{InstructionName, Record};
 
 use crate::history::{Completion, HistoryEvent, RecordedEvent};
 use crate::replica::MessageKind;
-use crate::short_text::short_debug;
+use crate::short_text::{printable, short_debug};
 use crate::time::Time;
 use fingerprint_hasher::FingerprintHasher;
 use seaworthy_core::encoding::Encoding;
+use seaworthy_core::types::NodeId;
 use std::fmt::Debug;
+
+/// The most lines that the nodes of a run can log, and the most characters in each.
+const LOGGED_LINES_MAX: usize = 500_000;
+const LOGGED_LENGTH_MAX: usize = 500;
 
 /// The trace of a run. Unless it is recorded, only its fingerprint is computed.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +33,7 @@ pub struct Trace {
     /// A buffer for encoded commands and answers.
     bytes: Vec<u8>,
     lines: Option<Vec<TraceLine>>,
+    logged_lines: usize,
 }
 
 impl Trace {
@@ -76,6 +82,17 @@ impl Trace {
         words.into_iter().for_each(|word| self.fingerprint.word(word));
         if let Some(event) = recorded {
             self.line(TraceLine { at, step, node: None, text: client_text(event), record: None });
+        }
+    }
+
+    /// Adds a line that a node has logged.
+    pub(crate) fn note_logged(&mut self, at: Time, step: u64, node: NodeId, text: &str) {
+        if self.lines.is_some() && !text.trim().is_empty() && self.logged_lines < LOGGED_LINES_MAX {
+            self.logged_lines += 1;
+            let text =
+                if self.logged_lines < LOGGED_LINES_MAX { text } else { "(further lines are left out)" };
+            let text = format!("{node} logs: {}", printable(text, LOGGED_LENGTH_MAX));
+            self.line(TraceLine { at, step, node: Some(node), text, record: None });
         }
     }
 

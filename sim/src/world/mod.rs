@@ -26,6 +26,7 @@ mod tests;
 #[cfg(test)]
 mod toy_replica;
 
+use crate::capabilities::Capabilities;
 use crate::check::Visibility;
 use crate::custom_property::CustomCheckers;
 use crate::event::Event;
@@ -53,6 +54,7 @@ use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 use setup::{base_sync, host};
+use std::any::Any;
 use std::collections::BTreeMap;
 
 /// Options of a run.
@@ -85,6 +87,15 @@ impl From<Violation> for Stop {
     }
 }
 
+/// What a system declares. A process does so at run time, all other systems in the constants of [`Replica`].
+#[derive(Clone, Copy)]
+pub(crate) struct Declaration<'a> {
+    pub(crate) capabilities: Capabilities,
+    pub(crate) own_bugs: &'a [&'a str],
+    /// Each node gets this when it starts.
+    pub(crate) context: &'a dyn Any,
+}
+
 /// The largest number of future events, so that a run in which messages keep causing more messages ends before it uses
 /// up the memory. Ordinary runs have at most some thousand.
 const MAX_PENDING: usize = 200_000;
@@ -92,6 +103,7 @@ const MAX_PENDING: usize = 200_000;
 /// A simulated cluster of replicas `R` with its hosts, network, clients and faults.
 pub struct World<'a, R: Replica> {
     scenario: &'a Scenario,
+    declaration: Declaration<'a>,
     bugs: InjectedBugs,
     random: &'a mut Randomness,
     options: Options,
@@ -167,6 +179,17 @@ impl<'a, R: Replica> World<'a, R> {
         random: &'a mut Randomness,
         options: Options,
     ) -> Self {
+        let declaration = Declaration { capabilities: R::CAPABILITIES, own_bugs: R::BUGS, context: &() };
+        Self::with_declaration(declaration, specification, scenario, random, options)
+    }
+
+    pub(crate) fn with_declaration(
+        declaration: Declaration<'a>,
+        specification: &Specification<R::Application>,
+        scenario: &'a Scenario,
+        random: &'a mut Randomness,
+        options: Options,
+    ) -> Self {
         let cluster = &scenario.cluster;
         let nodes: Vec<NodeId> = (1..=cluster.servers()).map(NodeId::new).collect();
         let learns = |node: &NodeId| cluster.learners.contains(&node.get());
@@ -174,12 +197,14 @@ impl<'a, R: Replica> World<'a, R> {
         let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
         let membership = Membership { learners, ..Membership::new(voters) };
         let injected = scenario.injected.iter().map(String::as_str);
-        let bugs = crate::bug_catalogue::bugs(injected.filter(|name| !R::BUGS.contains(name)));
-        let unchecked = Unchecked([R::CAPABILITIES.unchecked, &specification.unchecked].concat());
+        let bugs = crate::bug_catalogue::bugs(injected.filter(|name| !declaration.own_bugs.contains(name)));
+        let unchecked = Unchecked([declaration.capabilities.unchecked, &specification.unchecked].concat());
         let custom = specification.properties.iter().filter(|custom| !unchecked.contains(custom.property));
-        let checkers = || setup::checkers(scenario, &R::CAPABILITIES, &nodes, &membership, &unchecked);
+        let checkers =
+            || setup::checkers(scenario, &declaration.capabilities, &nodes, &membership, &unchecked);
         let mut world = Self {
             scenario,
+            declaration,
             bugs,
             random,
             options,
@@ -215,7 +240,7 @@ impl<'a, R: Replica> World<'a, R> {
             client_effects: Vec::new(),
             actions: Vec::new(),
         };
-        if R::CAPABILITIES.assumes_ordered_links {
+        if declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
         }
         world.schedule_scenario();

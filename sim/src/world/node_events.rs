@@ -349,13 +349,14 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
-        let config = config(self.scenario, &R::CAPABILITIES, host.id, seed);
+        let config = config(self.scenario, &self.declaration.capabilities, host.id, seed);
         let boot = Boot {
             config: &config,
             founders: &self.founders,
             limits: session_limits(self.scenario),
             injected: &self.scenario.injected,
             bugs: self.bugs,
+            context: self.declaration.context,
         };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);

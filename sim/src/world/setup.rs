@@ -12,7 +12,7 @@ use crate::node_clock::Clock;
 use crate::observation::{HardStateFact, View};
 use crate::property::{Property, Unchecked};
 use crate::replica::{InitialState, Replica};
-use crate::scenario::model::{Cluster, Predicate, Scenario};
+use crate::scenario::model::{Cluster, Scenario};
 use crate::scenario::scalar::Ppm;
 use crate::specification::Specification;
 use crate::time::{Span, Time};
@@ -52,9 +52,7 @@ pub(super) fn checkers(
     let patience = environment_report::patience(scenario);
     let checkers = checkers.with_session_checks(session_limits(scenario));
     let mut checkers = checkers.with_leader_stability_checks(patience.election);
-    let expects_violation =
-        scenario.expect.iter().any(|expected| expected.that == Predicate::Violated(Property::Availability));
-    if scenario.cluster.check_quorum || expects_violation {
+    if scenario.cluster.check_quorum || scenario.expects_violation_of(Property::Availability) {
         checkers = checkers.with_availability_checks(patience);
     }
     checkers.for_system(system, unchecked.clone())

@@ -11,6 +11,9 @@ use seaworthy_core::types::{Instant, LogIndex};
 impl<R: Replica> World<'_, R> {
     /// Reports the effects of a step, the states that the node has shown between them, and its state after them.
     pub(super) fn observe_step(&mut self, node: usize) -> Result<(), Stop> {
+        if !self.effects.logged.is_empty() || self.effects.violation.is_some() {
+            self.observe_diagnostics(node)?;
+        }
         self.begin_background_work(node)?;
         let mut start = [0; 3];
         while !self.effects.shown.is_empty() {
@@ -23,6 +26,19 @@ impl<R: Replica> World<'_, R> {
         self.observe_state(node, None)?;
         self.effects.applied.clear();
         Ok(())
+    }
+
+    #[cold]
+    fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
+        for line in self.effects.logged.drain(..) {
+            self.observers.trace.note_logged(
+                self.observers.now,
+                self.observers.steps,
+                self.hosts[node].id,
+                &line,
+            );
+        }
+        self.effects.violation.take().map_or(Ok(()), |violation| Err(violation.into()))
     }
 
     /// Reports a range of the writes, one of the applied entries, and one of the replies.

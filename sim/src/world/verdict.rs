@@ -9,7 +9,6 @@ use crate::property::{Property, Violation};
 use crate::replica::Replica;
 use crate::report::{Cutoff, FoundViolation, RunReport, Verdict};
 use crate::scenario::evaluate_expectations::{RunState, holds};
-use crate::scenario::model::Predicate;
 use crate::time::Time;
 use crate::trace::Recording;
 
@@ -83,15 +82,12 @@ impl<R: Replica> World<'_, R> {
             }
             other => other,
         });
-        let is_expected = |property: Property| {
-            self.scenario.expect.iter().any(|expected| expected.that == Predicate::Violated(property))
-        };
         let cutoff = if let Stop::Cutoff(cutoff) = stop { Some(cutoff) } else { None };
         let (verdict, violation, missed) = match stop {
             Stop::Ended => (Verdict::Ok, None, None),
             Stop::Cutoff(_) => (Verdict::Cutoff, None, None),
             Stop::Missed(what) => (Verdict::Expectation, None, Some(what)),
-            Stop::Violation(violation) if is_expected(violation.property) => {
+            Stop::Violation(violation) if self.scenario.expects_violation_of(violation.property) => {
                 (Verdict::Ok, Some(violation), None)
             }
             Stop::Violation(violation) => (Verdict::Violation, Some(violation), None),

@@ -13,7 +13,9 @@ pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, N
 pub use expectations::{Expectation, Liveness, Predicate};
 
 use super::scalar::Ppm;
+use crate::capabilities::Feature;
 pub use crate::fault::Fault;
+use crate::property::Property;
 use crate::time::Span;
 use schemars::JsonSchema;
 use seaworthy_core::raft::ReadMode;
@@ -35,6 +37,10 @@ pub struct Scenario {
     /// system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub holds_for: Option<HoldsFor>,
+    /// Features without which the claim does not hold, although the scenario can be run. A sweep leaves out a bundled
+    /// scenario if the system lacks one of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub needs_features: Vec<Feature>,
     /// Seeds at which this scenario has failed. Every sweep runs them first, whatever its range of seeds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub seeds: Vec<u64>,
@@ -299,6 +305,7 @@ impl Scenario {
             name: name.into(),
             claim: claim.into(),
             holds_for: None,
+            needs_features: Vec::new(),
             seeds: Vec::new(),
             duration: Self::default_duration(),
             cluster: Cluster::default(),
@@ -334,6 +341,10 @@ impl Scenario {
         let asks =
             |action: &Action| matches!(action, Action::Invoke { read: Some(read), .. } if *read == stale);
         draws || self.timeline.iter().any(|moment| asks(&moment.action))
+    }
+
+    pub(crate) fn expects_violation_of(&self, property: Property) -> bool {
+        self.expect.iter().any(|expected| expected.that == Predicate::Violated(property))
     }
 
     fn default_duration() -> Span {
