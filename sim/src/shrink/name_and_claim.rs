@@ -3,6 +3,7 @@
 use crate::bug_catalogue::{self, InjectedBug};
 use crate::explanation::statement;
 use crate::property::Property;
+use crate::raft_replica::SYSTEM;
 use crate::report::{RunReport, property_name};
 use crate::scenario::model::{Action, Scenario, TimelineEvent};
 use crate::scenario::name_for;
@@ -16,7 +17,8 @@ const MAX_TIMELINE_EVENTS: usize = 12;
 /// The scenario with a name and a claim that describe its failure.
 pub(super) fn labelled(scenario: Scenario, property: Property, report: &RunReport) -> Scenario {
     let bug = match scenario.injected.as_slice() {
-        [name] => bug_catalogue::find(name),
+        // Another system may have a bug of its own with the same name.
+        [name] if report.system.ends_with(SYSTEM) => bug_catalogue::find(name),
         _ => None,
     };
     let name = name_for(&bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()));
