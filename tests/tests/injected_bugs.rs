@@ -192,6 +192,8 @@ enum Proof {
     Swarm(&'static str),
     /// In this test file of `examples/`: it takes a system other than the built-in one.
     Example(&'static str),
+    /// A test of a broken process.
+    Process,
 }
 
 /// For each property, a proof that its checker can find a bug. A new property does not compile here without one.
@@ -226,12 +228,13 @@ fn proof(property: Property) -> Proof {
         P::Availability => Swarm("quorum_not_checked"),
         P::LeaderStability => Swarm("contact_needs_new_entries"),
         P::NoPanic => Example("replica_without_raft_state.rs"),
+        P::ProcessProtocol => Proof::Process,
         P::DeterministicApplication | P::CompleteEncoding => Example("application_mistakes.rs"),
         P::Custom(_) => Example("custom_properties.rs"),
     }
 }
 
-const PROPERTIES: [Property; 30] = [
+const PROPERTIES: [Property; 31] = [
     P::ElectionSafety,
     P::VoteOnce,
     P::LeaderQuorum,
@@ -260,6 +263,7 @@ const PROPERTIES: [Property; 30] = [
     P::Availability,
     P::LeaderStability,
     P::NoPanic,
+    P::ProcessProtocol,
     P::DeterministicApplication,
     P::CompleteEncoding,
 ];
@@ -286,6 +290,9 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
                     "{file} lacks {property:?}"
                 );
             }
+            Proof::Process => assert!(
+                include_str!("../../sim/tests/process/main.rs").contains(&format!("VIOLATION {property}"))
+            ),
             Proof::Swarm(name) => {
                 assert!(finds(find(name), property), "{property:?} did not find {name} in {SEEDS} seeds");
             }

@@ -135,7 +135,11 @@ fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
 
 fn dispatch(built_in: &Simulator, Arguments { system, command }: Arguments) -> Result<Exit, Error> {
     let process = if let Command::Process(_) = command { None } else { system.start()? };
-    if let (Some(process), Command::Sweep(_) | Command::Bugs(_)) = (&process, &command) {
+    let checks_determinism = match &command {
+        Command::Run(arguments) => arguments.outcome.verify_determinism,
+        command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
+    };
+    if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
         process.check_determinism().map_err(Error::NotDeterministic)?;
     }
     let simulator = &process.as_ref().map_or_else(|| built_in.clone(), ProcessSystem::simulator);

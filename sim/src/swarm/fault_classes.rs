@@ -178,3 +178,23 @@ fn make_lasting(scenario: &mut Scenario, actions: Vec<Action>) {
         actions.into_iter().map(|action| TimelineEvent { at: Span(2 * timeout.0), action }).collect();
     scenario.duration = Span((2 + super::lasting_faults::NOTICED_AFTER) * timeout.0);
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::SystemDescription;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn each_class_is_valid_and_has_its_own_faults_only() {
+        let faults = FAULT_CLASSES.map(|class| {
+            let mut names = BTreeSet::new();
+            for scenario in (0..100).map(class.generate) {
+                assert!(SystemDescription::default().validate(&scenario).is_ok(), "{}", scenario.name);
+                names.extend(scenario.enabled_faults().iter().map(|kind| kind.name()));
+            }
+            format!("{}: {}", class.argument, Vec::from_iter(names).join(", "))
+        });
+        insta::assert_snapshot!(faults.join("\n"));
+    }
+}
