@@ -18,9 +18,7 @@ fn known_defects_on_ordered_links_are_found() {
     Sweep::<OmniPaxos>::file("scenarios/omnipaxos").assert_holds();
 }
 
-/// The scenario expects a debug assertion of the library to fail.
-#[cfg(debug_assertions)]
 #[test]
-fn reordered_messages_cut_off_decided_entries() {
+fn known_defects_with_reordered_messages_are_found() {
     Sweep::<OmniPaxos<false>>::file("scenarios/omnipaxos-on-any-links").assert_holds();
 }
