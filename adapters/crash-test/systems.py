@@ -1,0 +1,75 @@
+"""The rows and columns of the crash test, and how each system is built and run."""
+
+import json
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+# The exit code with which a script says that its tools are not installed.
+TOOLS_MISSING = 77
+
+# The argument of `seaworthy sweep` for each column, with its heading and its number of seeds.
+COLUMNS = {
+    "crash-test/loss": ("loss", 200),
+    "crash-test/reordering": ("reordering", 200),
+    "crash-test/duplicates": ("duplicates", 200),
+    "crash-test/partial-partitions": ("partial partitions", 200),
+    "crash-test/crashes": ("crashes", 200),
+    "crash-test/disks": ("disks", 200),
+    "crash-test/clocks": ("clocks", 200),
+    "crash-test/membership": ("membership", 200),
+    "crash-test/snapshots": ("snapshots", 200),
+    "crash-test/transfers": ("transfers", 200),
+    "swarm": ("all mixed", 1_000),
+    "message-orders": ("message orders", 8_000),
+}
+
+
+@dataclass
+class System:
+    name: str
+    # For a system in another process: the folder with its scripts `install`, `build` and `test`.
+    folder: str | None = None
+    columns: tuple = tuple(COLUMNS)
+
+    def script(self, name, may_fail=False):
+        """Runs one of its scripts, if it has it. Returns whether the tools for it are installed."""
+        if self.folder is None or not (path := ROOT / self.folder / name).exists():
+            return True
+        result = subprocess.run([path])
+        if result.returncode != TOOLS_MISSING and not may_fail:
+            result.check_returncode()
+        return result.returncode == 0
+
+    def command(self, profile="release"):
+        if self.folder is None:
+            return [f"target/{profile}/{self.name}"]
+        return [f"target/{profile}/seaworthy", "--system", f"target/nodes/{self.name}"]
+
+    def notes(self):
+        """What is written by hand: the library's name, the limits of its test, and its findings."""
+        return json.loads((ROOT / "adapters/findings" / f"{self.name}.json").read_text())
+
+    def results_file(self):
+        return ROOT / "docs/crash-test/results" / f"{self.name}.json"
+
+    def picture(self, finding):
+        return f"docs/crash-test/pictures/{self.name}-{Path(finding['scenario']).stem}.png"
+
+
+SYSTEMS = [
+    System("etcd", "adapters/etcd"),
+    System("hashicorp", "adapters/hashicorp"),
+    System("dqlite", "adapters/dqlite"),
+    System("raft-rs"),
+    System("raft-rs-0-4"),
+    System("openraft"),
+    System("omnipaxos"),
+    System("omnipaxos-on-any-links", columns=("crash-test/reordering", "crash-test/duplicates")),
+    System("pysyncobj", "adapters/pysyncobj"),
+    System("typescript", "examples/typescript"),
+    System("python", "examples/python"),
+    System("seaworthy"),
+]
