@@ -52,6 +52,7 @@
 //! Then `seaworthy_sim::main::<S>()` is the whole command line for it, and [`Sweep::<S>`](Sweep) runs it in `cargo test`.
 //! A [`System`] adds properties, commands or a model of your own. The [`prelude`] imports all of this. In the repository,
 //! `docs/your-application.md` and `docs/your-protocol.md` are the guides, and `examples/` has complete programs.
+//! A Raft in another language needs no Rust: see the module `process`, with the feature of that name.
 //!
 //! # Modules
 //! In the order in which to read them. Modules do not import each other in a circle.
@@ -67,6 +68,7 @@
 //! | [`nemesis`] | faults at random times |
 //! | [`observation`], [`property`], [`check`], [`linearizability`] | facts, the properties that must hold, and the checkers that judge them |
 //! | [`custom_property`], [`specification`], [`system`] | properties of a user; how an application is tested; both with a replica |
+//! | `process` | a Raft in any language, as a child process |
 //! | [`bug_catalogue`] | injected bugs, which test the checkers |
 //! | [`trace`], [`report`], [`run`], [`explanation`] | the events of a run, its result, and the causes of a violation |
 //! | [`sweep`], [`protocol_coverage`], [`artifact`], [`shrink`] | many runs, what they covered, recordings of failures, smaller scenarios |
