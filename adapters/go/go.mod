@@ -1,0 +1,3 @@
+module seaworthy/go
+
+go 1.24
