@@ -1,0 +1,93 @@
+package main
+
+import (
+	"slices"
+
+	"go.etcd.io/etcd/raft/v3/confchange"
+	pb "go.etcd.io/etcd/raft/v3/raftpb"
+	"go.etcd.io/etcd/raft/v3/tracker"
+
+	"seaworthy/go/protocol"
+)
+
+var changeTypes = map[string]pb.ConfChangeType{
+	"voter":   pb.ConfChangeAddNode,
+	"learner": pb.ConfChangeAddLearnerNode,
+	"removed": pb.ConfChangeRemoveNode,
+}
+
+// proposeChanges proposes all changes at once. For more than one, the library enters a joint configuration and leaves it.
+func (n *node) proposeChanges(changes []protocol.Change) {
+	var change pb.ConfChangeV2
+	for _, single := range changes {
+		change.Changes = append(change.Changes, pb.ConfChangeSingle{Type: changeTypes[single.Becomes], NodeID: single.Node})
+	}
+	// The library checks a change only when it is committed, and panics if it is invalid.
+	if _, err := changed(n.storage.confState, change); err == nil {
+		_ = n.raft.ProposeConfChange(change)
+	}
+}
+
+// learnCommit commits the log up to an entry that another node has committed, if that changes the configuration.
+//
+// The library learns a commit index only from a leader. So a candidate could wait endlessly for the vote of a node that
+// knows of its own removal: that node never campaigns, and refuses its vote if its log is longer.
+func (n *node) learnCommit(index, term uint64) {
+	s := n.storage
+	if ownTerm, err := s.Term(index); err != nil || ownTerm != term || index <= s.applied {
+		return
+	}
+	if s.confStateAt(index).Equivalent(s.confState) != nil {
+		s.hardState.Commit = index
+		n.startLibrary()
+	}
+}
+
+func isRefusedVote(m pb.Message) bool {
+	return m.Reject && (m.Type == pb.MsgVoteResp || m.Type == pb.MsgPreVoteResp)
+}
+
+// changed returns the configuration to which a change leads.
+func changed(conf pb.ConfState, change pb.ConfChangeV2) (_ pb.ConfState, err error) {
+	changer := confchange.Changer{Tracker: tracker.MakeProgressTracker(1)}
+	members := &changer.Tracker
+	members.Config, members.Progress, err = confchange.Restore(changer, conf)
+	check(err)
+	if change.LeaveJoint() {
+		members.Config, _, err = changer.LeaveJoint()
+	} else if autoLeave, joint := change.EnterJoint(); joint {
+		members.Config, _, err = changer.EnterJoint(autoLeave, change.Changes...)
+	} else {
+		members.Config, _, err = changer.Simple(change.Changes...)
+	}
+	return members.ConfState(), err
+}
+
+func decodeChange(entry pb.Entry) (change pb.ConfChangeV2) {
+	check(change.Unmarshal(entry.Data))
+	return change
+}
+
+func hasVote(conf pb.ConfState, id uint64) bool {
+	return slices.Contains(conf.Voters, id) || slices.Contains(conf.VotersOutgoing, id)
+}
+
+func toMembership(conf pb.ConfState) *protocol.Membership {
+	return &protocol.Membership{
+		Voters:       conf.Voters,
+		Learners:     conf.Learners,
+		Outgoing:     conf.VotersOutgoing,
+		LearnersNext: conf.LearnersNext,
+		AutoLeave:    conf.AutoLeave,
+	}
+}
+
+func toConfState(membership protocol.Membership) pb.ConfState {
+	return pb.ConfState{
+		Voters:         membership.Voters,
+		Learners:       membership.Learners,
+		VotersOutgoing: membership.Outgoing,
+		LearnersNext:   membership.LearnersNext,
+		AutoLeave:      membership.AutoLeave,
+	}
+}
