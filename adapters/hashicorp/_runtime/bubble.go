@@ -1,0 +1,71 @@
+// overlay.sh adds this file to the package runtime.
+
+package runtime
+
+import _ "unsafe" // For go:linkname.
+
+// A Bubble is a group of goroutines with its own clock and randomness. It is the bubble of testing/synctest, except that
+// the caller moves the clock, and can ask for the next timer.
+//
+// Its goroutines are deterministic if GOMAXPROCS is 1, no garbage is collected during Run, and they neither make system
+// calls nor depend on addresses.
+type Bubble struct {
+	group  synctestGroup
+	random uint64
+}
+
+// The time 0 of a bubble: 2000-01-01, as in testing/synctest.
+const bubbleEpoch = 946684800e9
+
+var runningBubble *Bubble
+
+// NewBubble returns a bubble without goroutines.
+func NewBubble(seed uint64) *Bubble {
+	b := &Bubble{random: seed}
+	b.group.root, b.group.total, b.group.running = getg(), 1, 1 // The caller of Run.
+	b.group.timers.syncGroup = &b.group
+	return b
+}
+
+// Run sets the clock to now, in nanoseconds, and calls f inside of the bubble; f must not block. Run returns when all
+// goroutines of the bubble are blocked and no timer is due.
+func (b *Bubble) Run(now int64, f func()) {
+	gp := getg()
+	gp.syncGroup, runningBubble = &b.group, b
+	defer func() { gp.syncGroup, runningBubble = nil, nil }()
+	b.group.now = bubbleEpoch + now
+	f()
+	for {
+		systemstack(func() { b.group.timers.check(b.group.now) })
+		synctestWait()
+		if next, ok := b.NextTimer(); !ok || now < next {
+			return
+		}
+	}
+}
+
+// NextTimer returns the time of the first timer that would wake up a goroutine, if there is one.
+func (b *Bubble) NextTimer() (next int64, ok bool) {
+	for _, entry := range b.group.timers.heap {
+		t := entry.timer
+		isAwaited := t.when > 0 && (!t.isChan || t.hchan().recvq.first != nil)
+		if when := t.when - bubbleEpoch; isAwaited && (!ok || when < next) {
+			next, ok = when, true
+		}
+	}
+	return next, ok
+}
+
+// bubbleRand returns the next random number of the goroutine's bubble, by SplitMix64.
+//
+//go:linkname bubbleRand
+func bubbleRand() uint64 {
+	if getg().syncGroup == nil {
+		return rand()
+	}
+	runningBubble.random += 0x9e3779b97f4a7c15
+	x := runningBubble.random
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}

@@ -1,0 +1,56 @@
+// The library calls rand.Seed, which has no effect since Go 1.24. A build in a GOPATH would get older defaults.
+//go:debug default=go1.24
+
+// Command hashicorp runs hashicorp/raft, unmodified, as a system under test of Seaworthy. It needs the changes to the Go
+// runtime in _runtime.
+package main
+
+import (
+	"log"
+	"runtime"
+	"runtime/debug"
+
+	"seaworthy/go/protocol"
+)
+
+var system = protocol.System{
+	Name:     "hashicorp",
+	Features: []string{"reads", "snapshots", "learners", "membership_changes", "transfers"},
+	Bugs:     bugs,
+	// An only voter would commit before the simulated disk has the entry.
+	MinVoters: 2,
+	// The library calls its peers over TCP. Calls can overtake each other, because they use several connections.
+	Assumes: []string{"no_duplicates"},
+}
+
+func main() {
+	// A second thread or a garbage collection would change the order in which goroutines run.
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(-1)
+	if err := protocol.Serve(system, newNode); err != nil {
+		log.Fatal(err)
+	}
+}
+
+const stepsPerCollection = 2000
+
+var steps int
+
+// collectGarbageIfDue is called between steps, when all other goroutines are blocked.
+func collectGarbageIfDue() {
+	if steps++; steps%stepsPerCollection == 0 {
+		runtime.GC()
+	}
+}
+
+// check panics on an error that only a bug can cause. The simulator reports it as a violation of no_panic.
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}

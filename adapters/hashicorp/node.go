@@ -1,0 +1,175 @@
+package main
+
+import (
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"seaworthy/go/protocol"
+)
+
+// node runs the goroutines of one raft.Raft in a bubble. Only one goroutine runs at a time, until it blocks, so the
+// adapter needs no locks.
+type node struct {
+	config raft.Config
+	bugs   []string
+
+	bubble *runtime.Bubble
+	now    time.Duration // The clock of the bubble.
+	ahead  time.Duration // How far "campaign" has moved that clock ahead of the node's.
+
+	raft      *raft.Raft
+	storage   *storage
+	transport *transport
+	machine   stateMachine
+
+	reads            []string // Wait for the next confirmation.
+	isConfirming     bool
+	lastTransferTerm uint64
+
+	shownCommit  uint64
+	shownServers []raft.Server
+	output       protocol.Output   // The output that is being collected.
+	outputs      []protocol.Output // The finished outputs of this step.
+}
+
+func newNode(start *protocol.Input) protocol.Node {
+	// The library draws timeouts between this and its double, and sends heartbeats after a tenth.
+	timeout := max(duration(start.Settings.ElectionTimeoutMin), 5*time.Millisecond)
+	return &node{
+		bugs:   start.Bugs,
+		bubble: runtime.NewBubble(start.Seed),
+		config: raft.Config{
+			ProtocolVersion:    raft.ProtocolVersionMax,
+			LocalID:            serverID(start.Node),
+			HeartbeatTimeout:   timeout,
+			ElectionTimeout:    timeout,
+			LeaderLeaseTimeout: timeout,
+			CommitTimeout:      max(duration(start.Settings.HeartbeatInterval), time.Millisecond),
+			MaxAppendEntries:   min(start.Settings.MaxBatchEntries, 1024),
+			TrailingLogs:       raft.DefaultConfig().TrailingLogs,
+			// The simulator says when to take a snapshot.
+			SnapshotInterval:  24 * time.Hour,
+			SnapshotThreshold: 1 << 62,
+			Logger:            hclog.NewNullLogger(),
+		},
+	}
+}
+
+// Step implements protocol.Node.
+func (n *node) Step(in *protocol.Input) []protocol.Output {
+	n.outputs = n.outputs[:0]
+	collectGarbageIfDue()
+	if in.Type == "campaign" {
+		n.ahead += 2 * n.config.ElectionTimeout
+	}
+	n.now = duration(in.Now) + n.ahead
+	if next, ok := n.bubble.NextTimer(); ok && next <= int64(n.now) {
+		n.run(func() {})
+	}
+	if in.Type != "timeout" || len(n.outputs) == 0 {
+		n.run(func() { n.onInput(in) })
+	}
+	return n.outputs
+}
+
+// Stop implements protocol.Node.
+func (n *node) Stop() {
+	n.bubble.Run(int64(n.now), func() {
+		n.raft.Shutdown()
+		close(n.transport.closed)
+	})
+}
+
+// run starts f as a goroutine, and shows the state in which all goroutines are blocked.
+func (n *node) run(f func()) {
+	n.bubble.Run(int64(n.now), func() { go f() })
+	out := n.output
+	n.output = protocol.Output{}
+	_, leader := n.raft.LeaderWithID()
+	out.Role, out.Leader = strings.ToLower(n.raft.State().String()), nodeID(leader)
+	out.Term, out.Vote, out.Commit = n.storage.term, n.storage.vote, n.raft.AppliedIndex()
+	if conf := n.configuration(); !slices.Equal(conf.Servers, n.shownServers) {
+		out.Membership, n.shownServers = toMembership(conf), conf.Servers
+	}
+	if next, ok := n.bubble.NextTimer(); ok {
+		out.Deadline = protocol.Micros((time.Duration(next) - n.ahead + time.Microsecond - 1).Microseconds())
+	}
+	for i := range out.Sends {
+		out.Sends[i].Early = n.hasBug(sendsEarly)
+	}
+	// Checkers judge a commit by the configuration that they saw last, and a smaller one can commit entries at once.
+	if out.Role == "leader" && out.Membership != nil && n.shownCommit < out.Commit {
+		before := out
+		before.Commit, before.Sends, before.Reads = n.shownCommit, nil, nil
+		n.outputs, out.Writes = append(n.outputs, before), nil
+	}
+	n.outputs, n.shownCommit = append(n.outputs, out), out.Commit
+}
+
+// onInput ignores most futures of the library: the simulator watches the log for the result.
+func (n *node) onInput(in *protocol.Input) {
+	switch in.Type {
+	case "start":
+		n.storage, n.transport = newStorage(in, &n.output), newTransport(in, n)
+		n.startLibrary()
+	case "message":
+		n.transport.receive(in.From, in.Message)
+	case "propose":
+		n.raft.Apply(in.Data, 0)
+	case "read":
+		n.read(in.ID)
+	case "transfer":
+		n.transferLeadership(in.To)
+	case "change_membership":
+		n.changeMembership(in.Changes)
+	case "snapshot":
+		n.takeSnapshot(in)
+	}
+}
+
+func (n *node) startLibrary() {
+	n.raft = must(raft.NewRaft(&n.config, &n.machine, n.storage, n.storage, n.storage, n.transport))
+}
+
+// read confirms reads in batches. The library keeps the calls of VerifyLeader in a map by their address, so the order
+// of many concurrent ones would not be deterministic.
+func (n *node) read(id string) {
+	n.reads = append(n.reads, id)
+	for !n.isConfirming && len(n.reads) > 0 {
+		batch := n.reads
+		n.reads, n.isConfirming = nil, true
+		if n.confirmLeadership() == nil {
+			for _, id := range batch {
+				n.output.Reads = append(n.output.Reads, protocol.Read{ID: id, Index: n.raft.AppliedIndex()})
+			}
+		}
+		n.isConfirming = false
+	}
+}
+
+func (n *node) takeSnapshot(in *protocol.Input) {
+	// The library takes it at the last entry that the state machine has got, which is never a no-op.
+	var last raft.Log
+	if in.Index != n.raft.AppliedIndex() || n.storage.GetLog(in.Index, &last) != nil || last.Type == raft.LogNoop {
+		n.output.WantsSnapshot = true
+		return
+	}
+	config := n.raft.ReloadableConfig()
+	config.TrailingLogs = n.raft.LastIndex() - in.Compacted
+	check(n.raft.ReloadConfig(config))
+	n.machine.state = in.Data
+	n.raft.Snapshot()
+}
+
+func (n *node) hasBug(name string) bool {
+	return slices.Contains(n.bugs, name)
+}
+
+func duration(micros protocol.Micros) time.Duration {
+	return time.Duration(micros) * time.Microsecond
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"os"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"seaworthy/go/protocol"
+)
+
+// transport implements raft.Transport. A call is two messages, and fails after a timeout if one of them is lost.
+type transport struct {
+	node     *node
+	timeout  time.Duration
+	requests chan raft.RPC
+	closed   chan struct{}
+	lastCall uint64
+	replies  map[uint64]chan []byte // By the number of the call.
+
+	acknowledged map[uint64]acknowledgement // The last one of each follower.
+}
+
+type acknowledgement struct{ term, index uint64 }
+
+func newTransport(start *protocol.Input, n *node) *transport {
+	return &transport{
+		node:     n,
+		timeout:  duration(start.Settings.ElectionTimeoutMax),
+		requests: make(chan raft.RPC),
+		closed:   make(chan struct{}),
+		// A reply to a call from before a crash must not match a new call.
+		lastCall:     start.Seed << 32,
+		replies:      map[uint64]chan []byte{},
+		acknowledged: map[uint64]acknowledgement{},
+	}
+}
+
+func (t *transport) Consumer() <-chan raft.RPC { return t.requests }
+
+func (t *transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.node.config.LocalID) }
+
+func (*transport) EncodePeer(_ raft.ServerID, peer raft.ServerAddress) []byte { return []byte(peer) }
+
+func (*transport) DecodePeer(peer []byte) raft.ServerAddress { return raft.ServerAddress(peer) }
+
+// SetHeartbeatHandler declines the optional fast path. It bypasses a blocked main loop, and here that never blocks.
+func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
+
+func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
+func (t *transport) AppendEntries(
+	to raft.ServerID, _ raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse,
+) error {
+	err := t.call(to, request, reply)
+	if isHeartbeat := lastIndex(request) == 0; err == nil && reply.Success && !isHeartbeat {
+		t.acknowledged[nodeID(to)] = acknowledgement{request.Term, lastIndex(request)}
+	}
+	return err
+}
+
+func (t *transport) RequestVote(
+	to raft.ServerID, _ raft.ServerAddress, request *raft.RequestVoteRequest, reply *raft.RequestVoteResponse,
+) error {
+	return t.call(to, request, reply)
+}
+
+func (t *transport) InstallSnapshot(
+	to raft.ServerID, _ raft.ServerAddress, request *raft.InstallSnapshotRequest, reply *raft.InstallSnapshotResponse,
+	data io.Reader,
+) error {
+	return t.call(to, &snapshotRequest{*request, must(io.ReadAll(data))}, reply)
+}
+
+func (t *transport) TimeoutNow(
+	to raft.ServerID, _ raft.ServerAddress, request *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse,
+) error {
+	return t.call(to, request, reply)
+}
+
+func (t *transport) call(to raft.ServerID, request, reply any) error {
+	t.lastCall++
+	call, replied := t.lastCall, make(chan []byte, 1)
+	t.replies[call] = replied
+	defer delete(t.replies, call)
+	t.send(nodeID(to), describeRequest(request, t.node.storage.term), encode(call, request))
+	select {
+	case body := <-replied:
+		decode(body, reply)
+		return nil
+	case <-time.After(t.timeout):
+		return os.ErrDeadlineExceeded
+	case <-t.closed:
+		return raft.ErrTransportShutdown
+	}
+}
+
+func (t *transport) receive(from uint64, message protocol.Message) {
+	call := callNumber(message.Body)
+	if request := newRequest(message.Type); request != nil {
+		decode(message.Body, request)
+		reply := t.node.serve(request)
+		t.send(from, describeReply(request, reply), encode(call, reply))
+	} else if replied, ok := t.replies[call]; ok {
+		replied <- message.Body
+	}
+}
+
+// deliver passes a request to the library, and waits for the reply.
+func (t *transport) deliver(request any) any {
+	replied := make(chan raft.RPCResponse, 1)
+	rpc := raft.RPC{Command: request, RespChan: replied}
+	if snapshot, ok := request.(*snapshotRequest); ok {
+		rpc.Command, rpc.Reader = &snapshot.InstallSnapshotRequest, bytes.NewReader(snapshot.Data)
+	}
+	t.requests <- rpc
+	reply := <-replied
+	return must(reply.Response, reply.Error)
+}
+
+func (t *transport) send(to uint64, message protocol.Message, body []byte) {
+	message.To, message.Body = to, body
+	t.node.output.Sends = append(t.node.output.Sends, message)
+}
