@@ -4,6 +4,8 @@
 pub mod ticks;
 pub mod raft_rs;
 pub mod omni_paxos;
+pub mod open_raft;
 
 pub use omni_paxos::OmniPaxos;
+pub use open_raft::OpenRaft;
 pub use raft_rs::{RaftRs04, RaftRs07};

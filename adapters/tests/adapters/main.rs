@@ -1,6 +1,7 @@
 //! The adapters pass random and bundled scenarios, and each known defect of their libraries is found.
 
 mod omni_paxos;
+mod open_raft;
 mod raft_rs;
 
 use seaworthy_adapters::{OmniPaxos, RaftRs04, RaftRs07};
