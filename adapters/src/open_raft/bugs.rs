@@ -18,6 +18,8 @@ pub const TRANSFER_NEVER_EXPIRES: &str = "transfer_never_expires";
 pub const LEADS_WITHOUT_QUORUM: &str = "leads_without_quorum";
 /// A node that grants a vote does not draw a new election timeout.
 pub const KEEPS_ELECTION_TIMEOUT: &str = "keeps_election_timeout";
+/// A received snapshot is installed even if the log has its last entry.
+pub const INSTALLS_SNAPSHOT_INSIDE_LOG: &str = "installs_snapshot_inside_log";
 
 pub(super) const ALL: &[&str] = &[
     SENDS_EARLY,
@@ -29,4 +31,5 @@ pub(super) const ALL: &[&str] = &[
     TRANSFER_NEVER_EXPIRES,
     LEADS_WITHOUT_QUORUM,
     KEEPS_ELECTION_TIMEOUT,
+    INSTALLS_SNAPSHOT_INSIDE_LOG,
 ];

@@ -3,9 +3,10 @@
 use super::bugs;
 use super::message::{Call, CallId, Message, Response};
 use super::node::Node;
-use super::types::{EncodedRequest, LogId, Types};
+use super::types::{EncodedRequest, LogId, Snapshot, Types, Vote};
 use openraft::ReadPolicy;
 use openraft::errors::{ClientWriteError, RaftError};
+use openraft::raft::AppendEntriesRequest;
 use openraft::raft::linearizable_read::{Linearizer, ReadLogId};
 use seaworthy_core::kv::Command;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
@@ -49,16 +50,29 @@ impl Server {
                 Some(Response::Append(response.into_stream_result(previous, last)))
             }
             Call::Snapshot(vote, snapshot) => {
-                let response = self.raft.install_full_snapshot(vote, snapshot).await.ok()?;
-                // The library answers at once if it has committed the snapshot's entries, even if they are not durable here.
-                if !self.node.state().has_bug(bugs::ACKNOWLEDGES_SNAPSHOT_EARLY) {
-                    self.node.sync().await;
-                }
-                Some(Response::Snapshot(response.vote))
+                self.install_snapshot(vote, snapshot).await.map(Response::Snapshot)
             }
             Call::Transfer(request) => self.raft.handle_transfer_leader(request).await.ok().and(None),
             Call::ReadIndex(_) => Some(Response::ReadIndex(self.read_index().await)),
         }
+    }
+
+    async fn install_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Option<Vote> {
+        // A snapshot that ends inside the log makes the library forget that it has written the later entries. It skips the
+        // snapshot if it first learns that the entries in it are committed.
+        let last = snapshot.meta.last_log_id;
+        let is_inside_log = self.node.state().commit < last && self.node.state().disk.contains(last?);
+        if is_inside_log && !self.node.state().has_bug(bugs::INSTALLS_SNAPSHOT_INSIDE_LOG) {
+            let commit =
+                AppendEntriesRequest { vote, prev_log_id: last, entries: Vec::new(), leader_commit: last };
+            self.raft.append_entries(commit).await.ok()?;
+        }
+        let response = self.raft.install_full_snapshot(vote, snapshot).await.ok()?;
+        // The library answers at once if it has committed the snapshot's entries, even if they are not durable here.
+        if !self.node.state().has_bug(bugs::ACKNOWLEDGES_SNAPSHOT_EARLY) {
+            self.node.sync().await;
+        }
+        Some(response.vote)
     }
 
     pub(super) async fn on_request(self, token: Token, request: Request, mode: ReadMode) {

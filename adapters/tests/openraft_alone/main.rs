@@ -9,6 +9,8 @@ mod restored_leader_reads_old_state;
 mod old_acknowledgement_confirms_a_read;
 mod snapshot_acknowledged_before_durable;
 mod snapshot_of_a_lower_term;
+#[cfg(debug_assertions)]
+mod snapshot_inside_the_log;
 mod failed_transfer_never_ends;
 mod election_timeout_is_not_redrawn;
 mod leader_that_hears_no_quorum;
