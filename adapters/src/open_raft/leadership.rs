@@ -24,7 +24,10 @@ impl Server {
     pub(super) async fn campaign_unless_elected(self, vote: Vote) {
         let config = self.raft.config();
         sleep(Duration::from_millis(config.new_rand_election_timeout::<Runtime>())).await;
-        if self.node.state().disk.vote == Some(vote) {
+        // The library delays a node that knows of a newer log. It must: the node with that log does not adopt the terms of
+        // the candidates that it refuses, and could not catch up with them.
+        let newest_log = self.node.state().newest_log_seen;
+        if self.node.state().disk.vote == Some(vote) && newest_log <= self.node.state().disk.last() {
             self.raft.trigger().elect(config.enable_pre_vote == Some(true)).await.ok();
         }
     }

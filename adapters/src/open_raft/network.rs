@@ -79,7 +79,11 @@ impl NetVote<Types> for Connection {
         // Without `check_quorum`, voters must not protect their leader. This flag is the library's only switch for that.
         request.leadership_transfer |= !self.node.state().settings.check_quorum;
         match self.node.call(self.to, Call::Vote(request)).await? {
-            Response::Vote(response) => Ok(response),
+            Response::Vote(response) => {
+                let mut state = self.node.state();
+                state.newest_log_seen = state.newest_log_seen.max(response.last_log_id);
+                Ok(response)
+            }
             other => unreachable!("{other:?} answers another call"),
         }
     }

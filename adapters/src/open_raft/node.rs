@@ -38,6 +38,8 @@ pub(super) struct NodeState {
     /// The last entry and the last configuration that `machine` has applied.
     pub(super) applied: SnapshotMeta,
 
+    /// The last entry of the newest log that a voter has reported to this candidate.
+    pub(super) newest_log_seen: Option<LogId>,
     /// The number of the last [`CallId`].
     pub(super) last_call: u64,
     /// The calls of this node that wait for their response.
@@ -58,6 +60,7 @@ impl Node {
             commit: None,
             machine: StateMachine::new(boot.limits),
             applied: SnapshotMeta::default(),
+            newest_log_seen: None,
             last_call: 0,
             calls: BTreeMap::new(),
             streams: BTreeMap::new(),
