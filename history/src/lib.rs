@@ -49,7 +49,7 @@ pub mod formats;
 pub mod report;
 
 pub use check::{Budget, Undecided, Verdict, Violation, check};
-pub use explanation::Explanation;
+pub use explanation::{Explanation, FailedOrder};
 pub use linearization::{InvalidOrder, Linearization};
 pub use model::{Decision, Effect, FieldEffect, Key, Model, Name, OperationView};
 pub use online::{OnlineChecker, OnlineViolation, OpenOperation};

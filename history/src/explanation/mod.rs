@@ -2,7 +2,9 @@
 
 mod shortest_prefix;
 mod reduction;
+mod failed_orders;
 
+pub use failed_orders::FailedOrder;
 pub(crate) use shortest_prefix::Suspect;
 
 use crate::check::{Budget, Violation};
@@ -26,6 +28,9 @@ pub struct Explanation {
     /// Operations that have no order, sorted by call. `last` is one of them. Each other operation of the history could be
     /// added, or left out, and there would still be no order.
     pub operations: Vec<usize>,
+    /// Some of the orders that come closest, each up to the answer that it does not give. Empty if the budget did not
+    /// suffice to find one.
+    pub orders: Vec<FailedOrder>,
     /// The operations that contradict `last`.
     contradicting: Vec<usize>,
     /// The operations after which `last` would be possible otherwise, such as the write of the value that it read.

@@ -4,6 +4,7 @@
 //! but for a reason that the recorded one does not have.
 
 use super::Explanation;
+use super::failed_orders::{FailedOrder, failed_orders};
 use super::shortest_prefix::{End, Suspect, UnderWay};
 use crate::brute_force;
 use crate::check::Budget;
@@ -42,8 +43,13 @@ pub(super) fn reduce<M: Model>(
         .filter(|index| *index != last && is_certain(index))
         .collect();
     let steps_end = checker.steps.saturating_add(budget.steps / 2);
-    let mut reduction =
-        Reduction { steps: SEARCH_STEPS.min(budget.steps), steps_end, selection, checker, roles };
+    let mut reduction = Reduction {
+        steps: SEARCH_STEPS.min(budget.steps),
+        steps_end,
+        selection,
+        checker,
+        roles: roles.clone(),
+    };
     let mut contradicting = reduction.contradicting(others, history[last].call);
     let mut origin = reduction.support(&[last], &contradicting, Role::Optional);
     if let Some(checkpoint) = suspect.checkpoint.map(|index| index as usize)
@@ -73,7 +79,8 @@ pub(super) fn reduce<M: Model>(
         Some(true),
         "brute force finds an order, so a method of the model is wrong: {alone:?}"
     );
-    Explanation { prefix_end, last, operations, contradicting, origin }
+    let orders = reduction.failed_orders(&roles, last);
+    Explanation { prefix_end, last, operations, orders, contradicting, origin }
 }
 
 /// A way to show that there is no order, from the cheapest to the most thorough.
@@ -100,6 +107,17 @@ impl<M: Model> Reduction<'_, M> {
         self.checker.steps < self.steps_end
             && self.checker.decide(&self.selection, |index| self.roles[index as usize], self.steps)
                 == Found::Order
+    }
+
+    /// Orders that fail if the operations have these roles.
+    fn failed_orders(mut self, roles: &[Role], last: usize) -> Vec<FailedOrder> {
+        self.roles.copy_from_slice(roles);
+        self.roles[last] = Role::Open;
+        if !self.has_order() {
+            return Vec::new();
+        }
+        let order: Vec<usize> = self.checker.order().map(|index| index as usize).collect();
+        failed_orders(&self.selection, roles, &order, last)
     }
 
     fn has_no_order(&mut self, proof: Proof) -> bool {

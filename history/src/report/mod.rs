@@ -9,7 +9,7 @@ pub use standard_model::{CheckOptions, StandardModel, check_events};
 pub use timeline::{shortened, timeline};
 
 use crate::formats::{Events, FormatError, History, ReadError, Recorded, read_history};
-use crate::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
+use crate::{Budget, Explanation, FailedOrder, InvalidHistory, Model, Operation, Outcome, Verdict, check};
 use std::io::Read;
 
 /// The result for one history. It does not depend on the model.
@@ -49,6 +49,10 @@ pub struct Counterexample {
     /// The operations up to this moment that use the same key, and at most [`SHOWN_MAX`] others than
     /// those that cannot be ordered.
     pub operations: Vec<ShownOperation>,
+    /// The position in `operations` of the first one whose answer is impossible.
+    pub wrong: Option<usize>,
+    /// [`Explanation::orders`], by positions in `operations`.
+    pub orders: Vec<FailedOrder>,
 }
 
 /// The most operations of a [`Counterexample`].
@@ -160,7 +164,10 @@ fn counterexample<M: Model>(
     let mut involved = explanation.operations.iter().peekable();
     let operations = context.iter().enumerate().filter_map(|(number, index)| {
         let is_involved = involved.next_if_eq(&index).is_some();
-        (is_involved || first_recent <= number).then(|| shown(&operations[*index], is_involved))
+        (is_involved || first_recent <= number).then(|| (*index, shown(&operations[*index], is_involved)))
     });
-    Counterexample { reason, started, operations: operations.collect() }
+    let (indices, operations): (Vec<usize>, _) = operations.unzip();
+    let position = |index| indices.iter().position(|other| *other == index);
+    let orders = explanation.orders.iter().filter_map(|order| order.renamed(position)).collect();
+    Counterexample { reason, started, operations, wrong: position(explanation.last), orders }
 }

@@ -1,0 +1,126 @@
+//! Orders of the last operations of a history, and the answer at which each of them fails.
+//!
+//! They illustrate a violation and do not prove it: all of them begin with the same order of the earlier operations.
+
+use crate::model::Model;
+use crate::selected_operations::{Role, Selection};
+use std::cmp::Reverse;
+
+/// The most orders of an explanation.
+const ORDERS_MAX: usize = 4;
+
+/// The most operations that are named before the one that fails.
+const PLACED_MAX: usize = 3;
+
+/// The steps of the model that the search may take.
+const STEPS_MAX: usize = 500;
+
+/// An order that respects real time, up to the first answer that it does not give. `Id` names an operation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FailedOrder<Id = usize> {
+    /// Whether other operations come before `placed`.
+    pub has_earlier: bool,
+    /// The last operations that get their answers, in this order.
+    pub placed: Vec<Id>,
+    /// The operation that comes next, and does not get its answer.
+    pub failing: Id,
+    /// That operation with the answer that it would get, in the words of [`Model::describe`].
+    pub instead: String,
+}
+
+impl<Id: Copy> FailedOrder<Id> {
+    /// The same order with other names for its operations; `None` if one of them has no name.
+    pub fn renamed<New>(&self, name: impl Fn(Id) -> Option<New>) -> Option<FailedOrder<New>> {
+        Some(FailedOrder {
+            has_earlier: self.has_earlier,
+            placed: self.placed.iter().map(|id| name(*id)).collect::<Option<_>>()?,
+            failing: name(self.failing)?,
+            instead: self.instead.clone(),
+        })
+    }
+}
+
+/// Rearranges the end of `order`, which gives all answers but that of `last`. The longest orders come first.
+pub(super) fn failed_orders<M: Model>(
+    selection: &Selection<'_, M>,
+    roles: &[Role],
+    order: &[usize],
+    last: usize,
+) -> Vec<FailedOrder> {
+    let Selection { model, history, indices, start } = *selection;
+    let is_earlier =
+        |index: &usize| roles[*index] == Role::Recorded && history[*index].end < history[last].call;
+    // The operations just before `last` decide its answer, so they are rearranged too.
+    let fixed = order.iter().rposition(is_earlier).unwrap_or(0).saturating_sub(PLACED_MAX - 1);
+    let mut state = start.clone();
+    for index in &order[..fixed] {
+        model.apply(&mut state, &history[*index].command);
+    }
+    let mut rest = order[fixed..].to_vec();
+    let under_way = indices.iter().map(|index| *index as usize).filter(|index| {
+        history[*index].outcome.is_certain()
+            && history[last].end <= history[*index].end
+            && !order.contains(index)
+    });
+    rest.extend(under_way);
+    let mut search =
+        Search { selection, roles, placed: order[..fixed].to_vec(), steps: 0, found: Vec::new() };
+    search.extend(&state, &rest);
+    search.found.sort_by_key(|(length, order)| (order.failing != last, Reverse(*length)));
+    let mut orders: Vec<FailedOrder> = Vec::new();
+    for (_, order) in search.found {
+        if !orders.iter().any(|other| other.failing == order.failing && other.instead == order.instead) {
+            orders.push(order);
+        }
+    }
+    orders.truncate(ORDERS_MAX);
+    orders
+}
+
+struct Search<'a, M: Model> {
+    selection: &'a Selection<'a, M>,
+    roles: &'a [Role],
+    placed: Vec<usize>,
+    steps: usize,
+    /// Each order with its whole length.
+    found: Vec<(usize, FailedOrder)>,
+}
+
+impl<M: Model> Search<'_, M> {
+    /// Tries each operation of `rest` that may come next.
+    fn extend(&mut self, state: &M::State, rest: &[usize]) {
+        let Selection { model, history, .. } = *self.selection;
+        for &next in rest {
+            if self.steps == STEPS_MAX {
+                return;
+            }
+            if rest.iter().any(|other| self.must_precede(*other, next)) {
+                continue;
+            }
+            self.steps += 1;
+            let operation = &history[next];
+            let (given, changed) = model.step(state, &operation.command);
+            if operation.outcome.answer().is_none_or(|seen| model.fits(seen, &given)) {
+                let others: Vec<usize> = rest.iter().copied().filter(|other| *other != next).collect();
+                self.placed.push(next);
+                self.extend(changed.as_ref().unwrap_or(state), &others);
+                self.placed.pop();
+            } else if self.roles[next] == Role::Recorded {
+                let (earlier, placed) = self.placed.split_at(self.placed.len().saturating_sub(PLACED_MAX));
+                let order = FailedOrder {
+                    has_earlier: !earlier.is_empty(),
+                    placed: placed.to_vec(),
+                    failing: next,
+                    instead: model.describe(&operation.command, Some(&given)),
+                };
+                self.found.push((self.placed.len(), order));
+            }
+        }
+    }
+
+    fn must_precede(&self, one: usize, other: usize) -> bool {
+        let (one, other) = (&self.selection.history[one], &self.selection.history[other]);
+        let by_position = one.position.zip(other.position).is_some_and(|(one, other)| one < other);
+        one.outcome.is_certain() && (one.end < other.call || by_position)
+    }
+}
