@@ -24,7 +24,7 @@ use crate::program::test_command;
 use crate::property::Property;
 use crate::report::{FoundViolation, RunReport, Verdict, headline, property_name, run_identity};
 use crate::run::Simulator;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, place_of_expectation};
 use crate::sweep::{
     Batch, Options, Outcome, Seeds, Source, bundled_sources, difference, find_sources, runs, sweep,
 };
@@ -250,6 +250,12 @@ fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), Str
             lines.push(replay_command(report.seed));
         }
         Capture::Same { recording, artifact: Ok(dir) } => {
+            let batch = batches.iter().find(|batch| batch.source.name() == scenario.name);
+            if let Some((file, missed)) =
+                batch.and_then(|batch| batch.source.file()).zip(recording.missed.as_ref())
+            {
+                lines.push(format!("  {}:", place_of_expectation(file, missed)));
+            }
             let dir = dir.canonicalize().unwrap_or(dir);
             let shrunk =
                 (!is_built_in(&report)).then(|| save_shrunk(simulator, &scenario, report.seed, &dir));

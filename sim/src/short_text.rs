@@ -7,7 +7,12 @@ const LENGTH_MAX: usize = 120;
 
 /// The `Debug` form of a value, shortened to fit into a message.
 pub(crate) fn short_debug(value: &impl Debug) -> String {
-    let mut text = Limited(String::new());
+    debug_up_to(value, LENGTH_MAX)
+}
+
+/// The `Debug` form of a value, cut off after `length_max` bytes.
+pub(crate) fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
+    let mut text = Limited(String::new(), length_max);
     if write!(text, "{value:?}").is_err() {
         text.0.push('…');
     }
@@ -23,12 +28,12 @@ pub(crate) fn printable(text: &str, length_max: usize) -> String {
     line
 }
 
-/// Fails when it is full, so that the rest of a large value is not formatted.
-struct Limited(String);
+/// A text and its greatest length. Fails when it is full, so that the rest of a large value is not formatted.
+struct Limited(String, usize);
 
 impl Write for Limited {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        let end = text.floor_char_boundary(LENGTH_MAX - self.0.len());
+        let end = text.floor_char_boundary(self.1 - self.0.len());
         self.0.push_str(&text[..end]);
         if end == text.len() { Ok(()) } else { Err(fmt::Error) }
     }

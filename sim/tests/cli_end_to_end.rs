@@ -264,6 +264,19 @@ fn a_trace_can_be_limited_to_a_time_and_a_node() {
 }
 
 #[test]
+fn a_missed_expectation_is_named_with_its_file_line_and_instant() {
+    let directory = TestDirectory::new();
+    let scenario = r#"{ "name": "x", "claim": "Something.", "duration": "1s", "expect": [
+        { "at": "100ms", "that": { "term_at_most": 7 } },
+        { "at": "200ms", "that": { "term_at_least": 7 } }
+    ] }"#;
+    fs::write(directory.dir.path().join("x.json"), scenario).unwrap();
+    let stdout = directory.run("run x.json").stdout;
+    let place = "  x.json:3:\n  The expectation {\"term_at_least\":7} does not hold at 200ms (step ";
+    assert!(stdout.contains(place), "{stdout}");
+}
+
+#[test]
 fn a_failing_run_exits_with_1_and_is_saved_and_can_be_replayed() {
     let directory = TestDirectory::new();
     let result = directory.run("run failing.json --seed 7");

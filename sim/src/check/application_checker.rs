@@ -1,6 +1,7 @@
 //! The trait of checkers that understand the commands of an application.
 
 use crate::history::{HistoryEvent, OperationId};
+use crate::linearizability::Contradiction;
 use crate::property::Violation;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, LogIndex};
@@ -26,6 +27,11 @@ pub(crate) trait ApplicationChecker<A: Application> {
     /// The run is over, regularly or with a violation. An error is the cause of that violation, and replaces it.
     fn on_end(&mut self, _: Option<&Violation>) -> Result<(), Violation> {
         Ok(())
+    }
+
+    /// The operations for which a search has found no order.
+    fn contradiction(&self) -> Option<&Contradiction> {
+        None
     }
 
     /// Whether a search has exceeded its budget.

@@ -7,7 +7,7 @@
 use super::ApplicationChecker;
 use super::stale_read_mode::StaleReads;
 use crate::history::HistoryEvent;
-use crate::linearizability::Checker;
+use crate::linearizability::{Checker, Contradiction};
 use crate::property::{Property, Violation};
 use seaworthy_core::kv::Store;
 use seaworthy_core::types::Bytes;
@@ -38,6 +38,10 @@ impl ApplicationChecker<Store> for LinearizableStore {
 
     fn on_retired(&mut self, key: &Bytes) {
         self.checker.retire(key);
+    }
+
+    fn contradiction(&self) -> Option<&Contradiction> {
+        self.checker.contradiction.as_ref()
     }
 
     fn is_undecided(&self) -> bool {

@@ -2,6 +2,7 @@
 
 use super::ApplicationChecker;
 use crate::history::{Completion, HistoryEvent, OperationId};
+use crate::linearizability::{Contradiction, client_number, process_number};
 use crate::property::{Property, Violation};
 use crate::short_text::short_debug;
 use seaworthy_core::Application;
@@ -20,12 +21,20 @@ pub(crate) struct LinearizableBySearch<M: Model> {
     events: u64,
     open: BTreeMap<OperationId, OpenOperation>,
     stale_reads: BTreeMap<OperationId, M::Command>,
+    contradiction: Option<Contradiction>,
 }
 
 impl<M: Model + Clone> LinearizableBySearch<M> {
     pub(crate) fn new(model: M) -> Self {
         let checker = OnlineChecker::new(model.clone(), BUDGET);
-        Self { model, checker, events: 0, open: BTreeMap::new(), stale_reads: BTreeMap::new() }
+        Self {
+            model,
+            checker,
+            events: 0,
+            open: BTreeMap::new(),
+            stale_reads: BTreeMap::new(),
+            contradiction: None,
+        }
     }
 
     fn end(&mut self, operation: OperationId, outcome: Outcome<M::Answer>) -> Result<(), Violation> {
@@ -39,11 +48,12 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
         let open = self.open.remove(&operation).expect("an operation ends once, after it has begun");
         self.checker.end(open, outcome, self.events);
         self.checker.check().map_err(|found| {
+            self.contradiction = Some(Contradiction::of(&found));
             let reason = found.explanation.reason(&found.history, |other| {
                 format!(
                     "{} of client {}",
                     self.model.describe(&other.command, other.outcome.answer()),
-                    other.process
+                    client_number(other.process)
                 )
             });
             let detail =
@@ -66,7 +76,11 @@ where
                 self.stale_reads.insert(*operation, command.clone().into());
             }
             HistoryEvent::Invoked { operation, client, command, .. } => {
-                let open = self.checker.call(client.0.into(), command.clone().into(), self.events);
+                let open = self.checker.call(
+                    process_number(*operation, *client),
+                    command.clone().into(),
+                    self.events,
+                );
                 self.open.insert(*operation, open);
             }
             HistoryEvent::Completed { operation, completion, .. } => {
@@ -75,6 +89,10 @@ where
             }
         }
         Ok(())
+    }
+
+    fn contradiction(&self) -> Option<&Contradiction> {
+        self.contradiction.as_ref()
     }
 
     fn is_undecided(&self) -> bool {

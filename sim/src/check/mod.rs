@@ -79,6 +79,7 @@ pub use bounded_resources::Limits;
 pub(crate) use linearizable::LinearizableStore;
 pub(crate) use linearizable_by_search::LinearizableBySearch;
 pub(crate) use linearizable_in_applied_order::LinearizableInAppliedOrder;
+pub(crate) use node_and_membership_text::{MembershipText, list_nodes};
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::capabilities::{Activation, Capabilities};

@@ -13,7 +13,7 @@ pub(super) struct NodeAtTerm(pub(super) NodeId, pub(super) Term);
 pub(super) struct Voters<'a>(pub(super) &'a JointMajority);
 
 /// A configuration: `voters n1, n2, learners n3`.
-pub(super) struct MembershipText<'a>(pub(super) &'a Membership);
+pub(crate) struct MembershipText<'a>(pub(crate) &'a Membership);
 
 impl fmt::Display for NodeAtTerm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -54,7 +54,8 @@ pub(super) fn list_voters(
     list_nodes(observed.nodes().map(|node| node.id).filter(|node| voters.contains(*node) && pick(*node)))
 }
 
-fn list_nodes(nodes: impl Iterator<Item = NodeId>) -> String {
+/// `n1, n3`, or `none`.
+pub(crate) fn list_nodes(nodes: impl Iterator<Item = NodeId>) -> String {
     let names: Vec<_> = nodes.map(|node| node.to_string()).collect();
     if names.is_empty() { "none".into() } else { names.join(", ") }
 }

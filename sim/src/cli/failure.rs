@@ -3,9 +3,10 @@
 use super::output::{BAD, FAINT, Output};
 use super::{Exit, human_output};
 use crate::artifact::{Capture, capture, compare_traces, next_commands};
-use crate::explanation::{EXPLANATION_LINES, explanation_lines, statement};
+use crate::explanation::explain;
 use crate::report::{RunReport, run_identity};
 use crate::run::Simulator;
+use crate::scenario::place_of_expectation;
 use crate::sweep::{
     Failure, Outcome, Panic, Source, Summary, catch_panic, difference, replay_command, verify_command,
 };
@@ -87,19 +88,19 @@ fn differed(first: &RunReport, second: Box<RunReport>) -> Box<Outcome> {
     Box::new(Outcome::Differed { first: Box::new(first.clone()), second })
 }
 
-/// Prints the explanation of a failing run between two empty lines: the violated property, and the events that led to
-/// the violation.
+/// Prints the explanation of a failing run between two empty lines. `file` is that of its scenario.
 pub(super) fn print_explanation(
     output: &mut Output,
+    file: Option<&str>,
     report: &RunReport,
     recording: &Recording,
 ) -> io::Result<()> {
     output.line("")?;
-    if let Some(found) = &report.violation {
-        output.line(format_args!("  {FAINT}{}{FAINT:#}", statement(found.property)))?;
+    if let Some((file, missed)) = file.zip(recording.missed.as_ref()) {
+        output.line(format_args!("  {}:", place_of_expectation(file, missed)))?;
     }
-    for line in explanation_lines(report, recording, EXPLANATION_LINES) {
-        output.line(human_output::trace_line(&line))?;
+    for line in explain(report, recording) {
+        output.line(if line.starts_with('*') { format!("{BAD}{line}{BAD:#}") } else { line })?;
     }
     output.line("")
 }

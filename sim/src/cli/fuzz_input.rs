@@ -83,7 +83,7 @@ fn run(
     human_output::run(output, &report)?;
     if report.verdict == Verdict::Violation {
         if !arguments.trace.trace {
-            failure::print_explanation(output, &report, &recording)?;
+            failure::print_explanation(output, None, &report, &recording)?;
         }
         output.line(scenario.to_json())?;
     }

@@ -57,7 +57,7 @@ fn by_seed(
     }
     human_output::run(output, &report)?;
     if matches!(report.verdict, Verdict::Violation | Verdict::Expectation) && !arguments.trace.trace {
-        failure::print_explanation(output, &report, &recording)?;
+        failure::print_explanation(output, source.file(), &report, &recording)?;
     }
     write_page(&arguments.trace, &source.scenario(seed), &report, &recording)?;
     Ok(report.verdict.into())
@@ -88,7 +88,7 @@ fn by_artifact(
     }
     human_output::run(output, &report)?;
     if report.verdict != Verdict::Ok && !arguments.trace.trace {
-        failure::print_explanation(output, &report, &recording)?;
+        failure::print_explanation(output, dir.join("scenario.json").to_str(), &report, &recording)?;
     }
     if let Some(difference) = &comparison.difference {
         human_output::difference(output, difference)?;

@@ -190,7 +190,7 @@ fn print(
         if let Outcome::Finished(report) = &processed.outcome {
             human_output::verdict_and_identity(output, report)?;
             if let Some(recording) = &processed.recording {
-                failure::print_explanation(output, report, recording)?;
+                failure::print_explanation(output, batches[*position].source.file(), report, recording)?;
             }
         }
         failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;

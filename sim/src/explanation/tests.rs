@@ -1,21 +1,22 @@
+use super::causal_past::CausalPast;
 use super::*;
+use crate::report::FoundViolation;
 use crate::run::run_recorded;
 use crate::scenario::{bundled, parse};
+use crate::trace::{Detail, TraceLine};
+use seaworthy_core::types::{EntryId, LogIndex, Term};
+
+fn recorded(path: &str) -> (RunReport, Recording) {
+    let entry = bundled().iter().find(|entry| entry.path == path).expect("it is bundled");
+    run_recorded(&parse(path, entry.text).expect("it is valid"), 0)
+}
 
 /// The verdict and the explanation of a bundled scenario's run, as they are printed.
 fn explained(path: &str) -> String {
-    let entry = bundled().iter().find(|entry| entry.path == path).expect("it is bundled");
-    let (report, recording) = run_recorded(&parse(path, entry.text).expect("it is valid"), 0);
+    let (report, recording) = recorded(path);
     let (word, rest) = crate::report::headline(&report);
-    let lines = explain(&report, &recording);
-    // Eight more lines show the verdict, the run and the commands. All together must fit a screen.
-    assert!(lines.len() + 8 <= 40, "{}", lines.join("\n"));
-    let events = causal_depth(&report, &recording);
-    format!(
-        "{word} {rest}\n{}\n({events} events, {} lines of trace)",
-        lines.join("\n"),
-        recording.trace.len()
-    )
+    let (text, events) = (explain(&report, &recording).join("\n"), causal_depth(&report, &recording));
+    format!("{word} {rest}\n{text}\n({events} events, {} lines of trace)", recording.trace.len())
 }
 
 /// There are two votes, one of which is of the previous term.
@@ -37,18 +38,80 @@ fn an_answer_that_is_not_linearizable_is_explained_by_the_clients() {
     }
 }
 
-/// Less important lines are removed first, and their number is shown.
 #[test]
-fn an_explanation_has_at_most_the_requested_number_of_lines() {
-    let path = "injected/any-round-confirms.json";
-    let entry = bundled().iter().find(|entry| entry.path == path).unwrap();
-    let (report, recording) = run_recorded(&parse(path, entry.text).unwrap(), 0);
-    let whole = explanation_lines(&report, &recording, usize::MAX);
-    let short = explanation_lines(&report, &recording, 10);
-    assert_eq!(short.len(), 10);
-    assert_eq!(short[0].text, format!("… {} less important events are not shown", whole.len() - 9));
-    assert_eq!(short[9], whole[whole.len() - 1]);
-    assert!(short[1..].is_sorted_by_key(|line| line.at));
+fn a_second_vote_is_explained_by_both_votes() {
+    insta::assert_snapshot!(explained("injected/votes-twice.json"));
+}
+
+#[test]
+fn a_stale_read_names_the_node_its_partition_and_the_leader() {
+    insta::assert_snapshot!(explained("injected/stale-read.json"));
+}
+
+#[test]
+fn a_stuck_follower_is_explained_by_the_messages_that_repeat() {
+    insta::assert_snapshot!(explained("injected/snapshots-mixed.json"));
+}
+
+#[test]
+fn every_injected_bug_has_a_short_explanation_in_the_notation() {
+    for entry in bundled().iter().filter(|entry| entry.path.starts_with("injected/")) {
+        let (report, recording) = recorded(entry.path);
+        let explanation = Explanation::new(&report, &recording);
+        let (steps, text) = (&explanation.steps, explanation.text_lines().join("\n"));
+        assert!(
+            (1..=STEP_LINES_MAX).contains(&steps.iter().flat_map(ShownStep::text_lines).count()),
+            "{text}"
+        );
+        assert!(steps.is_sorted_by_key(|step| (step.at, step.line)), "{text}");
+        assert!(!text.contains("{\"") || report.missed.is_some(), "{text}");
+        if !matches!(report.violated(), None | Some(Property::Liveness | Property::Availability)) {
+            assert!(steps.last().unwrap().is_fact, "{text}");
+        }
+    }
+}
+
+/// With all kinds of faults: each message is linked to a step that sent it, and the writes give the logs of the nodes.
+#[test]
+fn steps_agree_with_the_run() {
+    for seed in 0..8 {
+        let (report, recording) = run_recorded(&crate::swarm::generate(seed), seed);
+        let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
+        for step in &run.steps {
+            assert!(step.after.is_none_or(|view| step.is_at(view.node)), "seed {seed}: {}", step.text);
+            let Some(message) = step.received() else { continue };
+            let sender = &run.steps[step.cause.unwrap_or_else(|| panic!("seed {seed}: {}", step.text))];
+            assert!(
+                sender.is_at(message.from) && sender.sends(|sent| *sent == message),
+                "seed {seed}: {}",
+                step.text
+            );
+        }
+        for node in run.nodes.values() {
+            assert!(node.view.is_none_or(|view| view.last == node.log.last()), "seed {seed}: {}", node.log);
+        }
+    }
+}
+
+#[test]
+fn without_states_and_writes_the_answering_step_and_the_messages_are_shown() {
+    let (report, mut recording) = recorded("injected/stale-read.json");
+    recording.details.retain(|placed| !matches!(placed.detail, Detail::State(_) | Detail::Wrote(..)));
+    let Explanation { steps, .. } = Explanation::new(&report, &recording);
+    assert!(steps.iter().any(|step| step.is_fact && step.text.contains("read ⇨ answers")), "{steps:#?}");
+    assert!(steps.iter().any(|step| step.text.contains("AppendReply")), "{steps:#?}");
+}
+
+#[test]
+fn a_line_of_text_at_a_node_is_shown_with_its_step() {
+    let (report, mut recording) = recorded("injected/stale-vote-counted.json");
+    let last = recording.trace.last().unwrap().clone();
+    recording.trace.push(TraceLine { text: "n1 has 2 votes".into(), record: None, ..last });
+    let step = Explanation::new(&report, &recording).steps.pop().unwrap();
+    assert!(
+        step.text.starts_with("n1 ← n2@1 VoteReply") && step.text.ends_with("; n1 has 2 votes"),
+        "{step:?}"
+    );
 }
 
 #[test]
@@ -81,9 +144,15 @@ fn every_property_has_a_definition_with_a_source() {
 }
 
 #[test]
-fn nodes_clients_and_entries_are_found_as_whole_words() {
-    assert_eq!(nodes_in("n1@3 and n12@3, but not a number, and not an3"), [NodeId::new(1), NodeId::new(12)]);
-    assert!(is_word("committed 7@2", "7@2") && !is_word("committed 17@2", "7@2") && !is_word("7@21", "7@2"));
-    assert_eq!(client_in("c3 #7 asks GET a"), Some(ClientId(3)));
-    assert_eq!(client_in("crash"), None);
+fn subjects_are_read_from_the_notation() {
+    let text = "n1@3 ran request 4 of session 2 at 17@2, but n12 at index 5, not an3 or 0@0; see operation 9";
+    let expected = Subjects {
+        nodes: vec![NodeId::new(12), NodeId::new(1)],
+        terms: vec![(NodeId::new(1), Term(3))],
+        entries: vec![EntryId::new(2, 17)],
+        indexes: vec![LogIndex(17), LogIndex(5)],
+        request: Some((2, 4)),
+        operations: vec![OperationId(9)],
+    };
+    assert_eq!(Subjects::new(Some(NodeId::new(12)), text), expected);
 }

@@ -3,7 +3,7 @@
 //! So a key that is listed wrongly, or missing, is noticed. An answer whose keys come from several moments is not, if each
 //! of them could be right: the checker judges every key on its own.
 
-use super::{Checker, NotLinearizable, Store};
+use super::{Checker, NotLinearizable, Store, process_number};
 use crate::history::{ClientId, OperationId};
 use seaworthy_core::kv::{Answer, Command, KEYS_MAX};
 use seaworthy_core::types::Bytes;
@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 /// A listing that has not ended.
 #[derive(Debug)]
 pub(super) struct Listing {
+    operation: OperationId,
     client: ClientId,
     range: Range,
     /// An EXISTS for each key in the range that the checker knows.
@@ -24,7 +25,8 @@ impl Listing {
     fn add(&mut self, key: &Bytes, checker: &mut OnlineChecker<Store>, time: u64) {
         if self.range.contains(key) {
             let exists = Command::Exists { key: key.clone() };
-            self.exists.insert(key.clone(), checker.call(self.client.0.into(), exists, time));
+            self.exists
+                .insert(key.clone(), checker.call(process_number(self.operation, self.client), exists, time));
         }
     }
 }
@@ -68,7 +70,7 @@ fn says(keys: &[Bytes], key: &Bytes) -> Option<bool> {
 
 impl Checker {
     pub(super) fn begin_listing(&mut self, operation: OperationId, client: ClientId, range: Range) {
-        let mut listing = Listing { client, range, exists: BTreeMap::new() };
+        let mut listing = Listing { operation, client, range, exists: BTreeMap::new() };
         self.keys.iter().for_each(|key| listing.add(key, &mut self.checker, self.events));
         self.listings.insert(operation, listing);
     }

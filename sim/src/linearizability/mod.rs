@@ -15,10 +15,13 @@ mod key_specification;
 mod store_model;
 mod parse_recorded_operations;
 mod listings;
+mod contradiction;
 mod application_model;
 
 #[cfg(test)]
 mod tests;
+
+pub(crate) use contradiction::{Contradiction, client_number, process_number};
 
 use crate::history::{ClientId, HistoryEvent, OperationId};
 use listings::{Listing, Range};
@@ -76,6 +79,8 @@ pub struct Checker {
     keys: BTreeSet<Bytes>,
     /// The keys that are not checked any more. A listing may contain them.
     retired: BTreeSet<Bytes>,
+    /// Set when a search finds no order.
+    pub(crate) contradiction: Option<Contradiction>,
 }
 
 /// Checks a whole history with the default budget.
@@ -105,6 +110,7 @@ impl Checker {
             listings: BTreeMap::new(),
             keys: BTreeSet::new(),
             retired: BTreeSet::new(),
+            contradiction: None,
         }
     }
 
@@ -182,7 +188,10 @@ impl Checker {
         if self.keys.insert(command.key().clone()) {
             self.add_to_listings(command.key());
         }
-        self.open.insert(operation, self.checker.call(client.0.into(), command.clone(), self.events));
+        self.open.insert(
+            operation,
+            self.checker.call(process_number(operation, client), command.clone(), self.events),
+        );
         Ok(())
     }
 
@@ -204,7 +213,10 @@ impl Checker {
     ) -> Result<(), NotLinearizable> {
         self.events += 1;
         self.checker.end(open, outcome, self.events);
-        self.checker.check().map_err(|violation| NotLinearizable::new(operation, self.events, &violation))
+        self.checker.check().map_err(|violation| {
+            self.contradiction = Some(Contradiction::of(&violation));
+            NotLinearizable::new(operation, self.events, &violation)
+        })
     }
 }
 
@@ -231,10 +243,11 @@ impl NotLinearizable {
             format!(
                 "{} of client {}",
                 short(Store.describe(&other.command, other.outcome.answer())),
-                other.process
+                client_number(other.process)
             )
         });
-        let (number, client, command) = (operation.0, ended.process, short(ended.command.to_string()));
+        let (number, client, command) =
+            (operation.0, client_number(ended.process), short(ended.command.to_string()));
         Self {
             operation,
             explanation: format!("operation {number} of client {client}: {command} {finding}\n{reason}"),

@@ -65,6 +65,7 @@ mod possible_faults;
 mod schema_tree;
 mod json_format;
 mod json_path;
+mod expectation_place;
 mod old_names;
 mod replace_old_names;
 mod schema;
@@ -78,6 +79,7 @@ pub(crate) mod message_wording;
 
 pub use bundle::{Bundled, bundled, index};
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
+pub(crate) use expectation_place::place_of_expectation;
 pub use model::Scenario;
 pub use schema::schema;
 pub(crate) use system_description::OwnCommands;

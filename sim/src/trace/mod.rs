@@ -8,10 +8,17 @@ pub mod fingerprint_hasher;
 mod trace_event;
 mod line;
 mod recorded_run;
+mod details;
+mod written_log;
+pub(crate) mod arrows;
+pub(crate) mod cut_links;
 
+pub(crate) use details::{Detail, PlacedDetail, Write};
 pub use line::TraceLine;
 pub use recorded_run::{AppliedAction, Recording};
+pub(crate) use trace_event::write_content;
 pub use trace_event::{InstructionName, Record};
+pub(crate) use written_log::{WrittenLog, entries_text};
 
 use crate::history::{Completion, HistoryEvent, RecordedEvent};
 use crate::replica::MessageKind;
@@ -107,6 +114,11 @@ impl Trace {
             line.text +=
                 &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
         }
+    }
+
+    /// The number of lines so far.
+    pub(crate) fn line_count(&self) -> usize {
+        self.lines.as_ref().map_or(0, Vec::len)
     }
 
     /// The hash of all records so far.

@@ -1,9 +1,10 @@
 //! The full recording of a run.
 
-use super::TraceLine;
+use super::{PlacedDetail, TraceLine};
 use crate::history::RecordedEvent;
+use crate::linearizability::Contradiction;
 use crate::network::Owner;
-use crate::scenario::model::Action;
+use crate::scenario::model::{Action, Expectation};
 use crate::time::Time;
 
 /// All events of a run. Empty unless recording was requested.
@@ -15,6 +16,11 @@ pub struct Recording {
     pub history: Vec<RecordedEvent>,
     /// The applied actions in order, with roles such as `leader` replaced by node numbers.
     pub actions: Vec<AppliedAction>,
+    /// The expectation that was not met.
+    pub missed: Option<Expectation>,
+    pub(crate) details: Vec<PlacedDetail>,
+    /// The operations for which a search has found no order.
+    pub(crate) contradiction: Option<Contradiction>,
 }
 
 /// An action that was applied to the cluster.

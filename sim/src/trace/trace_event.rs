@@ -336,7 +336,7 @@ fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char
     write_content(f, message)
 }
 
-fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
+pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
     let about = message.about;
     match (message.kind, message.promise) {
         (MessageKind::PreVote, _) => write!(f, "PreVote last {about}"),
@@ -348,6 +348,7 @@ fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Res
         (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
             write!(f, "AppendReply matched {matched}")
         }
+        (MessageKind::AppendReply, _) if message.granted => f.write_str("AppendReply yes"),
         (MessageKind::AppendReply, _) => write!(f, "AppendReply no, try {about}"),
         (MessageKind::InstallSnapshot, _) => write!(f, "InstallSnapshot last {about}"),
         (MessageKind::SnapshotReply, _) => write!(f, "SnapshotReply last {about}"),

@@ -48,11 +48,14 @@ impl PageData {
                 line,
                 end: None,
                 outcome: None,
+                key: String::new(),
                 command: operation.text.clone(),
                 answer: None,
                 is_involved: operation.is_involved,
             });
         }
+        let position = |index| positions.get(&index).copied();
+        let orders = counterexample.orders.iter().filter_map(|order| order.renamed(position));
         let involved_ends = operations.iter().filter(|operation| operation.is_involved);
         Self {
             schema_version: SCHEMA_VERSION,
@@ -69,12 +72,16 @@ impl PageData {
             focus: involved_ends.filter_map(|operation| operation.end).max(),
             lines,
             bands: Vec::new(),
-            commits: Vec::new(),
+            logs: Vec::new(),
+            progress: Vec::new(),
             absences: Vec::new(),
             cuts: Vec::new(),
             arrows: Vec::new(),
             calls: Vec::new(),
             operations,
+            wrong: counterexample.wrong.and_then(position),
+            orders: orders.map(Into::into).collect(),
+            why: None,
             processes: Some(processes),
         }
     }

@@ -1,111 +1,9 @@
-// The list of the trace, navigation, pointer and keys, and the start of the page.
-
-// ---- The list: only the visible rows exist ------------------------------------------------------------------
-
-function drawRows() {
-  const first = Math.max(0, Math.floor(list.scrollTop / ROW) - 5);
-  const last = Math.min(state.shown.length, first + Math.ceil(list.clientHeight / ROW) + 10);
-  const fresh = [];
-  for (let position = first; position < last; position++) {
-    const index = state.shown[position], line = run.lines[index];
-    const row = document.createElement("div");
-    row.className = "row " + line[KIND] + (index === run.focus ? " focus" : "");
-    row.style.top = position * ROW + "px";
-    row.setAttribute("role", "option");
-    row.setAttribute("aria-selected", String(index === state.selected));
-    row.dataset.line = index;
-    row.id = "line-" + index;
-    const time = document.createElement("time");
-    const clockTime = isHistory ? "" : (line[AT] / 1e9).toFixed(6).padStart(10) + " ";
-    time.textContent = clockTime + String(line[STEP]).padStart(6);
-    row.append(time, line[TEXT]);
-    fresh.push(row);
-  }
-  if (state.shown.length === 0) {
-    const none = document.createElement("div");
-    none.className = "empty";
-    none.textContent = "Nothing matches the filters and the search.";
-    fresh.push(none);
-  }
-  rows.replaceChildren(...fresh);
-}
-
-// ---- Navigation ---------------------------------------------------------------------------------------------
-
-function look(start, end) {
-  const least = 2000, whole = Math.max(run.end, 1) * 1.04 + least;
-  const length = Math.min(Math.max(end - start, least), whole);
-  const middle = (start + end) / 2;
-  const low = -whole * 0.02, high = whole - length + low;
-  state.start = Math.min(Math.max(middle - length / 2, low), Math.max(high, low));
-  state.end = state.start + length;
-  redraw();
-}
-
-function zoom(factor, at = (state.start + state.end) / 2) {
-  look(at - (at - state.start) * factor, at + (state.end - at) * factor);
-}
-
-function pan(share) {
-  const by = (state.end - state.start) * share;
-  look(state.start + by, state.end + by);
-}
-
-// Selects a line, and shows it in the trace and in the timeline, which keeps its zoom.
-function select(index) {
-  state.selected = index;
-  list.setAttribute("aria-activedescendant", index === null ? "" : "line-" + index);
-  if (index !== null) {
-    const at = atLine(index), length = state.end - state.start;
-    if (at < state.start + length * 0.03 || at > state.end - length * 0.03) look(at - length * 0.6, at + length * 0.4);
-    const position = firstAt(state.shown.length, (i) => state.shown[i] >= index);
-    const top = position * ROW;
-    if (top < list.scrollTop + ROW || top > list.scrollTop + list.clientHeight - 2 * ROW) {
-      list.scrollTop = top - list.clientHeight / 2;
-    }
-    const line = run.lines[index];
-    byId("detail").textContent = `line ${index + 1} of ${run.lines.length} · ${clock(line[AT], 1)} · step ${line[STEP]} · ${line[TEXT]}`;
-  } else {
-    byId("detail").textContent = "";
-  }
-  drawRows();
-  redraw();
-}
-
-function step(by) {
-  if (state.shown.length === 0) return;
-  const from = state.selected === null ? (by > 0 ? -1 : state.shown.length) :
-    firstAt(state.shown.length, (i) => state.shown[i] >= state.selected);
-  // If the filters hide the selected line, `from` is the next visible line.
-  const exact = state.shown[from] === state.selected || state.selected === null;
-  const to = from + (by > 0 && !exact ? by - 1 : by);
-  select(state.shown[Math.min(Math.max(to, 0), state.shown.length - 1)]);
-}
-
-// Shows the failure, and the 160 lines before it.
-function toFocus() {
-  if (run.focus === null) return;
-  const at = atLine(run.focus);
-  const before = atLine(Math.max(0, run.focus - 160));
-  const length = Math.max(at - before, 1e6);
-  look(at - length, at + length * 0.12);
-  select(run.focus);
-}
-
-// If there is no failure, shows the first election.
-function toBeginning() {
-  const leader = run.bands.find((band) => band.role === "leader");
-  if (!leader) return look(0, run.end);
-  const length = Math.min(run.end, 400e6);
-  look(leader.from - length * 0.5, leader.from + length * 0.5);
-  select(leader.line);
-}
-
-// ---- Pointer and keys ---------------------------------------------------------------------------------------
+// Pointer, keys and buttons, and `showRun`, which fills the page.
 
 // The closest shape under the pointer. Points and arrows take precedence over areas.
 function under(x, y) {
-  let best = null, least = 6;
+  let best = null,
+    least = 6;
   for (const shape of state.hits) {
     if (shape.w === undefined) {
       const distance = toSegment(x, y, shape);
@@ -121,43 +19,64 @@ function under(x, y) {
 }
 
 function toSegment(x, y, { x1, y1, x2, y2 }) {
-  const dx = x2 - x1, dy = y2 - y1, length = dx * dx + dy * dy;
+  const dx = x2 - x1,
+    dy = y2 - y1,
+    length = dx * dx + dy * dy;
   const t = length === 0 ? 0 : Math.min(1, Math.max(0, ((x - x1) * dx + (y - y1) * dy) / length));
   return Math.hypot(x - x1 - t * dx, y - y1 - t * dy);
 }
 
+function timeAt(x) {
+  const [start, end] = visiblePart();
+  return fromAxis(start + (end - start) * shareAt(x));
+}
+
 let drag = null;
 canvas.addEventListener("pointerdown", (event) => {
-  drag = { x: event.offsetX, start: state.start, end: state.end, moved: false };
+  drag = { x: event.offsetX, part: visiblePart(), moved: false };
   canvas.setPointerCapture(event.pointerId);
 });
 canvas.addEventListener("pointermove", (event) => {
   if (drag) {
-    const by = ((drag.x - event.offsetX) / Math.max(1, view.width - GUTTER)) * (drag.end - drag.start);
     if (Math.abs(event.offsetX - drag.x) > 3) drag.moved = true;
     canvas.classList.toggle("dragging", drag.moved);
-    if (drag.moved) look(drag.start + by, drag.end + by);
+    if (drag.moved) pan(shareAt(drag.x) - shareAt(event.offsetX), drag.part);
     hideTip();
     return;
   }
   const shape = event.offsetX < GUTTER ? null : under(event.offsetX, event.offsetY);
   canvas.classList.toggle("pointing", shape !== null);
-  if (shape) showTip(shape.text, event.offsetX, event.offsetY); else hideTip();
+  if (shape) showTip(shape.text, event.offsetX, event.offsetY);
+  else hideTip();
 });
 canvas.addEventListener("pointerup", (event) => {
-  const clicked = drag && !drag.moved && event.offsetX >= GUTTER ? under(event.offsetX, event.offsetY) : null;
+  const isClick = drag && !drag.moved;
   drag = null;
   canvas.classList.remove("dragging");
-  if (clicked) select(clicked.line);
+  if (!isClick) return;
+  if (event.shiftKey) {
+    const clicked = [...view.places].find(
+      ([, { top, height }]) => top <= event.offsetY && event.offsetY < top + height,
+    );
+    if (clicked) showAlone(state.lanes, model.lanes, clicked[0]);
+  } else if (event.offsetX >= GUTTER) {
+    select(under(event.offsetX, event.offsetY)?.line ?? lineAt(timeAt(event.offsetX)));
+  }
 });
-canvas.addEventListener("pointercancel", () => { drag = null; });
+canvas.addEventListener("pointercancel", () => {
+  drag = null;
+});
 canvas.addEventListener("pointerleave", hideTip);
-canvas.addEventListener("dblclick", (event) => zoom(0.4, timeAt(event.offsetX)));
-canvas.addEventListener("wheel", (event) => {
-  event.preventDefault();
-  if (event.shiftKey || Math.abs(event.deltaX) > Math.abs(event.deltaY)) pan((event.deltaX + event.deltaY) / 1500);
-  else zoom(1.0015 ** event.deltaY, timeAt(event.offsetX));
-}, { passive: false });
+canvas.addEventListener("dblclick", (event) => zoom(0.4, shareAt(event.offsetX)));
+canvas.addEventListener(
+  "wheel",
+  (event) => {
+    event.preventDefault();
+    if (event.shiftKey || Math.abs(event.deltaX) > Math.abs(event.deltaY)) pan((event.deltaX + event.deltaY) / 1500);
+    else zoom(1.0015 ** event.deltaY, shareAt(event.offsetX));
+  },
+  { passive: false },
+);
 
 function showTip(text, x, y) {
   const tip = byId("tip");
@@ -172,46 +91,65 @@ function hideTip() {
 }
 
 let dragsOverview = false;
-const overviewTo = (event) => {
-  const at = (event.offsetX / Math.max(1, overview.clientWidth)) * run.end, half = (state.end - state.start) / 2;
-  look(at - half, at + half);
-};
+const overviewTo = (event) => centre((event.offsetX / Math.max(1, overview.clientWidth)) * run.end);
 overview.addEventListener("pointerdown", (event) => {
   dragsOverview = true;
   overview.setPointerCapture(event.pointerId);
   overviewTo(event);
 });
-overview.addEventListener("pointermove", (event) => { if (dragsOverview) overviewTo(event); });
-overview.addEventListener("pointerup", () => { dragsOverview = false; });
-overview.addEventListener("pointercancel", () => { dragsOverview = false; });
+overview.addEventListener("pointermove", (event) => {
+  if (dragsOverview) overviewTo(event);
+});
+overview.addEventListener("pointerup", () => {
+  dragsOverview = false;
+});
+overview.addEventListener("pointercancel", () => {
+  dragsOverview = false;
+});
 
-list.addEventListener("scroll", drawRows);
+list.addEventListener("scroll", () => {
+  if (!state.why) drawRows();
+});
 list.addEventListener("click", (event) => {
-  const row = event.target.closest(".row");
+  const row = event.target.closest("[data-line]");
   if (row) select(Number(row.dataset.line));
 });
 
 const search = byId("search");
 search.addEventListener("input", () => {
-  state.search = search.value;
+  state.search = search.value.toLowerCase();
   refilter();
   list.scrollTop = 0;
 });
 
 const keys = {
-  ArrowDown: () => step(1), j: () => step(1),
-  ArrowUp: () => step(-1), k: () => step(-1),
-  PageDown: () => step(20), PageUp: () => step(-20),
-  Home: () => step(-run.lines.length), End: () => step(run.lines.length),
-  ArrowLeft: () => pan(-0.2), ArrowRight: () => pan(0.2),
-  "+": () => zoom(0.6), "=": () => zoom(0.6), "-": () => zoom(1 / 0.6),
-  "0": () => look(0, run.end), v: toFocus, d: switchTheme,
-  m: () => { if (otherEnd.has(state.selected)) select(otherEnd.get(state.selected)); },
+  ArrowDown: () => step(1),
+  j: () => step(1),
+  ArrowUp: () => step(-1),
+  k: () => step(-1),
+  PageDown: () => step(20),
+  PageUp: () => step(-20),
+  Home: () => step(-run.lines.length),
+  End: () => step(run.lines.length),
+  ArrowLeft: () => pan(-0.2),
+  ArrowRight: () => pan(0.2),
+  "+": () => zoom(0.6),
+  "=": () => zoom(0.6),
+  "-": () => zoom(1 / 0.6),
+  0: lookAtAll,
+  v: toFocus,
+  d: switchTheme,
+  w: () => byId("show-why").click(),
+  l: () => byId("show-logs").click(),
+  "?": () => byId("show-legend").click(),
+  m: () => {
+    if (model.otherEnd.has(state.selected)) select(model.otherEnd.get(state.selected));
+  },
   "/": () => search.focus(),
   Escape: () => select(null),
 };
 document.addEventListener("keydown", (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  if (run === null || event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.target === search) {
     if (event.key === "Escape" || event.key === "Enter") {
       if (event.key === "Escape") search.value = state.search = "";
@@ -221,6 +159,7 @@ document.addEventListener("keydown", (event) => {
     }
     return;
   }
+  if (event.target.matches("input, textarea") || event.target.isContentEditable) return;
   const kind = KINDS[Number(event.key) - 1];
   if (kind) byId("kinds").children[Number(event.key) - 1].click();
   else if (Object.hasOwn(keys, event.key)) keys[event.key]();
@@ -228,49 +167,86 @@ document.addEventListener("keydown", (event) => {
   event.preventDefault();
 });
 
-// ---- Start --------------------------------------------------------------------------------------------------
+// ---- Buttons ------------------------------------------------------------------------------------------------
 
-function chip(parent, word, title, set, member) {
-  const button = document.createElement("button");
-  button.textContent = word;
-  button.title = title;
+// A button that shows or hides one of `all`. `shown` has those that are shown.
+function chip(word, shown, all, member) {
+  const button = element("button", "", word);
+  button.title = "Show or hide; with shift, show it alone";
   button.setAttribute("aria-pressed", "true");
-  button.addEventListener("click", () => {
-    if (!set.delete(member)) set.add(member);
-    button.setAttribute("aria-pressed", String(set.has(member)));
-    refilter();
+  button.addEventListener("click", (event) => {
+    if (event.shiftKey) return showAlone(shown, all, member);
+    if (!shown.delete(member)) shown.add(member);
+    filtersChanged();
   });
-  parent.append(button);
+  return button;
+}
+
+// A second time shows all again.
+function showAlone(shown, all, member) {
+  const wanted = shown.size === 1 && shown.has(member) ? all : [member];
+  shown.clear();
+  for (const each of wanted) shown.add(each);
+  filtersChanged();
+}
+
+function filtersChanged() {
+  KINDS.forEach((kind, i) => byId("kinds").children[i].setAttribute("aria-pressed", String(shows(kind))));
+  model.lanes.forEach((lane, i) =>
+    byId("lanes").children[i].setAttribute("aria-pressed", String(state.lanes.has(lane))),
+  );
+  refilter();
+}
+
+function showPanel(id, isShown) {
+  byId(id).hidden = !isShown;
+  byId("show-" + id).setAttribute("aria-pressed", String(isShown));
+  repaint();
 }
 
 function switchTheme() {
   document.documentElement.dataset.theme = isDark ? "light" : "dark";
+  repaint();
+}
+
+function repaint() {
+  if (run === null) return;
   readColours();
+  drawLegend();
   redraw();
 }
 
-document.title = isHistory ? run.scenario : `${run.scenario} · seed ${run.seed}`;
-byId("name").textContent = run.scenario;
-const identity = isHistory ? "" : `seed ${run.seed} · fingerprint ${run.fingerprint} · `;
-byId("identity").textContent = `${identity}seaworthy ${run.version}`;
-if (isHistory) {
-  byId("hint").textContent = "Each lane is a client; events run from left to right, in their order. The red operations " +
-    "cannot be ordered. Click an operation to show it in the list.";
-}
-byId("claim").textContent = run.claim;
-byId("verdict").textContent = run.headline;
-byId("verdict").className = run.verdict;
-KINDS.forEach((kind, index) => chip(byId("kinds"), KIND_WORDS[index], `Show or hide (${index + 1})`, state.kinds, kind));
-laneNames.forEach((name, lane) => chip(byId("lanes"), name, "Show or hide this lane", state.lanes, lane));
-byId("to-focus").disabled = run.focus === null;
+byId("show-why").addEventListener("click", () => setWhy(!state.why));
 byId("to-focus").addEventListener("click", toFocus);
-byId("to-all").addEventListener("click", () => look(0, run.end));
+byId("to-all").addEventListener("click", lookAtAll);
 byId("in").addEventListener("click", () => zoom(0.6));
 byId("out").addEventListener("click", () => zoom(1 / 0.6));
 byId("theme").addEventListener("click", switchTheme);
-matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => { readColours(); redraw(); });
-new ResizeObserver(() => { drawRows(); redraw(); }).observe(canvas);
+for (const id of ["logs", "legend"]) byId("show-" + id).addEventListener("click", () => showPanel(id, byId(id).hidden));
+matchMedia("(prefers-color-scheme: dark)").addEventListener("change", repaint);
+new ResizeObserver(redraw).observe(canvas);
 new ResizeObserver(drawRows).observe(list);
-readColours();
-refilter();
-if (run.focus === null) toBeginning(); else toFocus();
+
+// Shows a run in place of the one before. `place` is a fragment such as `why` or `t=3.52`.
+function showRun(data, place = "") {
+  loadRun(data);
+  const identity = isHistory() ? "" : `seed ${run.seed} · fingerprint ${run.fingerprint} · `;
+  byId("name").textContent = run.scenario;
+  byId("identity").textContent = `${identity}seaworthy ${run.version}`;
+  byId("claim").textContent = run.claim;
+  byId("verdict").textContent = run.headline.replace(/^ok (?=expected)/, "");
+  byId("verdict").className = run.focus === null ? run.verdict : "violation";
+  byId("notes").textContent = run.why?.notes.join("\n") ?? "";
+  byId("kinds").replaceChildren(...KINDS.map((kind, i) => chip(KIND_WORDS[i], state.kinds, KINDS, kind)));
+  byId("lanes").replaceChildren(...model.lanes.map((lane) => chip(laneName(lane), state.lanes, model.lanes, lane)));
+  byId("to-focus").disabled = run.focus === null;
+  byId("show-why").disabled = model.whyTimes.length === 0;
+  byId("show-logs").disabled = !run.logs.some((change) => change.last > 0);
+  search.value = "";
+  showOrders();
+  sizeLogs();
+  // In a low window the page scrolls, so that all lanes stay readable.
+  byId("picture").style.minHeight = 160 + run.nodes * (LOG_ROW + 14) + model.lanes.length * 14 + "px";
+  showPanel("logs", !byId("show-logs").disabled);
+  showFragment(place);
+}

@@ -2,11 +2,14 @@
 //!
 //! The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
 //! are embedded as escaped JSON, and the page shows them as text, never as markup.
+//!
+//! Another page can use the scripts: it has the elements of `page.html`, leaves out `start.js`, and calls `showRun` as
+//! often as it likes. They need no inline script, inline style or `eval`.
 
 mod page_data;
 mod counterexample;
-mod arrows;
-mod cut_links;
+mod logs;
+mod why;
 
 use crate::report::RunReport;
 use crate::scenario::Scenario;
@@ -16,8 +19,19 @@ use seaworthy_history::report::Counterexample;
 
 const PAGE: &str = include_str!("page.html");
 const STYLE: &str = include_str!("style.css");
-const SCRIPT: &str =
-    concat!(include_str!("model.js"), include_str!("draw.js"), include_str!("interaction.js"));
+const SCRIPT: &str = concat!(
+    include_str!("model.js"),
+    include_str!("draw.js"),
+    include_str!("nodes.js"),
+    include_str!("messages.js"),
+    include_str!("operations.js"),
+    include_str!("logs.js"),
+    include_str!("legend.js"),
+    include_str!("list.js"),
+    include_str!("navigation.js"),
+    include_str!("interaction.js"),
+    include_str!("start.js")
+);
 
 /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
 /// from a file is only shown as text.

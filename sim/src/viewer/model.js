@@ -1,71 +1,149 @@
 "use strict";
 
 // The data of the page: the run, the lanes of each line of the trace, and the current filters.
-// model.js, draw.js and interaction.js are joined to one script, in this order.
+// mod.rs joins all scripts to one, and has their order.
 
 // The run, as page_data.rs writes it. Its texts are never used as markup, only as textContent and on the canvas.
-const run = JSON.parse(document.getElementById("run").textContent);
+let run = null;
+// What is derived from the run, and what the reader has chosen. `loadRun` sets all three.
+let model = null,
+  state = null;
+
 const byId = (id) => document.getElementById(id);
-const canvas = byId("canvas"), overview = byId("overview"), list = byId("trace"), rows = byId("rows");
+const canvas = byId("canvas"),
+  overview = byId("overview"),
+  list = byId("trace"),
+  rows = byId("rows");
 
 // Lines are [at, step, node, kind, text]; arrows are [from, to, sent, arrival, line, end line, outcome, message kind].
-const AT = 0, STEP = 1, NODE = 2, KIND = 3, TEXT = 4;
-const FROM = 0, TO = 1, SENT = 2, ARRIVAL = 3, LINE = 4, END = 5, OUTCOME = 6, MESSAGE_KIND = 7;
+const AT = 0,
+  STEP = 1,
+  NODE = 2,
+  KIND = 3,
+  TEXT = 4;
+const FROM = 0,
+  TO = 1,
+  SENT = 2,
+  ARRIVAL = 3,
+  LINE = 4,
+  END = 5,
+  OUTCOME = 6,
+  MESSAGE_KIND = 7;
 const KINDS = ["message", "role", "timer", "log", "disk", "client", "fault", "repair"];
 const KIND_WORDS = ["messages", "roles", "timers", "log", "disk", "clients", "faults", "repairs"];
-const ROLE_HEIGHTS = { "follower": 0.16, "pre-candidate": 0.32, "candidate": 0.4, "leader": 0.5 };
+const ROLE_HEIGHTS = { follower: 0.16, "pre-candidate": 0.32, candidate: 0.4, leader: 0.5 };
 const HUES = [212, 152, 36, 282, 186, 322, 92, 252];
-const GUTTER = 148, AXIS = 22, NETWORK = 26, ROW = 20;
+const GUTTER = 140,
+  AXIS = 22,
+  NETWORK = 26,
+  ROW = 20;
 // With more arrows than this in view, single arrows could not be distinguished.
-const MOST_ARROWS = 1500, MOST_CALLS = 300;
+const MOST_ARROWS = 1500,
+  MOST_CALLS = 300;
 
 // Lanes are numbered from 0: first the nodes, then the clients.
 const nodeLane = (node) => node - 1;
 const clientLane = (client) => run.nodes + client - 1;
-const laneNames = [];
-for (let n = 1; n <= run.nodes; n++) laneNames.push("n" + n);
 // A recorded history names its clients, and its times are numbers of events.
-const isHistory = run.processes !== null;
-for (let c = 1; c <= run.clients; c++) laneNames.push(isHistory ? run.processes[c - 1] : "c" + c);
+const isHistory = () => run.processes !== null;
+const atLine = (index) => run.lines[index][AT];
+// A run ends at its failure, which need not have a line of its own.
+const failureAt = () => (isHistory() ? atLine(run.focus) : run.end);
 
-// ---- The lanes of each line, and the other end of each message ------------------------------------------------
-
-const lanesOf = run.lines.map((line) => (line[NODE] === null ? [] : [nodeLane(line[NODE])]));
-const otherEnd = new Map();
-const arrowOf = new Map();
-run.arrows.forEach((arrow, index) => {
-  const lanes = [nodeLane(arrow[FROM]), nodeLane(arrow[TO])];
-  lanesOf[arrow[LINE]] = lanes;
-  arrowOf.set(arrow[LINE], index);
-  if (arrow[END] !== null) {
-    lanesOf[arrow[END]] = lanes;
-    arrowOf.set(arrow[END], index);
-    otherEnd.set(arrow[LINE], arrow[END]);
-    otherEnd.set(arrow[END], arrow[LINE]);
-  }
-});
-for (const call of run.calls) lanesOf[call.line] = [clientLane(call.client), nodeLane(call.node)];
-for (const operation of run.operations) {
-  lanesOf[operation.line] = [clientLane(operation.client)];
-  if (operation.end !== null) {
-    lanesOf[operation.end] = lanesOf[operation.line];
-    otherEnd.set(operation.line, operation.end);
-    otherEnd.set(operation.end, operation.line);
-  }
+function laneName(lane) {
+  if (lane < run.nodes) return "n" + (lane + 1);
+  return isHistory() ? run.processes[lane] : "c" + (lane - run.nodes + 1);
 }
 
-// Lines that are drawn as a mark at their time. Messages and operations have their own shapes.
-const marks = [];
-run.lines.forEach((line, index) => {
-  if (line[KIND] !== "message" && line[KIND] !== "client") marks.push(index);
-});
+function element(tag, className, ...children) {
+  const made = document.createElement(tag);
+  made.className = className;
+  made.append(...children);
+  return made;
+}
+
+function loadRun(data) {
+  run = data;
+  const spans = (items) =>
+    indexed(
+      items,
+      (item) => item.from,
+      (item) => item.until,
+    );
+  const clients = new Set(run.operations.map((operation) => clientLane(operation.client)));
+  const steps = run.why?.steps ?? [];
+  model = {
+    ...linkLines(),
+    lanes: [...Array(run.nodes).keys(), ...clients].sort((a, b) => a - b),
+    // Lines that are drawn as a mark at their time. Messages and operations have their own shapes.
+    marks: [...run.lines.keys()].filter((index) => !["message", "client"].includes(run.lines[index][KIND])),
+    bands: spans(run.bands),
+    absences: spans(run.absences),
+    cuts: spans(run.cuts),
+    operations: spans(run.operations),
+    arrows: indexed(
+      run.arrows,
+      (arrow) => arrow[SENT],
+      (arrow) => arrow[ARRIVAL],
+    ),
+    byNode: {
+      bands: byNode(run.bands),
+      absences: byNode(run.absences),
+      progress: byNode(run.progress),
+      logs: byNode(run.logs),
+    },
+    hasTerms: run.bands.some((band) => band.term > 0),
+    wrong: run.operations[run.wrong] ?? null,
+    whyLines: new Set(steps.flatMap((step) => step.lines)),
+    whyTimes: [...new Set(steps.map((step) => step.at))],
+  };
+  state = {
+    start: 0,
+    end: Math.max(run.end, 1),
+    selected: null,
+    why: false,
+    kinds: new Set(KINDS),
+    lanes: new Set(model.lanes),
+    search: "",
+    shown: [],
+    hits: [],
+  };
+}
+
+// The lanes of each line, and the other end of each message and operation.
+function linkLines() {
+  const lanesOf = run.lines.map((line) => (line[NODE] === null ? [] : [nodeLane(line[NODE])]));
+  const otherEnd = new Map();
+  const link = (line, end, lanes) => {
+    lanesOf[line] = lanes;
+    if (end === null) return;
+    lanesOf[end] = lanes;
+    otherEnd.set(line, end).set(end, line);
+  };
+  for (const arrow of run.arrows) link(arrow[LINE], arrow[END], [nodeLane(arrow[FROM]), nodeLane(arrow[TO])]);
+  for (const call of run.calls) link(call.line, null, [clientLane(call.client), nodeLane(call.node)]);
+  for (const operation of run.operations) link(operation.line, operation.end, [clientLane(operation.client)]);
+  return { lanesOf, otherEnd };
+}
+
+function byNode(items) {
+  const nodes = Array.from({ length: run.nodes + 1 }, () => []);
+  for (const item of items) nodes[item.node].push(item);
+  return nodes;
+}
+
+// The last of `items` that began at `line` or before it.
+const latest = (items, line) => items[firstAt(items.length, (i) => items[i].line > line) - 1];
+const lineAt = (at) => Math.max(0, firstAt(run.lines.length, (i) => atLine(i) > at) - 1);
+// The line after which states and logs are shown.
+const cursor = () => state.selected ?? lineAt(state.end);
 
 // An index of items with a start and an end, sorted by start. `reach[i]` is the latest end of all items up to `i`. It
 // only grows, so that a binary search finds the first item that may be visible.
 function indexed(items, from, until) {
   const order = items.map((_, index) => index).sort((a, b) => from(items[a]) - from(items[b]) || a - b);
-  let latest = 0;
-  const reach = order.map((index) => (latest = Math.max(latest, until(items[index]))));
+  let last = 0;
+  const reach = order.map((index) => (last = Math.max(last, until(items[index]))));
   return {
     each(start, end, visit) {
       for (let i = firstAt(reach.length, (i) => reach[i] >= start); i < order.length; i++) {
@@ -79,51 +157,53 @@ function indexed(items, from, until) {
 
 // The first position in 0..length for which `holds` is true. It must be true for all later ones, too.
 function firstAt(length, holds) {
-  let low = 0, high = length;
+  let low = 0,
+    high = length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (holds(middle)) high = middle; else low = middle + 1;
+    if (holds(middle)) high = middle;
+    else low = middle + 1;
   }
   return low;
 }
 
-const spans = (items) => indexed(items, (item) => item.from, (item) => item.until);
-const bands = spans(run.bands), absences = spans(run.absences), cuts = spans(run.cuts);
-const operations = spans(run.operations);
-const arrows = indexed(run.arrows, (arrow) => arrow[SENT], (arrow) => arrow[ARRIVAL]);
-const atLine = (index) => run.lines[index][AT];
+// ---- The time axis ------------------------------------------------------------------------------------------
 
-// ---- State --------------------------------------------------------------------------------------------------
+// The steps of an explanation are microseconds or seconds apart. With `why` the axis puts them at equal distances: the
+// position of each is its number. Otherwise the position of a time is that time.
+function toAxis(at) {
+  if (!state.why) return at;
+  const times = model.whyTimes,
+    next = firstAt(times.length, (i) => times[i] > at);
+  if (next === 0) return at - times[0];
+  return next - 1 + (at - times[next - 1]) / (next === times.length ? 1 : times[next] - times[next - 1]);
+}
 
-const state = {
-  start: 0,
-  end: Math.max(run.end, 1),
-  selected: null,
-  kinds: new Set(KINDS),
-  lanes: new Set(laneNames.keys()),
-  search: "",
-  shown: [],
-  hits: [],
-};
+function fromAxis(position) {
+  if (!state.why) return position;
+  const times = model.whyTimes,
+    before = Math.min(Math.floor(position), times.length - 1);
+  if (before < 0) return times[0] + position;
+  return times[before] + (position - before) * (before === times.length - 1 ? 1 : times[before + 1] - times[before]);
+}
+
+// ---- Filters ------------------------------------------------------------------------------------------------
 
 const shows = (kind) => state.kinds.has(kind);
-const isVisible = (index) => {
-  const line = run.lines[index];
-  if (!shows(line[KIND])) return false;
-  const lanes = lanesOf[index];
-  return lanes.length === 0 || lanes.some((lane) => state.lanes.has(lane));
-};
+const passesWhy = (line) => !state.why || model.whyLines.has(line);
+const matchesSearch = (text) => state.search === "" || text.toLowerCase().includes(state.search);
+
+function passesFilters(line) {
+  const lanes = model.lanesOf[line];
+  return shows(run.lines[line][KIND]) && (lanes.length === 0 || lanes.some((lane) => state.lanes.has(lane)));
+}
+
+const showsStep = (step) => matchesSearch(step.text) && (step.lines.length === 0 || step.lines.some(passesFilters));
 
 function refilter() {
-  const wanted = state.search.toLowerCase();
-  state.shown = [];
-  for (let index = 0; index < run.lines.length; index++) {
-    if (isVisible(index) && (wanted === "" || run.lines[index][TEXT].toLowerCase().includes(wanted))) {
-      state.shown.push(index);
-    }
-  }
-  rows.style.height = state.shown.length * ROW + "px";
+  state.shown = state.why
+    ? [...new Set(run.why.steps.filter(showsStep).map((step) => step.line))]
+    : [...run.lines.keys()].filter((line) => passesFilters(line) && matchesSearch(run.lines[line][TEXT]));
   drawRows();
   redraw();
 }
-

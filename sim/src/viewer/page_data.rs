@@ -1,13 +1,15 @@
 //! The data of the page, which its script draws.
 
-use super::arrows::{Arrow, Arrows};
-use super::cut_links::{CutLinks, CutPeriod};
+use super::logs::{LogChange, Progress, log_changes, progress};
+use super::why::{Order, Why};
 use crate::artifact::{HistoryKind, HistoryRecord};
+use crate::explanation::Explanation;
 use crate::history::OperationId;
-use crate::network::Owner;
 use crate::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
 use crate::scenario::Scenario;
 use crate::time::Time;
+use crate::trace::arrows::{Arrow, arrows};
+use crate::trace::cut_links::{CutPeriod, cut_periods};
 use crate::trace::{Record, Recording, TraceLine};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -34,12 +36,18 @@ pub(super) struct PageData {
     pub(super) focus: Option<usize>,
     pub(super) lines: Vec<Line>,
     pub(super) bands: Vec<Band>,
-    pub(super) commits: Vec<Commit>,
+    pub(super) logs: Vec<LogChange>,
+    pub(super) progress: Vec<Progress>,
     pub(super) absences: Vec<Absence>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) arrows: Vec<Arrow>,
     pub(super) calls: Vec<Call>,
     pub(super) operations: Vec<Operation>,
+    /// The position in `operations` of the one with the wrong answer.
+    pub(super) wrong: Option<usize>,
+    pub(super) orders: Vec<Order>,
+    /// `None` if the run did not fail.
+    pub(super) why: Option<Why>,
     /// The names of the clients in a recorded history. Then all times are numbers of events. `None` for a run.
     pub(super) processes: Option<Vec<String>>,
 }
@@ -79,15 +87,6 @@ pub(super) struct Band {
     line: usize,
 }
 
-/// A change of a node's commit index.
-#[derive(Clone, Debug, Serialize)]
-pub(super) struct Commit {
-    node: u64,
-    at: u64,
-    index: u64,
-    line: usize,
-}
-
 /// A period in which a node was down or paused.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Absence {
@@ -118,6 +117,8 @@ pub(super) struct Operation {
     /// The line at which the operation ended; `None` if it did not.
     pub(super) end: Option<usize>,
     pub(super) outcome: Option<HistoryKind>,
+    /// Empty if the application has no keys.
+    pub(super) key: String,
     pub(super) command: String,
     pub(super) answer: Option<String>,
     /// Whether it is one of the operations that cannot be ordered.
@@ -128,21 +129,27 @@ impl PageData {
     pub(super) fn new(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
         let end =
             recording.trace.last().map_or(Time::ZERO, |line| line.at).max(Time::ZERO + report.virtual_time);
-        let mut builder = PageDataBuilder::new(scenario.cluster.nodes, end);
+        let mut builder = PageDataBuilder::new(end);
         let mut history = HistoryRecord::all(&recording.history);
         for line in &recording.trace {
             match (&line.record, line.node) {
                 (Some(record), _) => builder.record(line, record),
                 // The lines of clients correspond to the events of the history, in the same order.
-                (None, _) => builder.client(line, history.next()),
+                (None, None) => builder.client(line, history.next()),
+                (None, Some(_)) => builder.line(line, Kind::Message),
             }
         }
         let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
         let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
         let focus = recording.trace.iter().rposition(|line| line.step <= last_step);
-        let PageDataBuilder { lines, bands, commits, absences, cuts, arrows, calls, operations, .. } =
-            builder;
+        let PageDataBuilder { lines, bands, absences, calls, mut operations, positions, .. } = builder;
+        let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
+        let position = |operation| positions.get(&operation).copied();
+        let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
+        let involved: Vec<usize> = involved.copied().filter_map(position).collect();
+        involved.iter().for_each(|position| operations[*position].is_involved = true);
+        let orders = recording.contradiction.iter().flat_map(|contradiction| &contradiction.orders);
         Self {
             schema_version: SCHEMA_VERSION,
             version: VERSION,
@@ -153,17 +160,21 @@ impl PageData {
             verdict: report.verdict,
             headline: format!("{word} {rest}").trim_end().to_owned(),
             end: end.0,
-            nodes: scenario.cluster.nodes,
+            nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
-            focus: focus.filter(|_| failed || report.violation.is_some()),
+            focus: focus.filter(|_| explanation.is_some()),
             lines,
             bands,
-            commits,
+            logs: log_changes(recording),
+            progress: progress(recording),
             absences,
-            cuts: cuts.finish(end),
-            arrows: arrows.finish(),
+            cuts: cut_periods(&recording.trace, end),
+            arrows: arrows(&recording.trace),
             calls,
             operations,
+            wrong: involved.first().copied(),
+            orders: orders.filter_map(|order| order.renamed(position)).map(Order::from).collect(),
+            why: explanation.map(Why::from),
             processes: None,
         }
     }
@@ -174,64 +185,46 @@ struct PageDataBuilder {
     end: Time,
     lines: Vec<Line>,
     bands: Vec<Band>,
-    commits: Vec<Commit>,
     absences: Vec<Absence>,
-    cuts: CutLinks,
-    arrows: Arrows,
     calls: Vec<Call>,
     operations: Vec<Operation>,
     /// Position of the current band of each node that is up.
     current_band: BTreeMap<u64, usize>,
     /// Position of the current absence of each node that is down or paused.
     current_absence: BTreeMap<u64, usize>,
-    /// Positions of the operations that have not ended.
-    open: BTreeMap<OperationId, usize>,
+    /// Positions of the operations.
+    positions: BTreeMap<OperationId, usize>,
 }
 
 impl PageDataBuilder {
-    fn new(nodes: u64, end: Time) -> Self {
+    fn new(end: Time) -> Self {
         Self {
             end,
             lines: Vec::new(),
             bands: Vec::new(),
-            commits: Vec::new(),
             absences: Vec::new(),
-            cuts: CutLinks::new(nodes),
-            arrows: Arrows::default(),
             calls: Vec::new(),
             operations: Vec::new(),
             current_band: BTreeMap::new(),
             current_absence: BTreeMap::new(),
-            open: BTreeMap::new(),
+            positions: BTreeMap::new(),
         }
     }
 
     /// Adds a line of the trace that has a record.
     fn record(&mut self, traced: &TraceLine, record: &Record) {
-        let (line, at) = (self.lines.len(), traced.at);
+        let at = traced.at;
         let kind = match *record {
-            Record::Sent { message, arrival } | Record::Duplicated { message, arrival } => {
-                self.arrows.sent(line, at, message, arrival);
-                Kind::Message
-            }
-            Record::Delivered { message } => {
-                self.arrows.delivered(line, at, message);
-                Kind::Message
-            }
-            Record::Lost { message, cause } => {
-                self.arrows.lost(line, at, message, cause);
-                Kind::Message
-            }
+            Record::Sent { .. }
+            | Record::Duplicated { .. }
+            | Record::Delivered { .. }
+            | Record::Lost { .. } => Kind::Message,
             Record::Timeout { .. } | Record::Campaign { .. } => Kind::Timer,
             Record::Became { node, term, role } => {
                 self.start_band(node, at, role, term.0);
                 Kind::Role
             }
-            Record::Committed { node, commit, .. } => {
-                self.commits.push(Commit { node: node.get(), at: at.0, index: commit.0, line });
-                Kind::Log
-            }
-            Record::Applied { .. } | Record::Stepped { .. } => Kind::Log,
+            Record::Committed { .. } | Record::Applied { .. } | Record::Stepped { .. } => Kind::Log,
             Record::Synced { .. } => Kind::Disk,
             Record::RequestDelivered { client, node } => self.call(client.0, node, "request"),
             Record::ReplyDelivered { client, node } => self.call(client.0, node, "reply"),
@@ -250,7 +243,6 @@ impl PageDataBuilder {
 
     /// Adds the effect of a fault.
     fn fault(&mut self, at: Time, record: &Record) {
-        let line = self.lines.len();
         match *record {
             Record::Crashed { node, .. } => {
                 self.end_absence(node, at);
@@ -258,24 +250,18 @@ impl PageDataBuilder {
                 self.start_absence(node, at, false);
             }
             Record::Paused { node } => self.start_absence(node, at, true),
-            Record::Cut { from, to, owner } => self.cuts.cut(line, at, (from.get(), to.get()), owner),
             _ => {}
         }
     }
 
     /// Adds the effect of a repair.
     fn repair(&mut self, at: Time, record: &Record) {
-        let line = self.lines.len();
         match *record {
             Record::Booted { node, hard_state, .. } => {
                 self.end_absence(node, at);
                 self.start_band(node, at, Role::Follower, hard_state.term.0);
-                self.commits.push(Commit { node: node.get(), at: at.0, index: 0, line });
             }
             Record::Resumed { node } => self.end_absence(node, at),
-            Record::LinksHealed { owner, .. } => self.cuts.healed(line, at, owner),
-            // This heals all links, whichever fault has cut them.
-            Record::Healed => self.cuts.healed(line, at, Owner::Timeline),
             _ => {}
         }
     }
@@ -284,7 +270,7 @@ impl PageDataBuilder {
     fn client(&mut self, traced: &TraceLine, event: Option<HistoryRecord>) {
         let line = self.lines.len();
         if let Some(event) = event {
-            match (event.kind, self.open.remove(&OperationId(event.op))) {
+            match (event.kind, self.positions.get(&OperationId(event.op)).copied()) {
                 (kind, Some(operation)) => {
                     let operation = &mut self.operations[operation];
                     operation.until = traced.at.0;
@@ -293,7 +279,7 @@ impl PageDataBuilder {
                     operation.answer = event.answer;
                 }
                 (_, None) => {
-                    self.open.insert(OperationId(event.op), self.operations.len());
+                    self.positions.insert(OperationId(event.op), self.operations.len());
                     self.operations.push(Operation {
                         client: event.process,
                         from: traced.at.0,
@@ -301,6 +287,7 @@ impl PageDataBuilder {
                         line,
                         end: None,
                         outcome: None,
+                        key: event.key,
                         command: event.command,
                         answer: None,
                         is_involved: false,

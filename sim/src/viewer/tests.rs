@@ -1,7 +1,8 @@
 use super::*;
+use crate::explanation::Explanation;
 use crate::run::{run, run_recorded};
 use crate::scenario::parse;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// A short run with every kind of event that the timeline draws.
 const STORMY: &str = r#"{
@@ -140,6 +141,40 @@ fn the_page_opens_at_the_failure() {
     assert!(shown(STORMY).2.contains(r#""focus":null"#));
 }
 
+#[test]
+fn a_wrong_answer_comes_with_its_orders_the_logs_and_the_steps_of_the_report() {
+    let (report, recording, page) = shown(
+        r#"{
+        "name": "stale", "claim": "A leader that was replaced answers.", "duration": "2s",
+        "injected": ["read_unconfirmed"],
+        "cluster": { "check_quorum": false },
+        "timeline": [
+            { "at": "0s", "do": { "campaign": 1 } },
+            { "at": "100ms", "do": { "isolate": 1 } },
+            { "at": "1s", "do": { "invoke": { "client": 1, "command": "SET a v", "node": 2 } } },
+            { "at": "1.8s", "do": { "invoke": { "client": 1, "command": "GET a", "node": 1 } } }
+        ]
+    }"#,
+    );
+    let data = data(&page);
+    assert_eq!(data["wrong"], 1);
+    assert!(array(&data, "operations").iter().all(|operation| operation["is_involved"] == true));
+    let order = json!({ "has_earlier": false, "placed": [0], "failing": 1, "instead": "GET a ⇨ \"v\"" });
+    assert_eq!(array(&data, "orders"), [order]);
+    let last =
+        |node: u64| array(&data, "logs").iter().rfind(|log| log["node"] == node).unwrap()["last"].as_u64();
+    assert_eq!([last(1), last(2)], [Some(1), Some(4)]);
+    let texts = array(&data["why"], "steps").iter().map(|step| step["text"].as_str().unwrap());
+    assert!(texts.eq(Explanation::new(&report, &recording).steps.iter().map(|step| step.text.as_str())));
+}
+
+#[test]
+fn the_scripts_need_no_exception_from_a_content_security_policy() {
+    for forbidden in ["eval(", "Function(", "\"style\"", "style=", "onclick", "HTML"] {
+        assert!(!SCRIPT.contains(forbidden) && !PAGE.contains(forbidden), "{forbidden}");
+    }
+}
+
 /// Replaces all numbers by zero, since they depend on the seed.
 fn blank(data: &mut Value) {
     match data {
@@ -204,14 +239,6 @@ fn the_data_has_the_documented_fields() {
           ],
           "claim": "A </script><script>alert(1)</script> <!-- & friends is text.",
           "clients": 0,
-          "commits": [
-            {
-              "at": 0,
-              "index": 0,
-              "line": 0,
-              "node": 0
-            }
-          ],
           "cuts": [
             {
               "from": 0,
@@ -233,6 +260,18 @@ fn the_data_has_the_documented_fields() {
               "n1@0 booted, last 0@0"
             ]
           ],
+          "logs": [
+            {
+              "last": 0,
+              "line": 0,
+              "node": 0,
+              "snapshot": [
+                0,
+                0
+              ],
+              "terms": []
+            }
+          ],
           "nodes": 0,
           "operations": [
             {
@@ -242,17 +281,29 @@ fn the_data_has_the_documented_fields() {
               "end": 0,
               "from": 0,
               "is_involved": false,
+              "key": "k3.0",
               "line": 0,
               "outcome": "ok",
               "until": 0
             }
           ],
+          "orders": [],
           "processes": null,
+          "progress": [
+            {
+              "applied": 0,
+              "commit": 0,
+              "line": 0,
+              "node": 0
+            }
+          ],
           "scenario": "stormy",
           "schema_version": 0,
           "seed": "7",
           "verdict": "ok",
-          "version": "0.1.0"
+          "version": "0.1.0",
+          "why": null,
+          "wrong": null
         }
     "#);
 }

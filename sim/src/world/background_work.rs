@@ -5,6 +5,7 @@ use crate::event::Event;
 use crate::observation::Fact;
 use crate::replica::{Input, Replica};
 use crate::time::Span;
+use crate::trace::Detail;
 
 /// How long a host takes to encode or decode this many bytes, while it takes steps as well. The real server does this on
 /// a thread that leaves half of the time to others.
@@ -52,6 +53,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.hosts[node].background_work -= 1;
         self.observe_background_work(node)?;
+        self.observers.note_detail(|| Detail::WorkFinished(self.hosts[node].id));
         self.step_replica(node, Input::WorkFinished(id))
     }
 

@@ -7,7 +7,7 @@ use crate::history::{ClientId, Completion, HistoryEvent};
 use crate::host::{PendingRequest, position};
 use crate::observation::Fact;
 use crate::replica::{Replica, ReplyOf};
-use crate::trace::Record;
+use crate::trace::{Detail, Record};
 use crate::workload::ClientEffect;
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, SessionId, Token};
@@ -33,6 +33,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.steps += 1;
         let now = self.observers.now;
         self.observers.note(Record::ReplyDelivered { client, node: from });
+        self.observers.note_detail(|| Detail::ReplyArrived(token));
         if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
             self.observers.observe(&Fact::Acknowledged { session, sequence })?;
         }
@@ -80,6 +81,7 @@ impl<R: Replica> World<'_, R> {
                     "a client sent a request to {node}, which does not exist"
                 );
                 self.observers.operations.on_sent(client, &request);
+                self.observers.note_detail(|| Detail::RequestSent(client, token));
                 match self.network.route_client(now, client.0, self.random) {
                     Some(arrival) => {
                         self.queue.schedule(arrival, Event::Request { node, client, token, request, mode });

@@ -11,7 +11,7 @@ use crate::observation::{CarriedEntries, EntryFact, Fact, LogFacts, RequestKind,
 use crate::property::{Property, Violation};
 use crate::randomness::Stream;
 use crate::replica::{Boot, Input, InputOf, Replica, Work, WriteFacts};
-use crate::trace::Record;
+use crate::trace::{Detail, Record};
 use seaworthy_core::Application;
 use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::role::Role;
@@ -62,6 +62,7 @@ impl<R: Replica> World<'_, R> {
                 self.counts.messages.delivered += 1;
                 self.observers.note(Record::Delivered { message: R::describe_message(from, to, &message) });
                 self.observers.trace.add_content(&message);
+                self.observers.note_detail(|| Detail::content(&message));
                 self.step_replica(node, Input::Message(message))
             }
             Event::Request { node: at, client, token, request, mode } => {
@@ -233,6 +234,7 @@ impl<R: Replica> World<'_, R> {
             if after <= durable {
                 self.outgoing.push((to, message));
             } else {
+                self.observers.note_detail(|| Detail::Held(R::describe_message(host.id, to, &message)));
                 host.held.push((after, to, message));
             }
         }
@@ -265,13 +267,16 @@ impl<R: Replica> World<'_, R> {
         let facts = R::describe_message(from, to, &message);
         let now = self.observers.now.max(self.hosts[position(from)].busy_until);
         assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
-        self.observers.observe(&Fact::Released {
+        let released = Fact::Released {
             from,
             to,
             term: facts.term,
             promise: facts.promise,
             entries: CarriedEntries { previous: facts.about.index, count: facts.entries },
-        })?;
+        };
+        self.observers
+            .observe(&released)
+            .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
         self.counts.messages.sent += 1;
         let route = self.network.route(now, &facts, self.random);
         if route.decided_by_rule {

@@ -9,7 +9,7 @@ use crate::observation::Fact;
 use crate::scenario::model::Action;
 use crate::specification::{Specification, TextForm};
 use crate::time::Time;
-use crate::trace::{AppliedAction, Record, Trace};
+use crate::trace::{AppliedAction, Detail, PlacedDetail, Record, Trace};
 use seaworthy_core::Application;
 
 /// The recipients of all facts and records. They never influence the run.
@@ -25,6 +25,10 @@ pub(super) struct Observers<A: Application> {
     pub(super) history: Option<Vec<RecordedEvent>>,
     /// The applied actions; `None` unless the run is recorded.
     pub(super) actions: Option<Vec<AppliedAction>>,
+    /// The details for explanations; `None` unless the run is recorded.
+    pub(super) details: Option<Vec<PlacedDetail>>,
+    /// The position in the scenario of the expectation that was not met.
+    pub(super) missed: Option<usize>,
 }
 
 impl<A: Application> Observers<A> {
@@ -44,10 +48,15 @@ impl<A: Application> Observers<A> {
             trace: Trace::new(record),
             history: record.then(Vec::new),
             actions: record.then(Vec::new),
+            details: record.then(Vec::new),
+            missed: None,
         }
     }
 
     pub(super) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Stop> {
+        if self.details.is_some() {
+            self.add_detail(|| Detail::of(fact));
+        }
         match &mut self.checkers {
             Some(checkers) => Ok(checkers.observe(fact)?),
             None => Ok(()),
@@ -58,8 +67,30 @@ impl<A: Application> Observers<A> {
         self.trace.note(self.now, self.steps, record);
     }
 
+    /// Records a detail. It is only made if the run is recorded.
+    #[inline(always)]
+    pub(super) fn note_detail(&mut self, make: impl FnOnce() -> Detail) {
+        if self.details.is_some() {
+            self.add_detail(|| Some(make()));
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn add_detail(&mut self, make: impl FnOnce() -> Option<Detail>) {
+        if let (Some(details), Some(detail)) = (&mut self.details, make()) {
+            details.push(PlacedDetail {
+                lines_before: self.trace.line_count(),
+                at: self.now,
+                step: self.steps,
+                detail,
+            });
+        }
+    }
+
     /// Records an action that is about to be applied.
     pub(super) fn record_action(&mut self, owner: Owner, action: &Action) {
+        self.note_detail(|| Detail::Action);
         if let Some(actions) = &mut self.actions {
             actions.push(AppliedAction { at: self.now, owner, action: action.clone() });
         }

@@ -3,7 +3,8 @@
 use super::{Stop, World};
 use crate::observation::{Fact, View};
 use crate::replica::{Replica, WriteFacts};
-use crate::trace::Record;
+use crate::short_text::short_debug;
+use crate::trace::{Detail, Record};
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Instant, LogIndex};
@@ -74,6 +75,10 @@ impl<R: Replica> World<'_, R> {
             }
         }
         for (token, result) in &self.effects.replies[start[2]..end[2]] {
+            self.observers.note_detail(|| Detail::ReplySent {
+                token: *token,
+                refusal: result.as_ref().err().map(short_debug),
+            });
             self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
         }
         Ok(())

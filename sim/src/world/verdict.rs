@@ -33,7 +33,10 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn check_expectation(&mut self, position: usize) -> Result<(), Stop> {
         self.expectations_checked[position] = true;
         let that = &self.scenario.expect[position].that;
-        self.run_state(|run_state| holds(that, run_state)).map_err(Stop::Missed)
+        self.run_state(|run_state| holds(that, run_state)).map_err(|what| {
+            self.observers.missed = Some(position);
+            Stop::Missed(what)
+        })
     }
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
@@ -111,9 +114,20 @@ impl<R: Replica> World<'_, R> {
             faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
             enabled_faults: self.scenario.enabled_faults(),
         };
-        let history = self.observers.history.unwrap_or_default();
-        let actions = self.observers.actions.unwrap_or_default();
-        (report, Recording { trace: self.observers.trace.into_lines(), history, actions })
+        let checkers = &self.observers.operations.checkers;
+        let recording = Recording {
+            trace: self.observers.trace.into_lines(),
+            history: self.observers.history.unwrap_or_default(),
+            actions: self.observers.actions.unwrap_or_default(),
+            missed: self.observers.missed.map(|position| self.scenario.expect[position].clone()),
+            details: self.observers.details.unwrap_or_default(),
+            contradiction: checkers
+                .iter()
+                .find_map(|checker| checker.contradiction())
+                .filter(|_| report.violated() == Some(Property::Linearizability))
+                .cloned(),
+        };
+        (report, recording)
     }
 
     /// Runs the last checks at the regular end of a run.

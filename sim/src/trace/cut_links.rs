@@ -1,5 +1,6 @@
 //! Cut links, as periods of the timeline in which the same links were cut.
 
+use super::{Record, TraceLine};
 use crate::network::Owner;
 use crate::time::Time;
 use serde::Serialize;
@@ -7,18 +8,37 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A period in which the same links were cut. Times are in nanoseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct CutPeriod {
-    from: u64,
-    until: u64,
+pub(crate) struct CutPeriod {
+    pub(crate) from: u64,
+    pub(crate) until: u64,
     /// The line of the trace at which the period starts.
-    line: usize,
+    pub(crate) line: usize,
     /// The groups of nodes that can reach each other, such as `n1 | n2 n3`, or the cut links, such as `n1 ⇥ n2`.
-    text: String,
+    pub(crate) text: String,
+    /// The cut links, as sender and receiver.
+    #[serde(skip)]
+    pub(crate) links: BTreeSet<(u64, u64)>,
+}
+
+/// The periods of a run that ended at `end`.
+pub(crate) fn cut_periods(trace: &[TraceLine], end: Time) -> Vec<CutPeriod> {
+    let nodes = trace.iter().filter_map(|line| line.node).max();
+    let mut links = CutLinks::new(nodes.map_or(0, |last| last.get()));
+    for (line, TraceLine { at, record, .. }) in trace.iter().enumerate() {
+        match *record {
+            Some(Record::Cut { from, to, owner }) => links.cut(line, *at, (from.get(), to.get()), owner),
+            Some(Record::LinksHealed { owner, .. }) => links.healed(line, *at, owner),
+            // This heals all links, whichever fault has cut them.
+            Some(Record::Healed) => links.healed(line, *at, Owner::Timeline),
+            _ => {}
+        }
+    }
+    links.finish(end)
 }
 
 /// The periods so far, and the links that are cut now.
 #[derive(Debug)]
-pub(super) struct CutLinks {
+struct CutLinks {
     nodes: u64,
     periods: Vec<CutPeriod>,
     /// By sender and receiver, the faults that have cut the link.
@@ -28,18 +48,18 @@ pub(super) struct CutLinks {
 }
 
 impl CutLinks {
-    pub(super) fn new(nodes: u64) -> Self {
+    fn new(nodes: u64) -> Self {
         Self { nodes, periods: Vec::new(), cuts: BTreeMap::new(), since: Time::ZERO, line: 0 }
     }
 
     /// Notes that `owner` has cut a link.
-    pub(super) fn cut(&mut self, line: usize, at: Time, link: (u64, u64), owner: Owner) {
+    fn cut(&mut self, line: usize, at: Time, link: (u64, u64), owner: Owner) {
         self.close(line, at);
         self.cuts.entry(link).or_default().push(owner);
     }
 
     /// Notes that the cuts of `owner` are healed. The timeline heals all cuts.
-    pub(super) fn healed(&mut self, line: usize, at: Time, owner: Owner) {
+    fn healed(&mut self, line: usize, at: Time, owner: Owner) {
         self.close(line, at);
         for owners in self.cuts.values_mut() {
             owners.retain(|other| owner != Owner::Timeline && *other != owner);
@@ -48,7 +68,7 @@ impl CutLinks {
     }
 
     /// All periods, when the run has ended.
-    pub(super) fn finish(mut self, end: Time) -> Vec<CutPeriod> {
+    fn finish(mut self, end: Time) -> Vec<CutPeriod> {
         self.close(0, end);
         self.periods
     }
@@ -59,8 +79,9 @@ impl CutLinks {
             return;
         }
         if !self.cuts.is_empty() {
-            let text = text(&self.cuts.keys().copied().collect(), self.nodes);
-            self.periods.push(CutPeriod { from: self.since.0, until: at.0, line: self.line, text });
+            let links = self.cuts.keys().copied().collect();
+            let text = text(&links, self.nodes);
+            self.periods.push(CutPeriod { from: self.since.0, until: at.0, line: self.line, text, links });
         }
         (self.since, self.line) = (at, line);
     }

@@ -1,6 +1,7 @@
 //! Messages between nodes, as arrows of the timeline. Combines the line of the trace at which a message is sent with
 //! the line at which it arrives or is lost.
 
+use super::{Record, TraceLine};
 use crate::network::LossCause;
 use crate::replica::MessageFacts;
 use crate::time::Time;
@@ -11,7 +12,7 @@ use std::collections::BTreeMap;
 /// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum MessageOutcome {
+pub(crate) enum MessageOutcome {
     /// The message was in transit when the run ended.
     InTransit,
     /// The message arrived.
@@ -24,15 +25,15 @@ pub(super) enum MessageOutcome {
 
 /// A message.
 #[derive(Clone, Debug)]
-pub(super) struct Arrow {
+pub(crate) struct Arrow {
     message: MessageFacts,
     sent: Time,
     /// When the message arrives, or should have arrived.
     arrival: Time,
     /// The line at which it is sent, or is lost at once.
-    line: usize,
+    pub(crate) line: usize,
     /// The line at which it arrives or is lost; `None` if there is no separate line.
-    end: Option<usize>,
+    pub(crate) end: Option<usize>,
     outcome: MessageOutcome,
 }
 
@@ -46,9 +47,25 @@ impl Serialize for Arrow {
     }
 }
 
+/// The messages of a trace, in the order in which they were sent.
+pub(crate) fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
+    let mut all = Arrows::default();
+    for (line, TraceLine { at, record, .. }) in trace.iter().enumerate() {
+        match *record {
+            Some(Record::Sent { message, arrival } | Record::Duplicated { message, arrival }) => {
+                all.sent(line, *at, message, arrival)
+            }
+            Some(Record::Delivered { message }) => all.delivered(line, *at, message),
+            Some(Record::Lost { message, cause }) => all.lost(line, *at, message, cause),
+            _ => {}
+        }
+    }
+    all.arrows
+}
+
 /// All arrows so far.
 #[derive(Debug, Default)]
-pub(super) struct Arrows {
+struct Arrows {
     arrows: Vec<Arrow>,
     /// By sender and receiver, the positions of the messages in transit.
     in_transit: BTreeMap<(NodeId, NodeId), Vec<usize>>,
@@ -56,7 +73,7 @@ pub(super) struct Arrows {
 
 impl Arrows {
     /// Adds a message that was sent and will arrive.
-    pub(super) fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
+    fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
         self.in_transit.entry((message.from, message.to)).or_default().push(self.arrows.len());
         self.arrows.push(Arrow {
             message,
@@ -69,12 +86,12 @@ impl Arrows {
     }
 
     /// Notes that a message arrived.
-    pub(super) fn delivered(&mut self, line: usize, at: Time, message: MessageFacts) {
+    fn delivered(&mut self, line: usize, at: Time, message: MessageFacts) {
         self.end(line, at, message, |arrival| arrival <= at, MessageOutcome::Arrived);
     }
 
     /// Notes that a message was lost, when it was sent or when it should have arrived.
-    pub(super) fn lost(&mut self, line: usize, at: Time, message: MessageFacts, cause: LossCause) {
+    fn lost(&mut self, line: usize, at: Time, message: MessageFacts, cause: LossCause) {
         let was_in_transit = match cause {
             // The message may have waited for a paused node that then crashed, or the link may have been cut while the
             // message was in transit.
@@ -87,11 +104,6 @@ impl Arrows {
             let outcome = MessageOutcome::LostAtStart;
             self.arrows.push(Arrow { message, sent: at, arrival: at, line, end: None, outcome });
         }
-    }
-
-    /// All arrows, in the order in which the messages were sent.
-    pub(super) fn finish(self) -> Vec<Arrow> {
-        self.arrows
     }
 
     /// Sets the outcome of the equal message in transit that was due first. Returns false if there is none.

@@ -1,0 +1,164 @@
+//! The steps that an explanation may show, ranked, and the causes that are added whatever the property is.
+
+use super::causal_past::CausalPast;
+use super::steps::{Input, Step, Steps};
+use super::subjects::Subjects;
+use seaworthy_core::role::Role;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most steps of a run that was probably shrunk or written by hand, so that all of it matters.
+const SHORT_RUN: usize = 150;
+
+/// How much a step explains, from most to least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Rank {
+    /// One of the facts that contradict each other.
+    Fact,
+    /// A step that a fact rests on, such as a vote for a leader that should not be one.
+    Cause,
+    /// A step that bears on a fact or a cause.
+    Context,
+    /// Any other change in the causal past of the facts.
+    Background,
+}
+
+/// The ranks of the steps of a run. Steps without one are not shown.
+pub(super) struct Selection<'a> {
+    pub(super) run: &'a Steps<'a>,
+    pub(super) subjects: &'a Subjects,
+    ranks: BTreeMap<usize, Rank>,
+    /// The step in which a checker has stopped the run; `None` if time ran out.
+    pub(super) violating: Option<usize>,
+    /// For a step that stands for several with the same input, their number and the first of them.
+    pub(super) repetitions: BTreeMap<usize, (usize, usize)>,
+    /// The steps whose message is also shown as the system prints it.
+    pub(super) quoted: Vec<usize>,
+    /// Whether changes of leases are shown.
+    pub(super) shows_leases: bool,
+    /// Whether the requests in applied entries are shown.
+    pub(super) shows_requests: bool,
+}
+
+impl<'a> Selection<'a> {
+    pub(super) fn new(run: &'a Steps<'a>, subjects: &'a Subjects) -> Self {
+        Self {
+            run,
+            subjects,
+            ranks: BTreeMap::new(),
+            violating: None,
+            repetitions: BTreeMap::new(),
+            quoted: Vec::new(),
+            shows_leases: false,
+            shows_requests: false,
+        }
+    }
+
+    /// Gives steps a rank, unless they have a better one.
+    pub(super) fn add(&mut self, rank: Rank, steps: impl IntoIterator<Item = usize>) {
+        for step in steps {
+            self.ranks.entry(step).and_modify(|old| *old = rank.min(*old)).or_insert(rank);
+        }
+    }
+
+    /// Adds the first step that is `wanted`, and returns it.
+    pub(super) fn first(&mut self, rank: Rank, wanted: impl Fn(&Step) -> bool) -> Option<usize> {
+        let found = self.run.steps.iter().position(wanted);
+        self.add(rank, found);
+        found
+    }
+
+    /// Adds the last `count` steps that are `wanted` and come before the violating one.
+    pub(super) fn last(&mut self, rank: Rank, count: usize, wanted: impl Fn(&Step) -> bool) -> Vec<usize> {
+        self.last_in(0..self.violating.unwrap_or(self.run.steps.len()), rank, count, wanted)
+    }
+
+    /// Adds the last `count` of `steps` that are `wanted`, and returns them, the latest first.
+    pub(super) fn last_in(
+        &mut self,
+        steps: impl DoubleEndedIterator<Item = usize>,
+        rank: Rank,
+        count: usize,
+        wanted: impl Fn(&Step) -> bool,
+    ) -> Vec<usize> {
+        let found: Vec<usize> =
+            steps.rev().filter(|step| wanted(&self.run.steps[*step])).take(count).collect();
+        self.add(rank, found.iter().copied());
+        found
+    }
+
+    /// Adds the cause of a step, the cause of that, and so on: one for each of `ranks`.
+    pub(super) fn add_causes(&mut self, step: usize, ranks: &[Rank]) {
+        let steps = &self.run.steps;
+        for (cause, rank) in std::iter::successors(steps[step].cause, |step| steps[*step].cause).zip(ranks) {
+            self.add(*rank, [cause]);
+        }
+    }
+
+    /// Adds the messages that led to the facts, and the recent faults, elections and changes in their causal past.
+    pub(super) fn add_causal_past(&mut self) {
+        let steps = &self.run.steps;
+        let facts: Vec<usize> =
+            self.ranks.keys().copied().filter(|step| self.ranks[step] == Rank::Fact).collect();
+        for fact in &facts {
+            self.add_causes(*fact, &[Rank::Context]);
+        }
+        if let Some(violating) = self.violating {
+            self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);
+        }
+        let essential = self.ranks.iter().filter(|(_, rank)| **rank <= Rank::Cause && !facts.is_empty());
+        let ends: BTreeMap<_, _> =
+            essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect();
+        let past = if ends.is_empty() {
+            CausalPast::of(None, self.run.trace)
+        } else {
+            CausalPast::up_to(ends.clone(), false, self.run.trace)
+        };
+        let is_past =
+            |step: &Step| matches!(step.input, Input::Action(_) | Input::Text) || past.inside[step.line];
+        let is_involved = |step: &Step| step.node.is_some_and(|node| ends.contains_key(&node));
+        // Earlier changes have rarely anything to do with the facts, except in a short run.
+        let since = if steps.len() <= SHORT_RUN { 0 } else { self.ranks.keys().next().copied().unwrap_or(0) };
+        let recent = || (since..steps.len()).filter(|step| is_past(&steps[*step]));
+        self.last_in(recent(), Rank::Context, 2, |step| step.is_disturbance() && is_involved(step));
+        self.last_in(recent(), Rank::Context, 2, |step| step.becomes(Role::Leader).is_some());
+        if steps.len() <= SHORT_RUN {
+            self.last_in(recent(), Rank::Context, 6, |step| step.is_disturbance());
+            self.last_in(recent(), Rank::Background, SHORT_RUN, |step| {
+                step.changes_state() && (ends.is_empty() || is_involved(step))
+            });
+        }
+        if !self.run.shows_writes {
+            self.add_recent_past(is_past);
+        }
+    }
+
+    /// For a system whose state and messages have no known meaning: the last faults, losses, messages and changes.
+    fn add_recent_past(&mut self, is_past: impl Fn(&Step) -> bool) {
+        const PER_LINK_AND_KIND: usize = 2;
+        // The effect of lost writes often shows much later.
+        self.last(Rank::Context, 4, |step| {
+            is_past(step) && matches!(step.input, Input::Crash | Input::Boot) && step.is_disturbance()
+        });
+        self.last(Rank::Context, 3, |step| is_past(step) && step.is_disturbance());
+        self.last(Rank::Context, 2, |step| is_past(step) && step.has_lost_message());
+        // The limit keeps heartbeats from filling the explanation.
+        let mut texts: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+        let past = self.run.steps.iter().enumerate().rev().filter(|(_, step)| is_past(step));
+        let telling = past.filter(|(_, step)| {
+            let is_new = step.received().is_some_and(|message| {
+                let seen = texts.entry((message.from, message.to, message.kind)).or_default();
+                seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
+            });
+            is_new || step.changes_state() || matches!(step.input, Input::Text)
+        });
+        self.add(Rank::Background, telling.map(|(position, _)| position).take(SHORT_RUN));
+    }
+
+    /// The steps by rank. Within a rank the latest comes first.
+    pub(super) fn best_first(&self) -> Vec<(Rank, usize)> {
+        let mut steps: Vec<_> = self.ranks.iter().map(|(step, rank)| (*rank, *step)).collect();
+        steps.sort_by_key(|(rank, step)| (*rank, Reverse(*step)));
+        steps
+    }
+}

@@ -1,0 +1,116 @@
+// The visible part of the run, the selected line, and the fragment of the address that names them.
+
+// Shows the part between two positions of the axis, moved and limited so that it stays within the run.
+function look(start, end) {
+  const last = state.why ? model.whyTimes.length - 1 : Math.max(run.end, 1),
+    least = state.why ? 1 : 2000;
+  const low = -last * 0.02 - least / 2,
+    whole = last * 1.07 + least;
+  const length = Math.min(Math.max(end - start, least), whole);
+  const left = Math.max(low, Math.min((start + end - length) / 2, low + whole - length));
+  state.start = fromAxis(left);
+  state.end = fromAxis(left + length);
+  redraw();
+}
+
+const visiblePart = () => [toAxis(state.start), toAxis(state.end)];
+const lookAtAll = () => look(-run.end - 1e4, 2 * run.end + 1e4);
+
+// The point at `share` of the width stays where it is.
+function zoom(factor, share = 0.5) {
+  const [start, end] = visiblePart(),
+    fixed = start + (end - start) * share;
+  look(fixed - (fixed - start) * factor, fixed + (end - fixed) * factor);
+}
+
+function pan(share, [start, end] = visiblePart()) {
+  look(start + (end - start) * share, end + (end - start) * share);
+}
+
+function centre(at) {
+  const [start, end] = visiblePart();
+  look(toAxis(at) - (end - start) / 2, toAxis(at) + (end - start) / 2);
+}
+
+// Selects a line, and shows it in the list and in the timeline, which keeps its zoom.
+function select(index) {
+  state.selected = index;
+  list.setAttribute("aria-activedescendant", index === null ? "" : "line-" + index);
+  const line = run.lines[index];
+  if (line) {
+    if (line[AT] <= state.start || state.end <= line[AT]) centre(line[AT]);
+    scrollToLine(index);
+  }
+  byId("detail").textContent = line
+    ? `line ${index + 1} of ${run.lines.length} · ${clock(line[AT], 1)} · step ${line[STEP]} · ${line[TEXT]}`
+    : "";
+  drawRows();
+  redraw();
+  document.dispatchEvent(new Event("cursorchange"));
+}
+
+function step(by) {
+  if (state.shown.length === 0) return;
+  const from =
+    state.selected === null
+      ? by > 0
+        ? -1
+        : state.shown.length
+      : firstAt(state.shown.length, (i) => state.shown[i] >= state.selected);
+  // If the filters hide the selected line, `from` is the next visible line.
+  const exact = state.shown[from] === state.selected || state.selected === null;
+  const to = from + (by > 0 && !exact ? by - 1 : by);
+  select(state.shown[Math.min(Math.max(to, 0), state.shown.length - 1)]);
+}
+
+// Shows the failure with the 160 lines before it, and with the last operation that contradicts a wrong answer.
+function toFocus() {
+  if (run.focus === null) return;
+  if (state.why) {
+    lookAtAll();
+    return select(run.why.steps.at(-1).line);
+  }
+  const at = failureAt(),
+    involved = run.operations.filter((operation) => operation.is_involved).slice(-2);
+  const before = Math.min(atLine(Math.max(0, run.focus - 160)), ...involved.map((operation) => operation.from));
+  const length = Math.max(at - before, 1e6);
+  look(at - length * 1.02, at + length * 0.05);
+  select(run.focus);
+}
+
+// If there is no failure, shows the first election.
+function toBeginning() {
+  const leader = run.bands.find((band) => band.role === "leader");
+  if (!leader) return look(0, run.end);
+  const length = Math.min(run.end, 400e6);
+  look(leader.from - length * 0.5, leader.from + length * 0.5);
+  select(leader.line);
+}
+
+function setWhy(wanted) {
+  state.why = wanted && model.whyTimes.length > 0;
+  byId("show-why").setAttribute("aria-pressed", String(state.why));
+  byId("notes").hidden = !state.why;
+  drawLegend();
+  refilter();
+  if (run.focus === null) toBeginning();
+  else toFocus();
+}
+
+// The fragment for the current view, such as `why&t=3.52`.
+function fragment() {
+  const moment = state.selected === null ? [] : ["t=" + (atLine(state.selected) / 1e9).toFixed(9)];
+  return [...(state.why ? ["why"] : []), ...moment].join("&");
+}
+
+function showFragment(text) {
+  const fields = new URLSearchParams(text),
+    written = /^\d+(?:\.(\d*))?/.exec(fields.get("t") ?? "");
+  setWhy(fields.has("why"));
+  if (written === null || run.lines.length === 0) return;
+  // Reports leave out the nanoseconds.
+  const line = lineAt(Math.round(Number(written[0]) * 1e9) + (written[1]?.length > 6 ? 0 : 999));
+  if (!state.why && line !== state.selected)
+    look(atLine(Math.max(0, line - 80)), atLine(Math.min(run.lines.length - 1, line + 80)));
+  select(line);
+}
