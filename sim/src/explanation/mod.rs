@@ -73,6 +73,8 @@ pub struct ShownStep {
     /// The message that arrived, as the system prints it. Only for the step that violates the property, and for
     /// messages that are repeated without progress.
     pub message: Option<String>,
+    /// What the node logged in the step that violates the property, if that has several lines, as a stack trace does.
+    pub logged: Vec<String>,
     /// The position in the trace of its last event, or of the one before it if it has none.
     pub line: usize,
     /// The positions in the trace of all its events. Messages that waited for the disk come after `line`.
@@ -146,6 +148,7 @@ impl ShownStep {
         if let Some(message) = &self.message {
             lines.extend(wrapped(&format!("{:indent$}input: ", ""), indent, message));
         }
+        lines.extend(self.logged.iter().map(|line| format!("{:indent$}{line}", "")));
         lines
     }
 }

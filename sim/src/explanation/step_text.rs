@@ -11,10 +11,13 @@ use crate::replica::{MessageFacts, MessageKind};
 use crate::trace::{Write, entries_text, write_content};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
-use std::fmt;
+use std::{fmt, mem};
 
 /// The most effects of one kind that are shown for a step.
 const EFFECTS_MAX: usize = 4;
+
+/// The most logged lines that are shown for the step that violates the property.
+const LOGGED_MAX: usize = 24;
 
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
@@ -23,6 +26,9 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
     }
     let states = step.before.zip(step.after).filter(|_| selection.run.shows_raft_state);
+    let mut texts: Vec<String> = step.effects.iter().filter_map(other).collect();
+    let has_own_lines = selection.violating == Some(position) && 1 < texts.len();
+    let logged = if has_own_lines { without_middle(mem::take(&mut texts), LOGGED_MAX) } else { Vec::new() };
     let effects = [
         states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
         at_most(writes(step)),
@@ -30,7 +36,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         applied(selection, step),
         at_most(replies(selection, step)),
         at_most(messages(step)),
-        at_most(step.effects.iter().filter_map(other).collect()),
+        at_most(texts),
     ]
     .concat();
     if !effects.is_empty() {
@@ -50,6 +56,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         is_fact,
         text,
         message,
+        logged,
         line: step.line,
         lines: step.lines.clone(),
     }
@@ -260,10 +267,14 @@ fn other(effect: &Effect) -> Option<String> {
     if let Effect::Other(text) = effect { Some((*text).to_owned()) } else { None }
 }
 
+fn at_most(texts: Vec<String>) -> Vec<String> {
+    without_middle(texts, EFFECTS_MAX)
+}
+
 /// Leaves out the middle of a long list. The last effect stays, since it may be the violation.
-fn at_most(mut texts: Vec<String>) -> Vec<String> {
-    if EFFECTS_MAX < texts.len() {
-        let middle = EFFECTS_MAX - 2..texts.len() - 1;
+fn without_middle(mut texts: Vec<String>, length_max: usize) -> Vec<String> {
+    if length_max < texts.len() {
+        let middle = length_max / 2..texts.len() + 1 - length_max / 2;
         texts.splice(middle.clone(), [format!("… {} more", middle.len())]);
     }
     texts

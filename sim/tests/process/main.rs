@@ -153,8 +153,13 @@ fn a_process_that_hangs_is_a_violation() {
 
 #[test]
 fn a_process_that_ends_is_a_violation_with_its_stderr() {
-    let parts = ["VIOLATION no_panic", "exit status: 3", "n1 logs: out of memory"];
-    Seaworthy::new().expect(&after_start("echo out of memory >&2; exit 3"), "run calm.json", 1, &parts);
+    let parts = ["VIOLATION no_panic", "exit status: 3", "n1 logs: 5\n", "n1 logs: out of memory"];
+    Seaworthy::new().expect(
+        &after_start("seq 9 >&2; echo out of memory >&2; exit 3"),
+        "run calm.json",
+        1,
+        &parts,
+    );
     Seaworthy::new().expect(
         &after_start(r#"echo '{"error":"too far"}'"#),
         "run calm.json",
