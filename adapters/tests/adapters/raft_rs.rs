@@ -21,6 +21,22 @@ fn bundled_scenarios_hold() {
     Sweep::<RaftRs07>::all_bundled().seeds(0..2).assert_holds();
 }
 
+/// These expect a timing or a setting that raft-rs shares with our Raft, and other libraries do not.
+#[test]
+fn further_bundled_scenarios_hold() {
+    for name in [
+        "elections/partial-partition-without-pre-vote",
+        "flow/dead-follower-does-not-block",
+        "membership/majority-replaced-while-the-leader-is-isolated",
+        "reads/minority-leader",
+        "sessions/expired-between-two-sends",
+        "snapshots/restart-of-all",
+        "transfers/to-a-lagging-node-under-load",
+    ] {
+        Sweep::<RaftRs07>::bundled(name).seeds(0..2).assert_holds();
+    }
+}
+
 /// Not every Raft has these: the adapter for 0.4 does not.
 #[test]
 fn joint_configurations_and_changes_to_a_sole_voter_work() {
