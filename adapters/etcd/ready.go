@@ -35,6 +35,9 @@ func (n *node) drain() {
 func (n *node) write(ready raft.Ready) {
 	if ready.SoftState != nil {
 		n.softState = *ready.SoftState
+	}
+	// As the library does. A follower that kept a long timeout over many terms might never be the first to campaign.
+	if ready.SoftState != nil || n.storage.hardState.Term < ready.Term {
 		n.ticker.drawTimeout()
 	}
 	// "Messages may be sent while entries from the same batch are being persisted", says the library (thesis §10.2.1).
@@ -78,6 +81,10 @@ func (n *node) finish(ready raft.Ready, early bool) {
 		}
 	}
 	n.storage.hardState.Commit = n.storage.applied
+	// Without this commit index, a restart would bring back a configuration whose members may be gone.
+	if n.output.Membership != nil {
+		n.storage.writeHardState(n.storage.hardState)
+	}
 	n.raft.Advance(ready)
 	// The library keeps a leader that has lost its vote, and has no call to step down.
 	if n.leads() && !n.isVoter() && !n.hasBug(removedLeaderStays) {
