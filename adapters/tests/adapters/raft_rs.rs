@@ -31,6 +31,9 @@ fn further_bundled_scenarios_hold() {
         "reads/minority-leader",
         "sessions/expired-between-two-sends",
         "snapshots/restart-of-all",
+        "snapshots/follower-behind-the-compacted-log",
+        "snapshots/conflicting-log-is-removed",
+        "clients/contention-on-one-key",
         "transfers/to-a-lagging-node-under-load",
     ] {
         Sweep::<RaftRs07>::bundled(name).seeds(0..2).assert_holds();
