@@ -1,5 +1,6 @@
 //! Passes time, messages and requests to the library, and keeps it from elections that it would get wrong.
 
+use super::library::AsConsensus;
 use super::{Library, RaftRs, bugs};
 use raft::eraftpb::MessageType;
 use seaworthy_core::quorum::VoteResult;
@@ -32,7 +33,8 @@ impl<L: Library> RaftRs<L> {
                 self.library.receive(message);
             }
             Input::Request { token, request, mode } => {
-                let answer = self.service.on_request(&mut self.library, now, token, &request, mode);
+                let answer =
+                    self.service.on_request(&mut AsConsensus(&mut self.library), now, token, &request, mode);
                 effects.replies.extend(answer.map(|answer| (token, answer)));
             }
             Input::Instruct { token, instruction } => {

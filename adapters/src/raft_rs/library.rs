@@ -69,7 +69,17 @@ pub trait Library: SharedCalls + 'static {
 }
 
 /// The calls that are written alike for both versions.
-pub trait SharedCalls: Consensus {
+pub trait SharedCalls {
+    /// Whether this node is the leader.
+    fn leads(&self) -> bool;
+    /// The leader; `None` if this node knows none.
+    fn leader(&self) -> Option<NodeId>;
+    /// See [`Consensus::has_committed_in_own_term`].
+    fn has_committed_in_own_term(&self) -> bool;
+    /// See [`Consensus::propose`].
+    fn propose(&mut self, data: Bytes) -> Option<EntryId>;
+    /// See [`Consensus::read_index`].
+    fn read_index(&mut self, context: Vec<u8>);
     /// Everything that the node has written, durable or not.
     fn disk(&self) -> &Disk;
     /// The same, to write to it.
@@ -99,13 +109,13 @@ pub trait SharedCalls: Consensus {
 /// The two versions have different types with the same fields and methods, which only a macro can share.
 macro_rules! implement_shared_calls {
     ($raft:ident) => {
-        impl SharedCalls for $raft::RawNode<Disk> {
+        impl SharedCalls for $raft::RawNode<DiskStorage> {
             fn disk(&self) -> &Disk {
-                &self.raft.raft_log.store
+                &self.raft.raft_log.store.0
             }
 
             fn disk_mut(&mut self) -> &mut Disk {
-                self.mut_store()
+                &mut self.mut_store().0
             }
 
             fn hard_state(&self) -> HardState {
@@ -165,9 +175,7 @@ macro_rules! implement_shared_calls {
             fn has_pending_change(&self) -> bool {
                 self.raft.has_pending_conf()
             }
-        }
 
-        impl Consensus for $raft::RawNode<Disk> {
             fn leads(&self) -> bool {
                 self.role() == Role::Leader
             }
@@ -194,6 +202,34 @@ macro_rules! implement_shared_calls {
 
 implement_shared_calls!(raft);
 implement_shared_calls!(raft_0_4);
+
+/// The disk as the library's `Storage`.
+pub struct DiskStorage(pub Disk);
+
+/// The library as the service sees it.
+pub(super) struct AsConsensus<'a, L>(pub(super) &'a mut L);
+
+impl<L: SharedCalls> Consensus for AsConsensus<'_, L> {
+    fn leads(&self) -> bool {
+        self.0.leads()
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    fn has_committed_in_own_term(&self) -> bool {
+        self.0.has_committed_in_own_term()
+    }
+
+    fn propose(&mut self, data: Bytes) -> Option<EntryId> {
+        self.0.propose(data)
+    }
+
+    fn read_index(&mut self, context: Vec<u8>) {
+        self.0.read_index(context);
+    }
+}
 
 /// The settings that both versions have.
 macro_rules! shared_config {

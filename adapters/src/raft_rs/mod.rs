@@ -10,7 +10,7 @@ mod convert;
 mod message_facts;
 
 use crate::ticks::Ticks;
-use library::Library;
+use library::{DiskStorage, Library};
 use raft::eraftpb::Message;
 use seaworthy_core::config::Config as Settings;
 use seaworthy_core::membership::Membership;
@@ -22,10 +22,10 @@ use seaworthy_sim::replica::{InitialState, MessageFacts, WriteFacts};
 use std::collections::{BTreeMap, VecDeque};
 
 /// raft-rs 0.7.0.
-pub type RaftRs07 = RaftRs<raft::RawNode<Disk>>;
+pub type RaftRs07 = RaftRs<raft::RawNode<DiskStorage>>;
 
 /// raft-rs 0.4.0.
-pub type RaftRs04 = RaftRs<raft_0_4::RawNode<Disk>>;
+pub type RaftRs04 = RaftRs<raft_0_4::RawNode<DiskStorage>>;
 
 /// A key-value server on the version `L` of raft-rs.
 ///

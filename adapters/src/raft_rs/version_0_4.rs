@@ -3,7 +3,7 @@
 //! This version counts its own records as durable at once. That is safe here: all messages wait for all writes, and with
 //! two voters or more, no election and no commit succeeds without an answer to such a message.
 
-use super::library::{Library, Output, SHARED_CAPABILITIES, shared_config};
+use super::library::{DiskStorage, Library, Output, SHARED_CAPABILITIES, shared_config};
 use super::{bugs, convert};
 use crate::ticks::Ticks;
 use raft::eraftpb::{ConfChange, ConfChangeSingle, EntryType, Message};
@@ -14,7 +14,7 @@ use seaworthy_core::types::LogIndex;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::disk_content::Disk;
 
-impl Library for RawNode<Disk> {
+impl Library for RawNode<DiskStorage> {
     const SYSTEM: &'static str = "raft-rs 0.4";
     const CAPABILITIES: Capabilities = Capabilities {
         min_voters: 2,
@@ -40,7 +40,7 @@ impl Library for RawNode<Disk> {
             config.read_only_option = ReadOnlyOption::LeaseBased;
         }
         let hard_state = recode(&convert::to_hard_state(disk.hard_state()));
-        let mut node = Self::new(&config, disk, Vec::new()).expect("the settings are valid");
+        let mut node = Self::new(&config, DiskStorage(disk), Vec::new()).expect("the settings are valid");
         if !boot.has_bug(bugs::FORGETS_TERM_AT_START) {
             // If the log has no entries, the library assumes a new node, and resets it to term 1 without a vote.
             node.raft.load_state(&hard_state);
@@ -122,17 +122,17 @@ fn old_result<T>(result: raft::Result<T>) -> raft_0_4::Result<T> {
     })?)
 }
 
-impl Storage for Disk {
+impl Storage for DiskStorage {
     fn initial_state(&self) -> raft_0_4::Result<RaftState> {
         let state = old_result(raft::Storage::initial_state(self))?;
         Ok(RaftState { hard_state: recode(&state.hard_state), conf_state: recode(&state.conf_state) })
     }
 
     fn entries(&self, low: u64, high: u64, max_size: u64) -> raft_0_4::Result<Vec<Entry>> {
-        if low <= self.base().index.0 {
+        if low <= self.0.base().index.0 {
             return Err(StorageError::Compacted.into());
         }
-        let entries = self.entries(LogIndex(low), LogIndex(high)).iter();
+        let entries = self.0.entries(LogIndex(low), LogIndex(high)).iter();
         let mut entries = entries.map(|entry| convert::to_entry(entry, EntryType::EntryConfChange)).collect();
         raft::util::limit_size(&mut entries, Some(max_size));
         Ok(entries.iter().map(recode).collect())

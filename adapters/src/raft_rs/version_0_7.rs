@@ -1,6 +1,6 @@
 //! raft-rs 0.7.0, with asynchronous writes and joint configurations.
 
-use super::library::{Library, Output, SHARED_CAPABILITIES, shared_config};
+use super::library::{DiskStorage, Library, Output, SHARED_CAPABILITIES, shared_config};
 use super::{bugs, convert};
 use crate::ticks::Ticks;
 use raft::eraftpb::{self, ConfChangeV2, Entry, EntryType, Message};
@@ -11,7 +11,7 @@ use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::disk_content::Disk;
 use slog::{Discard, Logger, o};
 
-impl Library for RawNode<Disk> {
+impl Library for RawNode<DiskStorage> {
     const SYSTEM: &'static str = "raft-rs 0.7";
     const CAPABILITIES: Capabilities = Capabilities {
         features: &[
@@ -46,7 +46,7 @@ impl Library for RawNode<Disk> {
         if boot.has_bug(bugs::READS_ON_LEASE) && config.check_quorum {
             config.read_only_option = ReadOnlyOption::LeaseBased;
         }
-        Self::new(&config, disk, &Logger::root(Discard, o!())).expect("the settings are valid")
+        Self::new(&config, DiskStorage(disk), &Logger::root(Discard, o!())).expect("the settings are valid")
     }
 
     fn receive(&mut self, message: Message) {
@@ -102,11 +102,11 @@ impl Library for RawNode<Disk> {
 }
 
 /// The library reads everything that the server has written, durable or not, as `advance_append_async` requires.
-impl Storage for Disk {
+impl Storage for DiskStorage {
     fn initial_state(&self) -> raft::Result<RaftState> {
-        let conf_state = self.snapshot().map(|snapshot| convert::conf_state(&snapshot.membership));
+        let conf_state = self.0.snapshot().map(|snapshot| convert::conf_state(&snapshot.membership));
         Ok(RaftState {
-            hard_state: convert::to_hard_state(self.hard_state()),
+            hard_state: convert::to_hard_state(self.0.hard_state()),
             conf_state: conf_state.unwrap_or_default(),
         })
     }
@@ -118,10 +118,11 @@ impl Storage for Disk {
         max_size: impl Into<Option<u64>>,
         _: GetEntriesContext,
     ) -> raft::Result<Vec<Entry>> {
-        if low <= self.base().index.0 {
+        if low <= self.0.base().index.0 {
             return Err(StorageError::Compacted.into());
         }
         let mut entries = self
+            .0
             .entries(LogIndex(low), LogIndex(high))
             .iter()
             .map(|entry| convert::to_entry(entry, EntryType::EntryConfChangeV2))
@@ -132,20 +133,20 @@ impl Storage for Disk {
 
     fn term(&self, index: u64) -> raft::Result<u64> {
         let missing =
-            if index < self.base().index.0 { StorageError::Compacted } else { StorageError::Unavailable };
-        Ok(self.term(LogIndex(index)).ok_or(missing)?.0)
+            if index < self.0.base().index.0 { StorageError::Compacted } else { StorageError::Unavailable };
+        Ok(self.0.term(LogIndex(index)).ok_or(missing)?.0)
     }
 
     fn first_index(&self) -> raft::Result<u64> {
-        Ok(self.base().index.0 + 1)
+        Ok(self.0.base().index.0 + 1)
     }
 
     fn last_index(&self) -> raft::Result<u64> {
-        Ok(self.last().index.0)
+        Ok(self.0.last().index.0)
     }
 
     fn snapshot(&self, request_index: u64, _: u64) -> raft::Result<eraftpb::Snapshot> {
-        let snapshot = self.snapshot().filter(|snapshot| request_index.max(1) <= snapshot.last.index.0);
+        let snapshot = self.0.snapshot().filter(|snapshot| request_index.max(1) <= snapshot.last.index.0);
         Ok(convert::to_snapshot(snapshot.ok_or(StorageError::SnapshotTemporarilyUnavailable)?))
     }
 }
