@@ -49,12 +49,6 @@ pub(super) fn node(text: &str) -> Result<NodeId, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use clap::CommandFactory;
-
-    #[test]
-    fn clap_accepts_the_definitions() {
-        Arguments::command().debug_assert();
-    }
 
     #[test]
     fn a_wrong_range_of_seeds_is_answered_with_the_right_form() {

@@ -407,3 +407,14 @@ pub(super) enum BugsFormat {
     Human,
     Json,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory;
+
+    #[test]
+    fn clap_accepts_the_definitions() {
+        Arguments::command().debug_assert();
+    }
+}
