@@ -4,6 +4,7 @@ use super::child::Child;
 use super::connection::Placement;
 use super::output::quote;
 use super::{Exchange, ProcessSystem};
+use crate::property::Violation;
 use crate::randomness::Randomness;
 use crate::report::RunReport;
 use crate::run::DeterminismCheck;
@@ -35,29 +36,43 @@ impl DeterminismCheck for ProcessSystem {
         let mut transcript = self.transcript(scenario, seed);
         // Each replay would wait for a hang again.
         transcript.pop_if(|last| last.output.is_none());
-        let new_child = || self.pool.start_child().ok();
-        let mut child = new_child()?;
-        if let Some((position, output)) = replay(&mut child, &transcript, |_| true) {
-            // The transcript may be that of a used process. Then new ones agree with each other.
-            let mut of_new = transcript[..=position].to_vec();
-            of_new[position].output.clone_from(&output);
-            let agrees =
-                |_| new_child().is_some_and(|mut child| replay(&mut child, &of_new, |_| true).is_none());
-            let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
-            return Some(describe(cause, &transcript, position, output));
-        }
-        child.reset().ok()?;
-        if let Some((position, output)) = replay(&mut child, &transcript, |_| true) {
-            return Some(describe(SURVIVES_RESET, &transcript, position, output));
-        }
-        let nodes = BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node));
-        let alone = |node| replay(&mut new_child()?, &transcript, |exchange| exchange.node == node);
-        let (position, output) = nodes.into_iter().filter_map(alone).min()?;
-        Some(describe(SHARED_STATE, &transcript, position, output))
+        self.compare(&transcript).unwrap_or_else(|violation| {
+            Some(format!("a second process does not start, although the first did: {}", violation.detail))
+        })
     }
 }
 
 impl ProcessSystem {
+    /// The first line of a transcript for which another process gives another output. Fails if one does not start.
+    fn compare(&self, transcript: &[Exchange]) -> Result<Option<String>, Violation> {
+        let mut child = self.pool.start_child()?;
+        if let Some((position, output)) = replay(&mut child, transcript, |_| true) {
+            // The transcript may be that of a used process. Then new ones agree with each other.
+            let mut of_new = transcript[..=position].to_vec();
+            of_new[position].output.clone_from(&output);
+            let agrees = |_| {
+                self.pool.start_child().is_ok_and(|mut child| replay(&mut child, &of_new, |_| true).is_none())
+            };
+            let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
+            return Ok(Some(describe(cause, transcript, position, output)));
+        }
+        // Every run ends with `reset`, and reports its failure as a violation.
+        if child.reset().is_ok()
+            && let Some((position, output)) = replay(&mut child, transcript, |_| true)
+        {
+            return Ok(Some(describe(SURVIVES_RESET, transcript, position, output)));
+        }
+        let mut differences = Vec::new();
+        for node in BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node)) {
+            differences
+                .extend(replay(&mut self.pool.start_child()?, transcript, |exchange| exchange.node == node));
+        }
+        Ok(differences
+            .into_iter()
+            .min()
+            .map(|(position, output)| describe(SHARED_STATE, transcript, position, output)))
+    }
+
     /// Checks on one short run with clients and a restart that the outputs depend on the inputs alone.
     ///
     /// # Errors

@@ -243,6 +243,8 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
     ] {
         seaworthy.expect(&broken(statement), "sweep calm.json", 5, &[difference]);
     }
+    let starts_once = format!("mkdir started && {}", broken(""));
+    seaworthy.expect(&starts_once, "sweep calm.json", 5, &["a second process does not start"]);
     // The sample run has no `campaign`.
     let system =
         broken("if event['type'] == 'campaign': output['deadline'] = event['now'] + 1 + os.getpid() % 10**5");
