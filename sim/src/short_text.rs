@@ -21,11 +21,26 @@ pub(crate) fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
 
 /// Text from outside as a part of one line: without control characters, and cut after `length_max` characters.
 pub(crate) fn printable(text: &str, length_max: usize) -> String {
-    let mut characters =
-        text.trim_end().chars().map(|character| if character.is_control() { ' ' } else { character });
+    let mut characters = text
+        .trim_end()
+        .chars()
+        .map(|character| if character.is_control() { ' ' } else { printable_character(character) });
     let mut line: String = characters.by_ref().take(length_max).collect();
     line.extend(characters.next().map(|_| '…'));
     line
+}
+
+/// `character`, or a replacement if a terminal would not simply print it.
+pub(crate) fn printable_character(character: char) -> char {
+    match character {
+        '\t' => ' ',
+        _ if character.is_control() => char::REPLACEMENT_CHARACTER,
+        // Characters that reorder or hide the text that follows.
+        '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' => {
+            char::REPLACEMENT_CHARACTER
+        }
+        _ => character,
+    }
 }
 
 /// A text and its greatest length. Fails when it is full, so that the rest of a large value is not formatted.

@@ -6,6 +6,7 @@ use super::{
 use crate::property::Property;
 use crate::report::{SCHEMA_VERSION, VERSION};
 use crate::scenario::{Scenario, SystemDescription};
+use crate::short_text::printable;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -70,7 +71,7 @@ fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) 
     };
     let program = match result.program.as_str() {
         "" => format!("a test, with SEAWORTHY_SEED={}", result.run.seed),
-        program => program.replace(char::is_control, " "),
+        program => printable(program, usize::MAX),
     };
     Err(ArtifactError::OtherProgram { path: dir.to_owned(), what, program })
 }

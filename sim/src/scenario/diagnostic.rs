@@ -1,6 +1,7 @@
 //! Errors and warnings about a scenario, and their text: the place, the line with a caret, and a hint.
 
 use super::message_wording::shown;
+use crate::short_text::printable_character;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
 use serde::Serialize;
@@ -203,27 +204,14 @@ impl Diagnostics {
         let margin = if line.chars().nth(LONG).is_some() { MARGIN } else { LONG };
         let skipped = before.chars().count().saturating_sub(margin);
         let mut text = String::from(if skipped > 0 { "..." } else { "" });
-        text.extend(before.chars().skip(skipped).map(printable));
+        text.extend(before.chars().skip(skipped).map(printable_character));
         let caret = text.len();
-        text.extend(marked.chars().take(margin).map(printable));
+        text.extend(marked.chars().take(margin).map(printable_character));
         let caret = caret..text.len();
-        text.extend(after.chars().take(margin).map(printable));
+        text.extend(after.chars().take(margin).map(printable_character));
         let cut = marked.chars().nth(margin).is_some() || after.chars().nth(margin).is_some();
         text.push_str(if cut { "..." } else { "" });
         (text, caret)
-    }
-}
-
-/// `character`, or a replacement if a terminal would not simply print it.
-fn printable(character: char) -> char {
-    match character {
-        '\t' => ' ',
-        _ if character.is_control() => char::REPLACEMENT_CHARACTER,
-        // Characters that reorder or hide the text that follows.
-        '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' => {
-            char::REPLACEMENT_CHARACTER
-        }
-        _ => character,
     }
 }
 
