@@ -1,7 +1,8 @@
 //! Finds an expectation in the file of its scenario.
 
 use super::model::Expectation;
-use super::{bundled, json_path, json_syntax};
+use super::normalize::{normalize, to_text};
+use super::{Diagnostics, bundled, json_path, json_syntax, schema_tree};
 use std::path::Path;
 
 /// `file:line`, or `file` alone if it cannot be read again or has changed. The file of a bundled scenario is its path in
@@ -20,10 +21,10 @@ pub(crate) fn place_of_expectation(file: &str, expectation: &Expectation) -> Str
 
 /// Searches by content, because a scenario that runs without its injected bugs has fewer expectations than its file.
 fn line_of(text: &str, expectation: &Expectation) -> Option<usize> {
-    let tree = json_syntax::tree("", text).ok()?;
-    let mut places = tree.as_object()?.get_array("expect")?.elements.iter().map(json_path::bytes);
-    let place = places.find(|bytes| {
-        serde_json::from_str::<Expectation>(&text[bytes.clone()]).is_ok_and(|found| found == *expectation)
+    let mut tree = json_syntax::tree("", text).ok()?;
+    normalize(&mut tree, schema_tree::scenario(), &mut Diagnostics::new("", text));
+    let found = tree.as_object()?.get_array("expect")?.elements.iter().find(|element| {
+        serde_json::from_str::<Expectation>(&to_text(element)).is_ok_and(|found| found == *expectation)
     })?;
-    Some(1 + text[..place.start].matches('\n').count())
+    Some(1 + text[..json_path::bytes(found).start].matches('\n').count())
 }

@@ -3,7 +3,7 @@
 //! [`parse`] has four stages, and stops after the first that fails:
 //!
 //! 1. `syntax`: the text is strict JSON, and within the limits of size and depth.
-//! 2. `structure`: the JSON tree matches the schema. Before, `replace_old_names` replaces names that have changed.
+//! 2. `structure`: the JSON tree matches the schema. Before, `normalize` replaces short forms and old names.
 //! 3. serde reads the text into a [`Scenario`].
 //! 4. `validation`: the values fit together.
 //!
@@ -67,7 +67,8 @@ mod json_format;
 mod json_path;
 mod expectation_place;
 mod old_names;
-mod replace_old_names;
+mod short_forms;
+mod normalize;
 mod schema;
 mod validation;
 mod json_syntax;
@@ -124,11 +125,12 @@ impl SystemDescription {
     pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
-        let text = replace_old_names::replace(&mut tree, text, schema_tree::scenario(), &mut diagnostics);
+        normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
         structure::check(&tree, schema_tree::scenario(), &mut diagnostics);
         if !diagnostics.problems.is_empty() {
             return Err(diagnostics);
         }
+        let text = normalize::to_text(&tree);
         let mut deserializer = serde_json::Deserializer::from_str(&text);
         let scenario: Scenario = match serde_path_to_error::deserialize(&mut deserializer) {
             Ok(scenario) => scenario,

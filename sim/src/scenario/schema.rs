@@ -1,7 +1,7 @@
 //! The JSON Schema of scenario files, for editors and for diagnostics.
 
 use super::model::ReadModeName;
-use super::{Scenario, old_names};
+use super::{Scenario, old_names, short_forms};
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value};
@@ -10,12 +10,13 @@ use serde_json::{Map, Value};
 pub fn schema() -> String {
     let mut schema = value();
     old_names::add_to_schema(&mut schema);
+    short_forms::add_to_schema(&mut schema);
     let mut text = serde_json::to_string_pretty(&schema).expect("a schema is plain JSON");
     text.push('\n');
     text
 }
 
-/// The schema as a tree, without old names.
+/// The schema as a tree, without old names and short forms.
 pub(super) fn value() -> Value {
     let mut schema = SchemaSettings::draft2020_12().into_generator().into_root_schema_for::<Scenario>();
     schema.insert("title".into(), "Seaworthy scenario".into());

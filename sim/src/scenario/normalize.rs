@@ -1,29 +1,20 @@
-//! Replaces the old names in a scenario file before anything else reads it, and warns about each.
+//! Expands the short forms in a scenario file, and replaces its old names, before anything else reads it.
 
 use super::diagnostic::{Diagnostics, Problem};
 use super::message_wording::count;
 use super::old_names::{RENAMED, Renamed};
 use super::schema_tree::{Kind, SchemaNode};
+use super::short_forms;
 use jsonc_parser::ast::{ObjectPropName, StringLit, Value};
-use std::borrow::Cow;
 use std::ops::Range;
 
-/// Replaces the old names in `tree`, whose places stay those in `text`. Adds a warning to `diagnostics` for each name,
-/// at the first place where it is used. Returns the text with the new names.
-pub(super) fn replace<'t>(
-    tree: &mut Value<'t>,
-    text: &'t str,
-    form: &SchemaNode,
-    diagnostics: &mut Diagnostics,
-) -> Cow<'t, str> {
+/// Changes `tree`, whose places stay those in the file. Adds a warning to `diagnostics` for each old name, at the first
+/// place where it is used.
+pub(super) fn normalize(tree: &mut Value<'_>, form: &SchemaNode, diagnostics: &mut Diagnostics) {
     let mut replacer = Replacer { uses: Vec::new() };
     replacer.value(tree, form);
-    let mut uses = replacer.uses;
-    if uses.is_empty() {
-        return text.into();
-    }
     for Renamed { holder, old, new } in &RENAMED {
-        let mut places = uses.iter().filter(|(name, _)| (name.holder, name.old) == (*holder, *old));
+        let mut places = replacer.uses.iter().filter(|(name, _)| (name.holder, name.old) == (*holder, *old));
         let Some((_, first)) = places.next() else { continue };
         let more = match places.count() as u64 {
             0 => String::new(),
@@ -33,16 +24,25 @@ pub(super) fn replace<'t>(
         let help = format!("write `{new}`{more}; the old name still works");
         diagnostics.warn(Problem { code: "W0001", message, path: String::new(), help }, first.clone());
     }
-    uses.sort_by_key(|(_, place)| place.start);
-    let mut current = String::with_capacity(text.len());
-    let mut end = 0;
-    for (name, place) in uses {
-        current.push_str(&text[end..place.start]);
-        current.push_str(&format!("\"{}\"", name.new));
-        end = place.end;
+}
+
+/// The tree as JSON text, for serde.
+pub(super) fn to_text(tree: &Value<'_>) -> String {
+    let string = |text: &str| serde_json::Value::from(text).to_string();
+    match tree {
+        Value::StringLit(text) => string(&text.value),
+        Value::NumberLit(number) => number.value.to_owned(),
+        Value::BooleanLit(boolean) => boolean.value.to_string(),
+        Value::NullKeyword(_) => "null".into(),
+        Value::Array(array) => format!("[{}]", Vec::from_iter(array.elements.iter().map(to_text)).join(",")),
+        Value::Object(object) => {
+            let fields = object
+                .properties
+                .iter()
+                .map(|field| string(field.name.as_str()) + ":" + &to_text(&field.value));
+            format!("{{{}}}", Vec::from_iter(fields).join(","))
+        }
     }
-    current.push_str(&text[end..]);
-    current.into()
 }
 
 struct Replacer {
@@ -52,6 +52,10 @@ struct Replacer {
 
 impl Replacer {
     fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode) {
+        if short_forms::is_ambiguous(value, form) {
+            return;
+        }
+        short_forms::expand(value, form);
         match (&form.kind, value) {
             (Kind::Object(_) | Kind::Choice(_), Value::Object(object)) => {
                 for property in &mut object.properties {
