@@ -37,6 +37,18 @@ fn syntax_errors_get_a_place() {
 }
 
 #[test]
+fn a_misplaced_field_is_told_its_section() {
+    for (lines, help) in [
+        (r#""pre_vote": false"#, "`pre_vote` belongs in `cluster`"),
+        (r#""cluster": { "clients": 2 }"#, "`clients` belongs in `workload`"),
+        (r#""cluster": { "duration": "1s" }"#, "`duration` belongs at the top level"),
+        (r#""crash": "leader""#, "`crash` belongs in `timeline[].do`"),
+    ] {
+        assert!(mistake(lines).contains(help), "{}", mistake(lines));
+    }
+}
+
+#[test]
 fn all_mistakes_are_reported() {
     let text = r#"{ "name": "Split Vote", "claim": "", "duration": "0s", "injected": ["x", "y"] }"#;
     insta::assert_snapshot!("several", refused(text));

@@ -90,6 +90,21 @@ impl SchemaNode {
         }
     }
 
+    /// The sections, at `path` or below, that have a field or variant `name`: `cluster`, `timeline[].do`. The contents of
+    /// variants are no sections.
+    pub(super) fn sections_with(&self, name: &str, path: &str) -> Vec<String> {
+        let here = self.under(name).map(|_| path.trim_start_matches('.').to_owned());
+        let below = match &self.kind {
+            Kind::Object(fields) => fields
+                .iter()
+                .flat_map(|field| field.form.sections_with(name, &format!("{path}.{}", field.name)))
+                .collect(),
+            Kind::List(item) => item.sections_with(name, &format!("{path}[]")),
+            _ => Vec::new(),
+        };
+        here.into_iter().chain(below).collect()
+    }
+
     /// The shortest allowed value, as JSON.
     pub(super) fn example(&self) -> String {
         match &self.kind {

@@ -4,7 +4,7 @@ use super::diagnostic::{Diagnostics, Problem};
 use super::json_path::{Path, bytes};
 use super::message_wording::{alternatives, quoted, shown};
 use super::scalar::Ppm;
-use super::schema_tree::{Field, Kind, SchemaNode, Variant};
+use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
 use crate::nearest_name::nearest;
 use crate::time::Span;
 use jsonc_parser::ast::{Object, ObjectProp, Value};
@@ -133,6 +133,11 @@ impl Checker<'_> {
                 let all = alternatives(fields.iter().map(|field| field.name.as_str()));
                 (None, format!("the fields here are {}", all.replace(" or ", " and ")))
             }
+        };
+        let help = match right_section(name) {
+            Some(section) if near.is_some() => format!("{section}; or {help}"),
+            Some(section) if holder.is_none() => section,
+            _ => help,
         };
         self.report("E0105", &path.key(name), key(property), format!("unknown field {}", quoted(name)), help);
         meant
@@ -292,6 +297,17 @@ impl Checker<'_> {
         let help = example + &field.map(purpose).unwrap_or_default();
         self.report("E0108", path, bytes(value), format!("expected {noun}, found {found}"), help);
     }
+}
+
+/// Says where a misplaced field belongs; `None` if no section has it, or too many to be of help.
+fn right_section(name: &str) -> Option<String> {
+    let sections = schema_tree::scenario().sections_with(name, "");
+    let place = match sections.first()?.as_str() {
+        "" => "at the top level of the scenario".into(),
+        _ if 4 < sections.len() => return None,
+        _ => format!("in {}", alternatives(sections.iter().map(String::as_str))),
+    };
+    Some(format!("{} belongs {place}", quoted(name)))
 }
 
 /// Whether values of `form` are written without brackets and braces.
