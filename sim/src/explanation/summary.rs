@@ -19,7 +19,8 @@ pub(super) const LATE: Span = Span::millis(50);
 pub(super) fn missed(report: &RunReport, recording: &Recording) -> Option<String> {
     let expectation = recording.missed.as_ref()?;
     let that = serde_json::to_string(&expectation.that).expect("an expectation is plain data");
-    let end = if expectation.at.is_none() { ", the end of the run" } else { "" };
+    let end =
+        if expectation.at.is_none() && !expectation.is_time_limit() { ", the end of the run" } else { "" };
     Some(format!(
         "The expectation {that} does not hold at {} (step {}){end}.",
         report.virtual_time, report.steps

@@ -59,6 +59,8 @@ pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> 
         Predicate::AnsweredAtLeast(least) => at_least(*least, "number of answers", state.answered),
         Predicate::AnsweredAtMost(most) => at_most(*most, "number of answers", state.answered),
         Predicate::Answered { client, with } => answered(*client, with, state),
+        // The world has checked these at every step, and would have stopped.
+        Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_) => Ok(()),
         Predicate::Violated(property) => {
             let found = || state.violated.map_or("nothing is".to_owned(), |found| format!("{found} is"));
             verdict(state.violated == Some(*property), || format!("{property} to be violated"), found)

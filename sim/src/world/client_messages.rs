@@ -104,6 +104,9 @@ impl<R: Replica> World<'_, R> {
                     }
                     self.last_completions.insert(*client, completion.clone());
                 }
+                if let Some(waits) = &mut self.waits {
+                    waits.on_client(&event);
+                }
                 self.observers.record_client_event(&event)
             }
             ClientEffect::KeyRetired(key) => {

@@ -18,6 +18,7 @@ mod membership_operator;
 mod step_facts;
 mod client_operations;
 mod custom_properties;
+mod time_limits;
 mod verdict;
 mod observers;
 
@@ -41,6 +42,7 @@ use crate::property::{Unchecked, Violation};
 use crate::randomness::Randomness;
 use crate::replica::{Effects, Replica};
 use crate::report::{Cutoff, MessageCounts, OperationCounts};
+use crate::scenario::model::Expectation;
 use crate::scenario::model::{Action, Scenario};
 use crate::specification::{Specification, TestedApplication};
 use crate::time::Time;
@@ -56,6 +58,7 @@ use seaworthy_core::types::NodeId;
 use setup::{base_sync, host};
 use std::any::Any;
 use std::collections::BTreeMap;
+use time_limits::Waits;
 
 /// Options of a run.
 #[derive(Clone, Copy, Debug)]
@@ -128,6 +131,8 @@ pub struct World<'a, R: Replica> {
     disturbed_at: Time,
     /// For each expectation of the scenario, whether it was checked.
     expectations_checked: Vec<bool>,
+    /// `None` if the scenario has no time limits.
+    waits: Option<Waits>,
     last_completions: BTreeMap<ClientId, Completion<<R::Application as Application>::Answer>>,
     counts: Counts,
     /// Messages that are held back, in the order of their arrival.
@@ -231,6 +236,7 @@ impl<'a, R: Replica> World<'a, R> {
             environment_changed: false,
             disturbed_at: Time::ZERO,
             expectations_checked: vec![false; scenario.expect.len()],
+            waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
             last_completions: BTreeMap::new(),
             counts: Counts::default(),
             effects: Effects::default(),
@@ -299,7 +305,10 @@ impl<'a, R: Replica> World<'a, R> {
     pub fn step(&mut self) -> Result<(), Stop> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.observers.now <= now, "virtual time never goes back");
-        self.observers.now = now;
+        let before = std::mem::replace(&mut self.observers.now, now);
+        if self.waits.is_some() {
+            self.check_time_limits(before)?;
+        }
         let steps = self.observers.steps;
         self.handle(event)?;
         if self.custom.is_some() && steps < self.observers.steps {

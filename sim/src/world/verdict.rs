@@ -140,6 +140,11 @@ impl<R: Replica> World<'_, R> {
         {
             return violation.into();
         }
+        if self.waits.is_some()
+            && let Err(missed) = self.check_time_limits(self.now())
+        {
+            return missed;
+        }
         for position in 0..self.expectations_checked.len() {
             if !self.expectations_checked[position]
                 && let Err(missed) = self.check_expectation(position)

@@ -37,6 +37,11 @@ pub struct Expectation {
 }
 
 impl Expectation {
+    /// Whether it limits how long something takes. Then it is checked at every step until `at`.
+    pub fn is_time_limit(&self) -> bool {
+        matches!(self.that, Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_))
+    }
+
     /// Whether it expects a violation, which ends the run when it is found.
     pub fn is_violation(&self) -> bool {
         matches!(self.that, Predicate::Violated(_))
@@ -111,6 +116,13 @@ pub enum Predicate {
         #[schemars(schema_with = "crate::scenario::json_text::schema")]
         with: String,
     },
+    /// No operation so far has waited longer than this for its answer, or has ended without one. The run stops as soon as
+    /// one does.
+    AnsweredWithin(Span),
+    /// The cluster has so far never been without a leader for longer than this, the first election included. A leader
+    /// counts while it runs, and is connected to a majority of its voters that run and know no higher term. The run
+    /// stops as soon as the time is over.
+    LeaderlessAtMost(Span),
     /// The run must violate this property. A run that does not is a failure.
     Violated(Property),
 }

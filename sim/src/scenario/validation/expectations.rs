@@ -69,7 +69,13 @@ impl Validator<'_> {
             Predicate::Answered { client, .. } => {
                 self.answered(&that.key("answered").key("client"), expectation.at, *client);
             }
+            Predicate::AnsweredWithin(_) => self.answers(&that.key("answered_within"), expectation.at, 1),
+            Predicate::LeaderlessAtMost(_) if !self.system.capabilities.shows_raft_state() => {
+                let message = format!("{} does not show which node leads", self.system.name);
+                self.report("E0220", &that.key("leaderless_at_most"), message, "use `answered_within`");
+            }
             Predicate::LeaderExists(_)
+            | Predicate::LeaderlessAtMost(_)
             | Predicate::TermAtMost(_)
             | Predicate::TermAtLeast(_)
             | Predicate::ElectionsAtMost(_)
