@@ -47,8 +47,8 @@ pub(super) fn keep(
     Ok(Exit::Ok)
 }
 
-/// The smallest scenario with this failure; `None` if the user has interrupted the search. What cannot be shrunk, a missed
-/// expectation or a panic, is kept as it is.
+/// The smallest scenario with this failure; `None` if the user has interrupted the search. A panic is kept as it is, and
+/// so is a missed expectation, which a smaller scenario might still miss after the fix.
 fn regression(
     simulator: &Simulator,
     failure: &FailedRun,
@@ -56,6 +56,11 @@ fn regression(
 ) -> Result<Option<Scenario>, Error> {
     let FailedRun { scenario, seed } = failure;
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
+    if catch_panic(|| simulator.run(scenario, *seed))
+        .is_ok_and(|report| report.verdict == Verdict::Expectation)
+    {
+        return Ok(Some(whole()));
+    }
     let interrupted = interrupt::watch();
     match shrink_failure(simulator, failure, &arguments.limits, interrupted) {
         Ok(shrunk) => {
@@ -67,12 +72,9 @@ fn regression(
             Ok(Some(shrunk.regression(simulator)))
         }
         Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
-        Err(ShrinkError::Holds { .. }) => match catch_panic(|| simulator.run(scenario, *seed)) {
-            Ok(report) if report.verdict == Verdict::Expectation => Ok(Some(whole())),
-            _ => {
-                Err(Error::Input(format!("there is nothing to keep: the run with seed {seed} does not fail")))
-            }
-        },
+        Err(ShrinkError::Holds { .. }) => {
+            Err(Error::Input(format!("there is nothing to keep: the run with seed {seed} does not fail")))
+        }
         Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => Ok(None),
         Err(error) => Err(Error::Input(error.to_string())),
     }

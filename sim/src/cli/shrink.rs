@@ -1,4 +1,4 @@
-//! `seaworthy shrink`: finds a small scenario that still violates the same property.
+//! `seaworthy shrink`: finds a small scenario that still fails in the same way.
 
 use super::arguments::{FailureArguments, ShrinkArguments, ShrinkLimits};
 use super::human_output::{counted, grouped};
@@ -7,7 +7,6 @@ use super::progress::Spinner;
 use super::{Error, Exit, Output, find_source, interrupt, no_failure, threads};
 use crate::artifact::{find_artifact, read, shell_quoted};
 use crate::program::program;
-use crate::report::property_name;
 use crate::run::Simulator;
 use crate::scenario::Scenario;
 use crate::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
@@ -92,12 +91,11 @@ fn line(progress: &Progress) -> String {
 /// Writes the scenario to the file or to stdout, and describes it on stderr.
 fn write(arguments: &ShrinkArguments, shrunk: &ShrunkScenario, output: &mut Output) -> Result<(), Error> {
     let text = shrunk.scenario.to_short_json();
-    let ShrunkScenario { property, size, candidates, any_seed, seed, stopped, .. } = shrunk;
+    let ShrunkScenario { failure, size, candidates, any_seed, seed, stopped, .. } = shrunk;
     let which_seeds = if *any_seed { "with any seed".to_owned() } else { format!("with seed {seed}") };
     let end = if *stopped { ", stopped early" } else { "" };
     anstream::eprintln!(
-        "{GOOD}shrunk{GOOD:#} to {size}; violates {} {which_seeds} ({} tried{end})",
-        property_name(*property),
+        "{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({} tried{end})",
         counted(*candidates, "candidate"),
     );
     match &arguments.output {

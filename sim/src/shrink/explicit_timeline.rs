@@ -7,10 +7,10 @@ use super::recording_to_scenario::{
 use super::search::Search;
 use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_slow_disks, reset_settings};
 use crate::property::Property;
-use crate::report::FoundViolation;
+use crate::report::RunReport;
 use crate::scenario::model::{Action, Disk, Distribution, Liveness, Scenario, Workload};
 use crate::scenario::scalar::Ppm;
-use crate::time::{Span, Time};
+use crate::time::Span;
 use crate::trace::Recording;
 use seaworthy_core::types::NodeId;
 
@@ -86,10 +86,10 @@ pub(super) fn write_out(search: &mut Search<'_>) {
 
 fn write(search: &mut Search<'_>) {
     let (report, recording) = search.recorded();
-    let Some(found) = report.violation else { return };
-    let violating_node = found.node;
+    let violating_node = report.violation.as_ref().and_then(|found| found.node);
     let mut candidates: Vec<Scenario> = Vec::new();
-    let healed = search.best.liveness.check && search.property != Property::Liveness;
+    let healed = search.best.liveness.check
+        && report.violated().is_some_and(|property| property != Property::Liveness);
     let ends: &[bool] = if healed { &[true, false] } else { &[false] };
     for (end, clients) in ends.iter().flat_map(|end| [(*end, true), (*end, false)]) {
         for campaigns in [Campaigns::Plain, Campaigns::Written, Campaigns::ByTimeout] {
@@ -102,7 +102,7 @@ fn write(search: &mut Search<'_>) {
             for messages in alike.chain(slow).chain([Messages::ByRule, Messages::Unchanged]) {
                 for instructions in [true, false] {
                     let writing = TimelineOptions { clients, campaigns, instructions, end, messages };
-                    let candidate = written(&search.best, &recording, &found, writing);
+                    let candidate = written(&search.best, &recording, &report, writing);
                     candidates.extend(candidate.filter(|scenario| !candidates.contains(scenario)));
                 }
             }
@@ -165,13 +165,13 @@ pub(super) fn drop_rules(search: &mut Search<'_>) {
 fn written(
     scenario: &Scenario,
     recording: &Recording,
-    FoundViolation { property, at, .. }: &FoundViolation,
+    report: &RunReport,
     writing: TimelineOptions,
 ) -> Option<Scenario> {
     let mut written = Scenario { nemesis: Vec::new(), ..scenario.clone() };
     let mut events = timeline_of(&recording.actions, writing.end);
     if writing.end {
-        written.duration = *at - Time::ZERO;
+        written.duration = report.virtual_time;
         written.liveness = Liveness { check: false, ..Liveness::default() };
         events.extend(healing(recording));
     }
@@ -182,8 +182,8 @@ fn written(
         events.extend(operations(recording, workload.clients));
         // Operations at the end that are never answered show that the cluster makes no progress.
         let last = Workload { clients: workload.clients, start: scenario.duration, ..Workload::default() };
-        written.workload = (*property == Property::Liveness).then_some(last);
-        if *property == Property::Liveness {
+        written.workload = (report.violated() == Some(Property::Liveness)).then_some(last);
+        if written.workload.is_some() {
             let offset = workload.clients;
             events.iter_mut().for_each(|event| renumber(&mut event.action, |client| client + offset));
         }

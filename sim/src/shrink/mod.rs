@@ -19,6 +19,8 @@
 //! on randomness, and [`ShrunkScenario::any_seed`] is true. Bugs that depend on a random outcome of a disk may never
 //! get there.
 //!
+//! A missed expectation takes the first three steps only, see `missed_expectation`.
+//!
 //! The result is a function of the scenario, the seed and the number of candidates. It does not depend on the number of
 //! threads, but on when the shrinker is stopped.
 
@@ -29,17 +31,19 @@ mod recording_to_scenario;
 mod timing;
 mod simplify_values;
 mod search;
+mod missed_expectation;
 mod size;
 mod simplify_scenario;
 
 use crate::property::Property;
 use crate::report::property_name;
 use crate::run::Simulator;
-use crate::scenario::Scenario;
 use crate::scenario::model::{Expectation, Liveness, Predicate};
+use crate::scenario::{Scenario, json_text};
 use crate::sweep::Panic;
 use search::{Checkpoint, Search};
 pub use size::Size;
+use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
 use timing::Timing;
 
@@ -77,17 +81,64 @@ pub struct Progress {
     pub size: Size,
 }
 
+/// How a run fails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Failure {
+    /// It violates this property.
+    Violates(Property),
+    /// It misses this expectation.
+    Misses(Expectation),
+}
+
+impl Failure {
+    /// The property that is violated, if any.
+    pub fn property(&self) -> Option<Property> {
+        match self {
+            Self::Violates(property) => Some(*property),
+            Self::Misses(_) => None,
+        }
+    }
+
+    /// Whether it ends a run early, so that the length of the run does not matter.
+    fn ends_run(&self) -> bool {
+        !matches!(self, Self::Misses(expectation) if expectation.at.is_none() && !expectation.is_time_limit())
+    }
+
+    /// The scenario with no other expectations, and without the liveness phase unless it `heals`.
+    fn alone_in(&self, scenario: &Scenario, heals: bool) -> Scenario {
+        let expectation = match self {
+            Self::Violates(property) => Expectation { at: None, that: Predicate::Violated(*property) },
+            Self::Misses(expectation) => expectation.clone(),
+        };
+        let mut scenario = Scenario { expect: vec![expectation], ..scenario.clone() };
+        if !heals && self.ends_run() {
+            scenario.liveness = Liveness { check: false, ..Liveness::default() };
+        }
+        scenario
+    }
+}
+
+impl fmt::Display for Failure {
+    /// `violates vote_once`, `misses {"leads":1}`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Violates(property) => write!(f, "violates {}", property_name(*property)),
+            Self::Misses(expectation) => write!(f, "misses {}", json_text::write(&expectation.that)),
+        }
+    }
+}
+
 /// The result of shrinking.
 #[derive(Clone, Debug)]
 pub struct ShrunkScenario {
-    /// The scenario, which is valid and expects the violation. Its name and claim describe the failure.
+    /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
     pub scenario: Scenario,
     /// A seed at which it fails.
     pub seed: u64,
     /// Whether it fails at all seeds that were tried.
     pub any_seed: bool,
-    /// The property that it violates.
-    pub property: Property,
+    /// How it fails.
+    pub failure: Failure,
     /// The size of the scenario.
     pub size: Size,
     /// The number of candidates tried.
@@ -119,7 +170,7 @@ pub enum ShrinkError {
         /// The property.
         property: Property,
     },
-    /// The run violates no property.
+    /// The run violates no property, and misses no expectation other than that of a violation.
     #[error("there is nothing to shrink: the run at seed {seed} violates no property")]
     Holds {
         /// The seed.
@@ -130,7 +181,7 @@ pub enum ShrinkError {
 /// Shrinks the run of `scenario` at `seed`.
 ///
 /// # Errors
-/// If the scenario is not valid, or the run does not violate a property.
+/// If the scenario is not valid, or the run does not fail.
 pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<ShrunkScenario, ShrinkError> {
     options
         .simulator
@@ -139,6 +190,11 @@ pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<S
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
     let mut search = Search::begin(scenario, seed, options)?;
     simplify_scenario::drop_features(&mut search);
+    if let Failure::Misses(_) = search.failure {
+        // With other times or names, the expectation would say something else.
+        explicit_timeline::write_out(&mut search);
+        return Ok(search.finish());
+    }
     let reduced = search.checkpoint();
     let mut best = reduced.clone();
     for attempt in 0..ATTEMPTS {
@@ -170,17 +226,6 @@ pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<S
     let least = simplified.into_iter().min_by_key(Checkpoint::cost).expect("there are two");
     search.restore(least);
     Ok(search.finish())
-}
-
-/// The same scenario with the violation of `property` as the only expectation, and without the liveness phase unless it
-/// `heals`.
-fn expecting_violation(scenario: &Scenario, property: Property, heals: bool) -> Scenario {
-    let mut scenario = scenario.clone();
-    scenario.expect = vec![Expectation { at: None, that: Predicate::Violated(property) }];
-    if !heals {
-        scenario.liveness = Liveness { check: false, ..Liveness::default() };
-    }
-    scenario
 }
 
 #[cfg(test)]

@@ -17,15 +17,16 @@ impl ShrunkScenario {
     /// it lists a few of them.
     pub fn regression(&self, simulator: &Simulator) -> Scenario {
         let mut scenario = self.scenario.clone();
+        let Some(property) = self.failure.property() else { return scenario };
         scenario.expect.retain(|expectation| !expectation.is_violation());
-        if let Property::Custom(name) = self.property {
+        if let Property::Custom(name) = property {
             scenario.needs_properties = vec![name.0.to_owned()];
         }
         let report = simulator.run(&scenario, self.seed);
-        scenario.claim = regression_claim(&scenario, self.property, &report);
+        scenario.claim = regression_claim(&scenario, property, &report);
         if !self.any_seed {
             let fails = |seed: &u64| {
-                simulator.run(&scenario, *seed).violation.is_some_and(|found| found.property == self.property)
+                simulator.run(&scenario, *seed).violation.is_some_and(|found| found.property == property)
             };
             let others = (0..TRIED).filter(|seed| *seed != self.seed).filter(fails);
             scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();

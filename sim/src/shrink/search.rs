@@ -1,12 +1,13 @@
 //! The search: candidates run in parallel, and the first in order that still fails becomes the best scenario.
 
+use super::missed_expectation::{Control, misses_alike};
 use super::name_and_claim::labelled;
-use super::{Options, Progress, ShrinkError, ShrunkScenario, Size, expecting_violation};
+use super::{Failure, Options, Progress, ShrinkError, ShrunkScenario, Size};
 use crate::custom_property::When;
 use crate::property::Property;
 use crate::randomness::Randomness;
-use crate::report::{FoundViolation, RunReport, Verdict};
-use crate::run::{DEFAULT_MAX_STEPS, Simulator};
+use crate::report::{RunReport, Verdict};
+use crate::run::Simulator;
 use crate::scenario::model::Scenario;
 use crate::sweep::catch_panic;
 use crate::time::{Span, Time};
@@ -37,8 +38,10 @@ pub(super) struct Search<'a> {
     pub(super) best: Scenario,
     /// Whether it fails at every seed. Then all further candidates must do so, too.
     pub(super) any_seed: bool,
-    /// The property that candidates must violate.
-    pub(super) property: Property,
+    /// How candidates must fail.
+    pub(super) failure: Failure,
+    /// For a missed expectation, the change under which candidates must meet it, if there is one.
+    control: Option<Control>,
     /// A seed at which the best fails.
     seed: u64,
     /// The size of the best scenario.
@@ -123,19 +126,31 @@ impl<'a> Search<'a> {
         seed: u64,
         options: &'a Options<'a>,
     ) -> Result<Self, ShrinkError> {
-        let first = catch_panic(|| simulate(options.simulator, scenario, seed, DEFAULT_MAX_STEPS))
-            .map_err(|panic| ShrinkError::Panics { seed, panic })?;
-        let FoundViolation { property, at: first_at, .. } =
-            first.violation.ok_or(ShrinkError::Holds { seed })?;
-        let [heals, ends] = [true, false].map(|heals| expecting_violation(scenario, property, heals));
+        let panics = |panic| ShrinkError::Panics { seed, panic };
+        let run = |scenario: &Scenario, seed| {
+            options.simulator.run_with(scenario, Randomness::seeded(seed), seed, WorldOptions::default())
+        };
+        let (first, recording) = catch_panic(|| run(scenario, seed)).map_err(panics)?;
+        let missed = recording.missed.filter(|missed| !missed.is_violation()).map(Failure::Misses);
+        let failure =
+            first.violated().map(Failure::Violates).or(missed).ok_or(ShrinkError::Holds { seed })?;
+        let [heals, ends] = [true, false].map(|heals| failure.alone_in(scenario, heals));
+        let control = match failure {
+            Failure::Violates(_) => None,
+            Failure::Misses(_) => {
+                catch_panic(|| Control::find(&heals, seed, &|scenario, seed| run(scenario, seed).0))
+                    .map_err(panics)?
+            }
+        };
         let mut search = Self {
             best: heals.clone(),
             seed,
             any_seed: false,
-            property,
+            failure,
+            control,
             options,
             max_steps: 2 * first.steps + 20_000,
-            longest: Span(2 * (first_at - Time::ZERO).0 + GRACE.0),
+            longest: Span(2 * first.virtual_time.0 + GRACE.0),
             max_steps_without_bug: 20 * first.steps + 200_000,
             tried: 0,
             candidate_limit: options.candidates,
@@ -145,21 +160,29 @@ impl<'a> Search<'a> {
         // A violation in the liveness phase may also be possible without that phase.
         let taken = search.take_with(1, &|_, _| Some(ends.clone()), MOST_SEEDS);
         let taken = taken.or_else(|| search.take_with(1, &|_, _| Some(heals.clone()), 0));
-        let why =
-            if (options.stop)() { ShrinkError::Stopped } else { ShrinkError::FailsWithoutBug { property } };
+        let why = match search.failure {
+            _ if (options.stop)() => ShrinkError::Stopped,
+            Failure::Violates(property) => ShrinkError::FailsWithoutBug { property },
+            Failure::Misses(_) => ShrinkError::Holds { seed },
+        };
         taken.map(|_| search).ok_or(why)
+    }
+
+    /// Whether candidates must violate this property.
+    pub(super) fn is_about(&self, property: Property) -> bool {
+        self.failure == Failure::Violates(property)
     }
 
     /// Whether a candidate can be judged if its timing changes. A liveness violation may only mean that the cluster
     /// needs more time; with injected bugs, the run without them shows whether it does.
     pub(super) fn can_judge_liveness(&self) -> bool {
-        let is_liveness = self.property == Property::Liveness || self.when() == Some(When::Eventually);
+        let is_liveness = self.is_about(Property::Liveness) || self.when() == Some(When::Eventually);
         !is_liveness || !self.best.injected.is_empty()
     }
 
     /// When the property is checked, if it is a custom one.
     fn when(&self) -> Option<When> {
-        self.options.simulator.system().when(self.property)
+        self.options.simulator.system().when(self.failure.property()?)
     }
 
     /// Sets the name of the current step for reports of progress.
@@ -337,7 +360,7 @@ impl<'a> Search<'a> {
 
     fn attempt(&self, trial: &Trial, build: Build<'_>) -> Outcome {
         let Some(mut scenario) = build(&self.best, trial.candidate) else { return Outcome::Skipped };
-        if !scenario.liveness.check {
+        if !scenario.liveness.check && self.failure.ends_run() {
             // The candidate may need more time than the best scenario, which ends when it fails.
             let longest = self.longest.max(scenario.duration);
             scenario.duration = Span(2 * scenario.duration.0 + GRACE.0).min(longest);
@@ -350,26 +373,30 @@ impl<'a> Search<'a> {
         broken.map_or(Outcome::Held, |at| Outcome::Broke { scenario: Box::new(scenario), at })
     }
 
-    /// Whether a candidate lacks something without which correct code would violate the property, too.
+    /// Whether a candidate lacks something without which correct code would fail, too.
     fn drops_premise(&self, candidate: &Scenario) -> bool {
         let drops = |has: fn(&Scenario) -> bool| has(&self.best) && !has(candidate);
         self.when() == Some(When::AtEnd) && drops(|scenario| scenario.liveness.check)
-            || self.property == Property::Availability && drops(|scenario| scenario.cluster.check_quorum)
+            || self.is_about(Property::Availability) && drops(|scenario| scenario.cluster.check_quorum)
+            || matches!(self.failure, Failure::Misses(_)) && candidate.cluster != self.best.cluster
     }
 
-    /// The latest time at which the property is violated, if that happens at all seeds, and at none without the
-    /// injected bugs.
+    /// The latest time at which the scenario fails, if it does at all seeds, and violates nothing without the injected bugs.
     fn breaks(&self, scenario: &Scenario, seeds: &[u64]) -> Option<Time> {
         let mut latest = Time::ZERO;
+        let run = |scenario: &Scenario, seed| self.options.simulator.run(scenario, seed);
         let breaks = at_all(self.options.simulator, scenario, seeds, self.max_steps, |report| {
-            let found = report.violation.filter(|found| found.property == self.property);
-            latest = latest.max(found.as_ref().map_or(Time::ZERO, |found| found.at));
-            found.is_some()
+            latest = latest.max(Time::ZERO + report.virtual_time);
+            match self.failure {
+                Failure::Violates(property) => report.violated() == Some(property),
+                Failure::Misses(_) => misses_alike(&self.best, scenario, &report, self.control, &run),
+            }
         });
         let holds = |report: RunReport| report.verdict == Verdict::Ok;
         let only_injected = || {
             let without_bugs = scenario.without_bugs();
             scenario.injected.is_empty()
+                || matches!(self.failure, Failure::Misses(_))
                 || at_all(self.options.simulator, &without_bugs, seeds, self.max_steps_without_bug, holds)
         };
         (breaks && only_injected()).then_some(latest)
@@ -383,12 +410,16 @@ impl<'a> Search<'a> {
     pub(super) fn finish(self) -> ShrunkScenario {
         let (report, _) = self.recorded();
         let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
+        let best = match self.failure {
+            Failure::Violates(property) => labelled(self.best, property, &report),
+            Failure::Misses(_) => self.best,
+        };
         ShrunkScenario {
             stopped: (self.options.stop)(),
-            scenario: Scenario { seeds, ..labelled(self.best, self.property, &report) },
+            scenario: Scenario { seeds, ..best },
             seed: self.seed,
             any_seed: self.any_seed,
-            property: self.property,
+            failure: self.failure,
             size: self.size,
             candidates: self.tried,
         }

@@ -105,7 +105,7 @@ pub(super) fn drop_features(search: &mut Search<'_>) {
 /// Shortens the run and the liveness phase if the property is liveness: a cluster that makes no progress often stops
 /// early.
 pub(super) fn shorten_run(search: &mut Search<'_>) {
-    if search.property != Property::Liveness || !search.can_judge_liveness() {
+    if !search.is_about(Property::Liveness) || !search.can_judge_liveness() {
         return;
     }
     search.take(1, &|scenario, _| {
@@ -232,7 +232,7 @@ pub(super) fn drop_clients(search: &mut Search<'_>) {
         scenario.workload.is_some().then(|| Scenario { workload: None, ..scenario.clone() })
     });
     // An operation at the end that is never answered may be what shows that the cluster makes no progress.
-    if search.property == Property::Liveness {
+    if search.is_about(Property::Liveness) {
         search.take(1, &|scenario, _| {
             let start = scenario.duration;
             let last = Workload { clients: 1, start, ..Workload::default() };

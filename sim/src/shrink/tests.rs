@@ -43,7 +43,11 @@ fn a_shrunk_scenario_is_small_and_fails_at_every_seed() {
         let shrunk = shrunk(&scenario, seed, 2, 2_500);
         let Size { faults, operations, .. } = shrunk.size;
         assert!(faults + operations <= most, "{name}: {}\n{}", shrunk.size, shrunk.scenario);
-        assert!(shrunk.any_seed && shrunk.property == property, "{name}\n{}", shrunk.scenario);
+        assert!(
+            shrunk.any_seed && shrunk.failure == Failure::Violates(property),
+            "{name}\n{}",
+            shrunk.scenario
+        );
         let small = parse("small.json", &shrunk.scenario.to_short_json()).unwrap();
         assert_eq!(small, shrunk.scenario, "{name}");
         for seed in 0..5 {
@@ -125,7 +129,7 @@ fn a_cluster_without_a_leader_fails_without_clients() {
         "injected": ["refused_pre_vote_tells_nothing"]
     }"#;
     let shrunk = shrunk(&parse("no-leader.json", text).unwrap(), 0, 2, 200);
-    assert_eq!((shrunk.property, shrunk.scenario.workload), (Property::Liveness, None));
+    assert_eq!((shrunk.failure, shrunk.scenario.workload), (Failure::Violates(Property::Liveness), None));
     assert_eq!((shrunk.size.faults, shrunk.size.operations), (0, 0));
 }
 
@@ -140,9 +144,9 @@ fn a_failure_in_the_recovery_check_becomes_a_timeline() {
         "liveness": { "recovery_check": true },
         "injected": ["snapshot_restores_term"]
     }"#;
-    let ShrunkScenario { scenario, property, size, any_seed, .. } =
+    let ShrunkScenario { scenario, failure, size, any_seed, .. } =
         shrunk(&parse("recovery-check.json", text).unwrap(), 0, 2, 1_000);
-    assert!(any_seed && property == Property::Monotonicity, "{scenario}");
+    assert!(any_seed && failure == Failure::Violates(Property::Monotonicity), "{scenario}");
     assert_eq!(scenario.liveness, Liveness { check: false, ..Liveness::default() });
     let requested =
         |event: &TimelineEvent| matches!(event.action, Action::ChangeMembership { node: Some(_), .. });
@@ -156,4 +160,50 @@ fn the_claim_of_a_shrunk_scenario_describes_its_failure() {
     let shrunk = shrunk(&injected("votes_twice", 14), 14, 2, 2_500);
     assert_eq!(shrunk.scenario.name, "votes-twice");
     insta::assert_snapshot!(shrunk.scenario.to_short_json());
+}
+
+/// Shrinks the scenario with these fields at seed 0.
+fn shrunk_fields(fields: &str) -> ShrunkScenario {
+    let text = format!(r#"{{"name": "a", "claim": "It holds.", "duration": "4s", {fields}}}"#);
+    shrunk(&parse("a.json", &text).unwrap(), 0, 2, 1_500)
+}
+
+#[test]
+fn a_missed_expectation_shrinks_to_the_fault_that_causes_it() {
+    let ShrunkScenario { scenario, seed, .. } = shrunk_fields(
+        r#""workload": {"clients": 2},
+        "nemesis": {"fault": "duplicate_burst", "every": "300ms", "for": "100ms"},
+        "timeline": [
+            {"at": "1s", "do": {"isolate": "a follower"}}, {"at": "1.5s", "do": "heal"},
+            {"at": "2s", "do": {"crash": "leader"}}, {"at": "3s", "do": {"restart": "all"}}],
+        "expect": [{"that": "converged"}, {"that": {"elections_at_most": 1}}]"#,
+    );
+    assert_eq!(run(&scenario, seed).verdict, crate::report::Verdict::Expectation);
+    assert!(
+        scenario.workload.is_none() && scenario.nemesis.is_empty() && scenario.expect.len() == 1,
+        "{scenario}"
+    );
+    assert!(
+        scenario.timeline.len() <= 2 && matches!(scenario.timeline[0].action, Action::Crash(_)),
+        "{scenario}"
+    );
+}
+
+/// Without the `SET` the answer would be wrong, too, but for another reason.
+#[test]
+fn a_missed_expectation_keeps_what_it_needs_to_hold() {
+    let shrunk = shrunk_fields(
+        r#""timeline": [
+            {"at": "1s", "do": {"invoke": {"client": 1, "command": "SET a v"}}},
+            {"at": "1s", "do": {"invoke": {"client": 2, "command": "SET b v"}}},
+            {"at": "2s", "do": {"crash": "all"}},
+            {"at": "3s", "do": {"invoke": {"client": 3, "command": "GET a"}}}],
+        "expect": {"at": "4s", "that": {"answered": {"client": 3, "with": "\"v\""}}}"#,
+    );
+    assert_eq!(
+        (shrunk.size.nodes, shrunk.size.faults, shrunk.size.operations),
+        (3, 1, 2),
+        "{}",
+        shrunk.scenario
+    );
 }
