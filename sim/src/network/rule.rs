@@ -48,7 +48,8 @@ impl Rules {
     }
 }
 
-fn matches(rule: &Rule, now: Time, message: &MessageFacts) -> bool {
+/// Whether a message that is sent now counts for the `nth` of a rule.
+pub(crate) fn matches(rule: &Rule, now: Time, message: &MessageFacts) -> bool {
     let since_start = Span(now.0);
     rule.from.is_none_or(|from| from == message.from.get())
         && rule.to.is_none_or(|to| to == message.to.get())

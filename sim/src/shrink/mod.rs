@@ -11,7 +11,8 @@
 //! 1. `drop_features` removes faults, settings, clients and nodes while faults still happen at random.
 //! 2. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
 //!    single messages become rules.
-//! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002).
+//! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
+//!    keep the count of a rule right.
 //! 4. `round_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
 //!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
 //!
@@ -29,6 +30,7 @@ mod regression;
 mod explicit_timeline;
 mod recording_to_scenario;
 mod timing;
+mod simplify_rules;
 mod simplify_values;
 mod search;
 mod missed_expectation;
@@ -193,6 +195,7 @@ pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<S
     if let Failure::Misses(_) = search.failure {
         // With other times or names, the expectation would say something else.
         explicit_timeline::write_out(&mut search);
+        simplify_rules::drop_counted_events(&mut search);
         return Ok(search.finish());
     }
     let reduced = search.checkpoint();

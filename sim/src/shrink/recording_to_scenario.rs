@@ -208,50 +208,57 @@ fn begins_step(record: &Record) -> bool {
     )
 }
 
-/// A rule for each message that was lost, duplicated, or did not arrive after the `usual` latency.
-pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
-    let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u64> = BTreeMap::new();
+/// A message between nodes.
+pub(super) struct SentMessage {
+    pub(super) at: Time,
+    pub(super) facts: MessageFacts,
+    /// What became of it; `None` if its link was cut, which is on the timeline.
+    verdict: Option<Verdict>,
+}
+
+/// The messages of a run, in the order in which rules count them.
+pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
     let mut in_flight: Vec<(Time, MessageFacts)> = Vec::new();
-    let mut rules = Vec::new();
+    let mut sent: Vec<SentMessage> = Vec::new();
     for line in &recording.trace {
-        let (message, verdict) = match line.record {
+        let at = line.at;
+        match line.record {
             Some(Record::Sent { message, arrival }) => {
                 in_flight.push((arrival, message));
-                let delay = arrival - line.at;
-                (message, (delay != usual).then_some(Verdict::Delay(delay)))
+                sent.push(SentMessage { at, facts: message, verdict: Some(Verdict::Delay(arrival - at)) });
             }
-            // The copy has the number of the original, whose rule is replaced.
             Some(Record::Duplicated { message, arrival }) => {
                 in_flight.push((arrival, message));
-                let nth = counts.get(&(message.from, message.to, message.kind)).copied().unwrap_or(0);
-                rules.retain(|rule: &Rule| !is_for(rule, &message, nth));
-                rules.push(rule_for(&message, nth, Verdict::Duplicate(arrival - line.at)));
-                continue;
+                if let Some(original) = sent.last_mut() {
+                    original.verdict = Some(Verdict::Duplicate(arrival - at));
+                }
             }
             Some(Record::Lost { message, cause }) => {
-                let arrived = in_flight.iter().position(|way| *way == (line.at, message));
-                if let Some(arrived) = arrived {
+                if let Some(arrived) = in_flight.iter().position(|way| *way == (at, message)) {
                     in_flight.swap_remove(arrived);
                     continue;
                 }
-                // Cut links are on the timeline.
-                (
-                    message,
-                    matches!(cause, LossCause::Random | LossCause::Full | LossCause::Rule)
-                        .then_some(Verdict::Drop),
-                )
+                let is_dropped = matches!(cause, LossCause::Random | LossCause::Full | LossCause::Rule);
+                sent.push(SentMessage { at, facts: message, verdict: is_dropped.then_some(Verdict::Drop) });
             }
-            Some(Record::Delivered { message }) => {
-                in_flight.retain(|way| *way != (line.at, message));
-                continue;
-            }
-            _ => continue,
-        };
-        let count = counts.entry((message.from, message.to, message.kind)).or_default();
-        *count += 1;
-        rules.extend(verdict.map(|verdict| rule_for(&message, *count, verdict)));
+            Some(Record::Delivered { message }) => in_flight.retain(|way| *way != (at, message)),
+            _ => {}
+        }
     }
-    rules
+    sent
+}
+
+/// A rule for each message that was lost, duplicated, or did not arrive after the `usual` latency.
+pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
+    let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u64> = BTreeMap::new();
+    let rule = |SentMessage { facts, verdict, .. }| {
+        let count = counts.entry((facts.from, facts.to, facts.kind)).or_default();
+        *count += 1;
+        verdict
+            .filter(|verdict| *verdict != Verdict::Delay(usual))
+            .map(|verdict| rule_for(&facts, *count, verdict))
+    };
+    sent_messages(recording).into_iter().filter_map(rule).collect()
 }
 
 fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
@@ -266,9 +273,4 @@ fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
         before: None,
         verdict,
     }
-}
-
-fn is_for(rule: &Rule, message: &MessageFacts, nth: u64) -> bool {
-    let ends = (rule.from, rule.to) == (Some(message.from.get()), Some(message.to.get()));
-    ends && rule.kind == Some(message.kind) && rule.nth == Some(nth)
 }

@@ -3,6 +3,7 @@
 use super::explicit_timeline::{drop_rules, drop_timeline_events};
 use super::recording_to_scenario::renumber;
 use super::search::Search;
+use super::simplify_rules::simplify_rules;
 use super::simplify_scenario::{drop_nodes, reset_settings};
 use super::timing::{Timing, reduce_causal_events, simplify_timing, space_evenly};
 use crate::scenario::model::{Action, Scenario, Verdict};
@@ -18,6 +19,7 @@ pub(super) fn simplify(search: &mut Search<'_>, timing: Timing) {
     if !search.any_seed {
         search.take_for_any_seed(1, &|best, _| Some(best.clone()));
     }
+    simplify_rules(search);
     space_evenly(search);
     simplify_timing(search, timing);
     round_instants(search);

@@ -207,3 +207,20 @@ fn a_missed_expectation_keeps_what_it_needs_to_hold() {
         shrunk.scenario
     );
 }
+
+#[test]
+fn events_that_only_keep_the_count_of_a_rule_right_are_removed() {
+    let write = |number| {
+        format!(
+            r#"{{"at": "{number}00ms", "do": {{"invoke": {{"client": 1, "command": "SET a v", "node": 1}}}}}}"#
+        )
+    };
+    let writes = Vec::from_iter((1..=20).map(write)).join(",");
+    let shrunk = shrunk_fields(&format!(
+        r#""injected": "truncates_always", "network": {{"latency": "5ms"}}, "disk": {{"sync": "1ms"}},
+        "timeline": [{{"at": "0s", "do": {{"campaign": 1}}}}, {writes}],
+        "rules": {{"to": 2, "with_entries": true, "nth": 15, "verdict": {{"duplicate": "108ms"}}}}"#
+    ));
+    assert!(shrunk.size.operations <= 2, "{}", shrunk.scenario);
+    assert!(shrunk.scenario.rules.iter().all(|rule| rule.nth <= Some(3)), "{}", shrunk.scenario);
+}
