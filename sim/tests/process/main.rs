@@ -245,9 +245,10 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
     }
     let starts_once = format!("mkdir started && {}", broken(""));
     seaworthy.expect(&starts_once, "sweep calm.json", 5, &["a second process does not start"]);
-    // The sample run has no `campaign`.
-    let system =
-        broken("if event['type'] == 'campaign': output['deadline'] = event['now'] + 1 + os.getpid() % 10**5");
+    // The sample run has no `campaign`. This timeout is the first of the run, so that it has an effect.
+    let system = broken(
+        "if event['type'] == 'campaign': output['deadline'] = node.deadline = 150_000 + os.getpid() % 9_973",
+    );
     let parts = ["NOT DETERMINISTIC", "a second process", r#""type":"campaign""#];
     seaworthy.expect(&system, "run elections/split-vote --verify-determinism", 5, &parts);
 }
