@@ -1,7 +1,8 @@
 //! Decides whether a smaller scenario still misses an expectation for the same reason.
 //!
 //! A property holds in every scenario, but an expectation only in its own: without clients, no scenario has 100 answers.
-//! So a candidate keeps its cluster, and must *meet* the expectation under the change that lets the original meet it.
+//! So a candidate keeps its cluster and its speeds, and must *meet* the expectation under the change that lets the
+//! original meet it.
 
 use crate::report::{RunReport, Verdict};
 use crate::scenario::model::{Action, Scenario};
@@ -38,6 +39,14 @@ impl Control {
     }
 }
 
+/// Whether both scenarios have the same nodes and settings, and equally fast links and disks.
+pub(super) fn is_same_cluster(one: &Scenario, other: &Scenario) -> bool {
+    one.cluster == other.cluster
+        && one.network.latency == other.network.latency
+        && one.network.client_latency == other.network.client_latency
+        && one.disk.sync == other.disk.sync
+}
+
 /// Whether the run of `candidate` that gave `report` misses its expectation as `best` does.
 pub(super) fn misses_alike(
     best: &Scenario,
@@ -58,7 +67,11 @@ pub(super) fn misses_alike(
     }
     match control {
         Some(control) => control.holds(candidate, report.seed, run),
-        None => run(best, report.seed).missed == report.missed,
+        // The expectation is missed without any faults, too. Whatever else goes must leave the result as it is.
+        None => {
+            Scenario { duration: best.duration, ..without_faults(candidate) } == without_faults(best)
+                || run(best, report.seed).missed == report.missed
+        }
     }
 }
 

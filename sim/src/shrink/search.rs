@@ -1,6 +1,6 @@
 //! The search: candidates run in parallel, and the first in order that still fails becomes the best scenario.
 
-use super::missed_expectation::{Control, misses_alike};
+use super::missed_expectation::{Control, is_same_cluster, misses_alike};
 use super::name_and_claim::labelled;
 use super::{Failure, Options, Progress, ShrinkError, ShrunkScenario, Size};
 use crate::custom_property::When;
@@ -378,7 +378,7 @@ impl<'a> Search<'a> {
         let drops = |has: fn(&Scenario) -> bool| has(&self.best) && !has(candidate);
         self.when() == Some(When::AtEnd) && drops(|scenario| scenario.liveness.check)
             || self.is_about(Property::Availability) && drops(|scenario| scenario.cluster.check_quorum)
-            || matches!(self.failure, Failure::Misses(_)) && candidate.cluster != self.best.cluster
+            || matches!(self.failure, Failure::Misses(_)) && !is_same_cluster(candidate, &self.best)
     }
 
     /// The latest time at which the scenario fails, if it does at all seeds, and violates nothing without the injected bugs.

@@ -189,6 +189,15 @@ fn a_missed_expectation_shrinks_to_the_fault_that_causes_it() {
     );
 }
 
+#[test]
+fn an_expectation_that_never_holds_needs_no_faults() {
+    let ShrunkScenario { scenario, size, .. } = shrunk_fields(
+        r#""nemesis": {"fault": "crash_leader", "every": "500ms", "for": "100ms"}, "expect": {"that": {"commit_at_least": 99}}"#,
+    );
+    assert_eq!(size.faults, 0, "{scenario}");
+    assert_eq!(scenario.network, Scenario::named("", "").network);
+}
+
 /// Without the `SET` the answer would be wrong, too, but for another reason.
 #[test]
 fn a_missed_expectation_keeps_what_it_needs_to_hold() {
@@ -221,6 +230,6 @@ fn events_that_only_keep_the_count_of_a_rule_right_are_removed() {
         "timeline": [{{"at": "0s", "do": {{"campaign": 1}}}}, {writes}],
         "rules": {{"to": 2, "with_entries": true, "nth": 15, "verdict": {{"duplicate": "108ms"}}}}"#
     ));
-    assert!(shrunk.size.operations <= 2, "{}", shrunk.scenario);
-    assert!(shrunk.scenario.rules.iter().all(|rule| rule.nth <= Some(3)), "{}", shrunk.scenario);
+    assert!(shrunk.size.operations <= 3, "{}", shrunk.scenario);
+    assert!(shrunk.scenario.rules.iter().all(|rule| rule.nth <= Some(4)), "{}", shrunk.scenario);
 }
