@@ -271,3 +271,13 @@ fn the_conformance_test_names_what_is_missing() {
     seaworthy.expect(&claims_too_much, "process check", 1, &["ok       propose", "5 checks failed"]);
     seaworthy.expect(&(claims_too_much + " persisted"), "process check", 1, &[r#""type":"persisted""#]);
 }
+
+#[test]
+fn a_process_gets_no_input_that_it_has_not_declared() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let rivals = r#"{"name": "rivals", "claim": "It holds.", "duration": "30s",
+        "nemesis": {"fault": "rival_campaign", "every": "200ms", "for": "200ms"}}"#;
+    std::fs::write(seaworthy.0.path().join("rivals.json"), rivals).unwrap();
+    let system = broken("assert event['type'] not in ('transfer', 'snapshot')");
+    seaworthy.expect(&system, "run rivals.json", 0, &["transfer_leadership"]);
+}

@@ -171,6 +171,8 @@ impl ProcessReplica {
         match instruction {
             Instruction::TakeSnapshot => self.wants_snapshot = true,
             _ if !self.node.leads() => return Err(Refusal::NotLeader { leader: self.node.leader() }),
+            // The fault `rival_campaign` asks every system for a transfer.
+            Instruction::TransferLeadership(_) if !self.node.hello.has(ProcessFeature::Transfers) => {}
             Instruction::TransferLeadership(to) => self.node.send(&NodeInput::Transfer { to: to.get() }),
             Instruction::StepDown => self.node.send(&NodeInput::StepDown),
             Instruction::ChangeMembership(changes) => {
