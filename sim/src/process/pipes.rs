@@ -21,6 +21,8 @@ const EXIT_TIME: Duration = Duration::from_secs(1);
 
 pub(super) struct Pipes {
     child: Child,
+    /// Kills the child and its children if the simulator is killed, which closes its stdin.
+    watchdog: Child,
     /// Each pipe is `None` once it is closed.
     stdin: Option<ChildStdin>,
     stdout: Option<ChildStdout>,
@@ -44,10 +46,11 @@ impl Pipes {
     pub(super) fn spawn(command: &str) -> io::Result<Self> {
         let mut shell = Command::new("sh");
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = system::spawn(&mut shell)?;
+        let (mut child, watchdog) = system::spawn(&mut shell)?;
         let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         Ok(Self {
             child,
+            watchdog,
             stdin,
             stdout,
             stderr,
@@ -83,7 +86,9 @@ impl Pipes {
             self.read(!unwritten.is_empty(), time_left).map_err(NoLine::Io)?;
             // The pipes were read once more, because it may be this process that was suspended.
             if time_left.is_zero() && !(unwritten.is_empty() && self.unread.contains(&b'\n')) {
-                return Err(NoLine::TimedOut);
+                // Stdout stays open after the end of a process if one of its children holds it.
+                let status = self.child.try_wait().map_err(NoLine::Io)?;
+                return Err(if status.is_some() { NoLine::Closed(status) } else { NoLine::TimedOut });
             }
         }
     }
@@ -137,7 +142,8 @@ impl Pipes {
 
 impl Drop for Pipes {
     fn drop(&mut self) {
-        system::kill_group(&self.child);
+        system::kill_group(&self.watchdog);
+        let _ = self.watchdog.wait();
         // An error means that it has ended already.
         let _ = self.child.kill().and_then(|()| self.child.wait());
     }
@@ -152,16 +158,21 @@ fn read_some<'a>(pipe: &mut Option<impl Read>, buffer: &'a mut [u8]) -> io::Resu
 
 #[cfg(unix)]
 mod system {
-    use super::{Child, Command, Duration, Pipes, io};
+    use super::{Child, Command, Duration, Pipes, Stdio, io};
     use rustix::event::{PollFd, PollFlags};
     use rustix::process::{Pid, Signal, kill_process_group};
     use std::os::unix::process::CommandExt;
 
-    /// In a group of its own, the process does not get the Ctrl-C of the terminal, and can be killed with its children.
-    pub(super) fn spawn(command: &mut Command) -> io::Result<Child> {
-        let child = command.process_group(0).spawn()?;
+    /// The process and its watchdog, in a group of their own, which does not get the Ctrl-C of the terminal.
+    pub(super) fn spawn(command: &mut Command) -> io::Result<(Child, Child)> {
+        let watchdog = Command::new("sh")
+            .args(["-c", "read -r line; kill -s KILL 0"])
+            .stdin(Stdio::piped())
+            .process_group(0)
+            .spawn()?;
+        let child = command.process_group(watchdog.id().cast_signed()).spawn()?;
         rustix::io::ioctl_fionbio(child.stdin.as_ref().expect("it is a pipe"), true)?;
-        Ok(child)
+        Ok((child, watchdog))
     }
 
     /// Whether stdout and stderr can be read. Stdout is polled first, so that stderr has all that was printed before it.
@@ -190,7 +201,7 @@ mod system {
 mod system {
     use super::{Child, Command, Duration, Pipes, io};
 
-    pub(super) fn spawn(_: &mut Command) -> io::Result<Child> {
+    pub(super) fn spawn(_: &mut Command) -> io::Result<(Child, Child)> {
         Err(io::Error::other("systems in another process need Unix; on Windows, use WSL"))
     }
 

@@ -281,3 +281,11 @@ fn a_process_gets_no_input_that_it_has_not_declared() {
     let system = broken("assert event['type'] not in ('transfer', 'snapshot')");
     seaworthy.expect(&system, "run rivals.json", 0, &["transfer_leadership"]);
 }
+
+#[test]
+fn a_process_ends_when_the_simulator_is_killed() {
+    // The pipe that is read to its end stays open, as file 3, for as long as the process lives.
+    let script = r#"exec "$0" --system 'kill -s KILL $PPID; sleep 100; echo alive >&3' sweep 3>&1"#;
+    let output = Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_seaworthy")]).output().unwrap();
+    assert_eq!((output.status.code(), &output.stdout[..]), (None, &b""[..]));
+}
