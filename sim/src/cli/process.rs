@@ -6,7 +6,7 @@ use super::output::{BAD, FAINT, GOOD, UNSURE};
 use super::{Error, Exit, Output, find_source};
 use crate::artifact::shell_quoted;
 use crate::process::conformance::{self, CheckResult};
-use crate::process::{ProcessSystem, StartError, TIMEOUT};
+use crate::process::{HELLO, ProcessSystem, StartError, TIMEOUT};
 use crate::program::program;
 use crate::time::Span;
 use clap::{Args, Subcommand};
@@ -96,6 +96,10 @@ pub(super) fn process(
                 .ok_or_else(|| no_program("--system 'node raft.js' process transcript swarm"))?;
             let source = find_source(&system.simulator(), scenario)?;
             let seed = seed.unwrap_or_else(|| source.first_seed());
+            // A program may set itself up when it reads this line.
+            if !outputs {
+                output.line(HELLO)?;
+            }
             for exchange in system.transcript(&source.scenario(seed), seed) {
                 output.line(format_args!("{}{}", if *outputs { "> " } else { "" }, exchange.input))?;
                 if let Some(line) = exchange.output.filter(|_| *outputs) {
@@ -137,6 +141,9 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     } else {
         format!(" --system {}", shell_quoted(command))
     };
-    output.line(format_args!("\nThe program speaks the protocol. Next: {}{option} sweep", program()))?;
+    output.line(format_args!(
+        "\nThe program speaks the protocol. Next: {}{option} sweep swarm --seeds 20",
+        program()
+    ))?;
     Ok(Exit::Ok)
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use std::time::Duration;
 
-pub(super) const HELLO: &str = r#"{"type":"hello","protocol":1}"#;
+pub(crate) const HELLO: &str = r#"{"type":"hello","protocol":1}"#;
 pub(super) const RESET: &str = r#"{"type":"reset"}"#;
 
 /// Nanoseconds in the protocol's unit of time.

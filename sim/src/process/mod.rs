@@ -39,6 +39,8 @@ use child::Child;
 pub use connection::Exchange;
 use connection::{Connection, Placement, Pool};
 use hello::Hello;
+#[cfg(feature = "cli")]
+pub(crate) use input::HELLO;
 use replica::ProcessReplica;
 use seaworthy_core::kv::Store;
 use std::cell::RefCell;

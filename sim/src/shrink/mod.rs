@@ -156,7 +156,7 @@ pub enum ShrinkError {
     #[error("the scenario is not valid: {0}")]
     Invalid(String),
     /// [`Options::stop`] ended the search before the first run had failed.
-    #[error("stopped before the first run was complete")]
+    #[error("the time was over before shrinking began: it needs a larger budget")]
     Stopped,
     /// The run panics.
     #[error("the run at seed {seed} panics, and only violations can be shrunk: {panic}")]

@@ -110,7 +110,7 @@ fn stderr_is_in_the_trace_at_its_step_and_not_in_the_fingerprint() {
 #[test]
 fn a_transcript_repeats_a_run_without_the_simulator() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let inputs = seaworthy.expect(&broken(""), "process transcript calm.json", 0, &["propose"]);
+    let inputs = seaworthy.expect(&broken(""), "process transcript calm.json", 0, &["hello", "propose"]);
     std::fs::write(seaworthy.0.path().join("inputs"), inputs).unwrap();
     Command::new("sh")
         .args(["-c", &format!("{} < inputs > outputs", broken(""))])
@@ -118,7 +118,9 @@ fn a_transcript_repeats_a_run_without_the_simulator() {
         .status()
         .unwrap();
     let both = seaworthy.expect(&broken(""), "process transcript calm.json --outputs", 0, &[]);
-    assert!(both.lines().filter_map(|line| line.strip_prefix("< ")).eq(seaworthy.read("outputs").lines()));
+    assert!(
+        both.lines().filter_map(|line| line.strip_prefix("< ")).eq(seaworthy.read("outputs").lines().skip(1))
+    );
 }
 
 #[test]
@@ -261,6 +263,7 @@ fn the_conformance_test_names_what_is_missing() {
         ("assert 'added_in_a_later_version' not in event", 1, "FAILED   unknown fields"),
         ("if event['type'] == 'campaign': output['sends'] = []", 1, "FAILED   campaign"),
         ("if event['type'] == 'message': output['sends'] = []", 1, "FAILED   message"),
+        ("if node.role == 'leader': output['deadline'] = node.now", 1, "FAILED   heartbeat"),
         ("if proposed: output['writes'] = []", 1, "FAILED   propose: expected an `append` record"),
         ("node.settings['max_batch_entries'] = 99", 0, "warning  max_batch_entries: a message has 5 entries"),
     ] {

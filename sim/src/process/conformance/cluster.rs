@@ -98,6 +98,11 @@ impl Cluster {
             } else if let Some(deadline) = self.state(waiting).deadline {
                 self.clocks[waiting - 1] = self.clocks[waiting - 1].max(deadline.0);
                 self.send(json!({"type": "timeout", "node": waiting}))?;
+            } else {
+                return self.expect(
+                    &format!("{expected}, but no message is under way, and n{waiting} has no `deadline`"),
+                    false,
+                );
             }
         }
         self.expect(expected, done(self))

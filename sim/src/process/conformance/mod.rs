@@ -52,6 +52,7 @@ const CHECKS: &[Check] = &[
         run: |cluster| commit(cluster).map(drop),
     },
     Check { name: BATCH_SIZE, after: Some("propose"), feature: None, run: batch_size },
+    Check { name: "heartbeat", after: Some("message"), feature: None, run: heartbeat },
     of_feature("persisted", ProcessFeature::Persisted, |cluster| commit(cluster).map(drop)),
     of_feature("read", ProcessFeature::Reads, read),
     of_feature("snapshot", ProcessFeature::Snapshots, snapshot),
@@ -165,6 +166,16 @@ fn elect(cluster: &mut Cluster) -> Result<(), String> {
     cluster.run_until(1, "that the nodes stop answering each other after an election", |cluster| {
         cluster.pending.is_empty()
     })
+}
+
+fn heartbeat(cluster: &mut Cluster) -> Result<(), String> {
+    elect(cluster)?;
+    let (sent, deadline) = (cluster.sent.len(), cluster.state(1).deadline);
+    cluster.run_until(
+        1,
+        "that after a `timeout` the leader sends a message, and moves its `deadline` on",
+        |cluster| sent < cluster.sent.len() && cluster.state(1).deadline != deadline,
+    )
 }
 
 /// Proposes an entry to n1.
