@@ -1,4 +1,7 @@
 //! Writes the list of the bundled scenarios, whose texts are compiled into the library.
+//!
+//! A package holds only the files below its crate. So `included/` has a symbolic link to each file from elsewhere that is
+//! compiled in, and `cargo package` replaces the links by copies.
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -6,7 +9,7 @@ use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
-    let root = manifest.parent().expect("the crate lies in the workspace").join("scenarios");
+    let root = manifest.join("included/scenarios");
     println!("cargo::rerun-if-changed=build.rs");
     let mut files = Vec::new();
     if root.is_dir() {
@@ -14,6 +17,12 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed={}", root.display());
         find(&root, "", &mut files)?;
     }
+    assert!(
+        !files.is_empty(),
+        "there are no scenarios in {}. In a clone it is a symbolic link to scenarios/, which needs \
+         `git clone -c core.symlinks=true` on Windows",
+        root.display()
+    );
     files.sort();
 
     let mut list = String::from("&[\n");

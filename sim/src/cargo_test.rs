@@ -319,16 +319,6 @@ mod tests {
     use crate::scenario::parse;
     use crate::trace::Recording;
 
-    #[test]
-    fn the_readme_shows_the_code_that_the_documentation_runs() {
-        let code = include_str!("cargo_test.rs").split("//! ```\n").nth(1).unwrap();
-        let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
-        let readme = include_str!("../../README.md");
-        for line in shown.filter(|line| !line.starts_with("# ")) {
-            assert!(readme.contains(line), "the README lacks {line:?}");
-        }
-    }
-
     fn scenario() -> Scenario {
         parse("sample.json", r#"{"name": "sample", "claim": "The result is that of the runner."}"#).unwrap()
     }

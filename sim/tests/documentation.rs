@@ -67,3 +67,13 @@ fn the_bugs_in_the_readme_can_be_injected() {
         assert!(seaworthy_sim::bug_catalogue::find(name).is_some(), "there is no injected bug {name}");
     }
 }
+
+#[test]
+fn the_readme_shows_the_code_that_the_documentation_runs() {
+    let code = include_str!("../src/cargo_test.rs").split("//! ```\n").nth(1).unwrap();
+    let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
+    let readme = include_str!("../../README.md");
+    for line in shown.filter(|line| !line.starts_with("# ")) {
+        assert!(readme.contains(line), "the README lacks {line:?}");
+    }
+}

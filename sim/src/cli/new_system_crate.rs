@@ -5,7 +5,7 @@ use crate::artifact::shell_quoted;
 use std::fs;
 use std::path::Path;
 
-const MAIN: &str = include_str!("../../../examples/src/bin/primary_backup.rs");
+const MAIN: &str = include_str!("../../included/primary_backup.rs");
 
 /// Creates the crate in a new folder, whose name it gets.
 pub(super) fn create(folder: &Path, output: &mut Output) -> Result<Exit, Error> {
@@ -39,7 +39,10 @@ pub(super) fn create(folder: &Path, output: &mut Output) -> Result<Exit, Error> 
 fn manifest(name: &str) -> String {
     // The sources from which this program was built are the ones that fit its template.
     const SOURCES: &str = env!("CARGO_MANIFEST_DIR");
-    let source = if Path::new(SOURCES).is_dir() {
+    let is_published_package = Path::new(SOURCES).join("Cargo.toml.orig").exists();
+    let source = if is_published_package {
+        format!("version = {:?}", env!("CARGO_PKG_VERSION"))
+    } else if Path::new(SOURCES).is_dir() {
         format!("path = {SOURCES:?}")
     } else {
         format!("git = {:?}", env!("CARGO_PKG_REPOSITORY"))

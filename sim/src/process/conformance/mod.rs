@@ -269,7 +269,7 @@ mod tests {
     use crate::property::Property;
 
     fn lines(prefix: &str) -> Vec<&'static str> {
-        include_str!("../../../../docs/process-protocol.md")
+        include_str!("../../../included/process-protocol.md")
             .lines()
             .filter_map(|line| line.strip_prefix(prefix))
             .collect()

@@ -1,0 +1,1 @@
+../../examples/src/bin/primary_backup.rs
