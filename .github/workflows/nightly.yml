@@ -1,0 +1,36 @@
+name: Nightly campaign
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+  issues: write
+
+concurrency: nightly
+
+jobs:
+  campaign:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 100
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup default 1.95
+      - run: cargo install --locked --path sim
+      - name: Sweep seeds that no earlier night has had
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          seeds=100000000
+          first=$((GITHUB_RUN_NUMBER * seeds))
+          .ci/nightly swarm message-orders --for 1h --seeds "$first..$((first + seeds))"
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: failure
+          path: seaworthy.out
