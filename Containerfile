@@ -1,0 +1,21 @@
+# An image with the command `seaworthy`. Failures are saved below /work.
+#
+#   docker build --file Containerfile --tag seaworthy .
+#   docker run --rm --user "$(id -u)" --volume "$PWD:/work" seaworthy sweep
+
+FROM docker.io/library/rust:1.95-bookworm AS build
+WORKDIR /source
+COPY . .
+RUN CARGO_PROFILE_RELEASE_DEBUG=false cargo install --locked --path sim --root /installed
+
+# Not an empty image: --system needs a shell, and images for other languages can be built on this one.
+FROM docker.io/library/debian:bookworm-slim
+LABEL org.opencontainers.image.source="https://github.com/seaworthy-raft/seaworthy" \
+      org.opencontainers.image.licenses="MIT"
+COPY --from=build /installed/bin/seaworthy /usr/local/bin/
+COPY LICENSE /usr/share/doc/seaworthy/
+RUN install --directory --mode 1777 /work
+WORKDIR /work
+USER 65534:65534
+ENTRYPOINT ["seaworthy"]
+CMD ["--help"]
