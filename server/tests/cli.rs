@@ -42,6 +42,30 @@ fn piped_commands_are_answered_in_order() {
 }
 
 #[test]
+fn the_prompt_answers_what_the_book_shows() {
+    let session = include_str!("../../docs/server.md").split("```").nth(1).expect("the page has a block");
+    let (typed, shown): (Vec<&str>, Vec<&str>) =
+        session.lines().skip(1).partition(|line| line.starts_with("> "));
+    let output = piped(&[], &typed.join("\n").replace("> ", ""));
+    assert_eq!(Vec::from_iter(stdout(&output).lines()), shown);
+}
+
+/// These commands need several machines. With `--help` at their end, they are only parsed.
+#[test]
+fn the_commands_in_the_book_have_valid_options() {
+    let page = include_str!("../../docs/operations.md").replace("\\\n", "").replace('…', "");
+    let commands: Vec<&str> =
+        page.lines().filter_map(|line| line.trim().strip_prefix("$ seaworthy-server ")).collect();
+    assert!(!commands.is_empty());
+    for command in commands {
+        let mut shell = std::process::Command::new("sh");
+        shell.args(["-c", &format!("\"$0\" {command} --help")]).arg(program().get_program());
+        let output = shell.output().expect("the shell starts");
+        assert!(output.status.success(), "{command}\n{}", stderr(&output));
+    }
+}
+
+#[test]
 fn a_saved_session_is_a_scenario_with_the_same_answers() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let path = root.path().join("session.json");

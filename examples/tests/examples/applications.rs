@@ -63,11 +63,3 @@ fn a_fuzz_target_runs_commands_and_checks_custom_properties() {
     let idle = || bank::system().always("nothing is answered", |cluster| cluster.answered().is_empty());
     assert!(inputs.iter().any(|input| std::panic::catch_unwind(|| idle().fuzz(input)).is_err()));
 }
-
-#[test]
-fn the_guide_shows_the_code_of_the_bank() {
-    let guide = include_str!("../../../docs/your-application.md");
-    let blocks: Vec<&str> = guide.split("```").filter_map(|block| block.strip_prefix("rust\n")).collect();
-    assert_eq!(blocks.len(), 2);
-    blocks.iter().for_each(|block| assert!(include_str!("../../src/bank.rs").contains(block), "{block}"));
-}

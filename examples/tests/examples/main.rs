@@ -7,3 +7,4 @@ mod replica_without_raft_state;
 mod replica_with_raft_state;
 mod command_line;
 mod real_servers;
+mod documentation;

@@ -1,0 +1,64 @@
+//! The Rust code in `docs` is compiled: it is part of the bank, or of this file.
+
+use seaworthy_examples::bank::Bank;
+use seaworthy_sim::prelude::*;
+use std::fs;
+
+#[test]
+fn the_documents_show_code_that_is_compiled() {
+    let without_spaces = |code: &str| code.split_whitespace().collect::<String>();
+    let compiled =
+        without_spaces(concat!(include_str!("../../src/bank.rs"), include_str!("documentation.rs")));
+    let paths = fs::read_dir("../docs").unwrap().map(|entry| entry.unwrap().path());
+    let mut blocks = 0;
+    for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "md")) {
+        for block in fs::read_to_string(&path).unwrap().split("```").filter(|block| block.starts_with("rust"))
+        {
+            let (_, code) = block.split_once('\n').unwrap();
+            assert!(
+                compiled.contains(&without_spaces(code)),
+                "copy this from {path:?} to {}:\n{code}",
+                file!()
+            );
+            blocks += 1;
+        }
+    }
+    assert!(5 <= blocks, "only {blocks} blocks were found");
+}
+
+#[expect(dead_code, reason = "it only has to compile")]
+mod your_application {
+    use super::*;
+
+    fn main() -> std::process::ExitCode {
+        seaworthy_sim::main::<Raft<Bank>>()
+    }
+
+    #[test]
+    fn the_bank_survives_all_faults() {
+        Sweep::<Raft<Bank>>::swarm().seeds(0..10).assert_holds();
+    }
+}
+
+#[expect(dead_code, reason = "it only has to compile")]
+mod your_protocol {
+    use super::*;
+
+    const CAPABILITIES: Capabilities = Capabilities {
+        assumes_ordered_links: true, // messages may still be lost
+        assumes_no_duplicates: true,
+        min_voters: 3,
+        features: &[Feature::MinorityDown], // demands progress while a minority stays down
+        unchecked: &[Property::ExactlyOnce], // or `.without(…)` on one System or Sweep
+        ..Capabilities::BASIC
+    };
+}
+
+#[expect(dead_code, reason = "it only has to compile")]
+mod operations {
+    use super::*;
+
+    fn main() -> std::process::ExitCode {
+        seaworthy_server::main::<Bank>("bank", std::env::args_os())
+    }
+}
