@@ -2,8 +2,9 @@
 //!
 //! `UPDATE_INDEX=1 cargo test -p seaworthy-sim --test bundled_scenarios_and_schema` updates the last three.
 
+mod scenario_reference;
+
 use seaworthy_sim::scenario::{bundled, index, load, parse, parse_with_warnings, schema, template};
-use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -48,35 +49,21 @@ fn the_schema_matches_the_types() {
     assert_current("scenario.schema.json", &schema());
 }
 
-/// `docs/scenario-reference.md` lists, by name, what a scenario can contain.
 #[test]
-fn the_reference_matches_the_schema() {
-    const TABLES: [(&str, &str); 4] = [
-        ("Property", "## Properties\nChecked in every run, most of them after every step."),
-        (
-            "Fault",
-            "## Faults at random times\nFor `nemesis`. A fault lasts for a while, and then happens again.",
-        ),
-        (
-            "Action",
-            "## Actions at fixed times\nFor `timeline`: faults, repairs, and requests of operators and clients.",
-        ),
-        ("Predicate", "## Expectations\nFor `expect`, at a given time or at the end."),
-    ];
-    let schema: Value = serde_json::from_str(&schema()).expect("the schema is JSON");
-    let mut text =
-        "# Reference\n\nWhat a scenario can contain. `seaworthy schema` also lists all fields.\n".to_owned();
-    for (definition, title) in TABLES {
-        text += &format!("\n{title}\n\n| name | |\n|---|---|\n");
-        let variants = schema["$defs"][definition]["oneOf"].as_array().expect("it has variants");
-        for variant in variants.iter().filter(|variant| variant["deprecated"] != true) {
-            let name =
-                variant["const"].as_str().or(variant["required"][0].as_str()).expect("each has a name");
-            let description = variant["description"].as_str().expect("each is described").replace('\n', " ");
-            text += &format!("| `{name}` | {description} |\n");
-        }
-    }
-    assert_current("../docs/scenario-reference.md", &text);
+fn the_reference_has_every_field_with_a_valid_example() {
+    let reference = scenario_reference::Reference::new(include_str!("../../docs/scenario-examples.jsonl"));
+    assert_current("../docs/scenario-reference.md", &reference.page());
+
+    const TITLE: &str = "## All properties\n";
+    let page = fs::read_to_string(folder().join("../docs/properties.md")).unwrap();
+    let (handwritten, _) = page.split_once(TITLE).expect("the table has a title");
+    assert_current("../docs/properties.md", &format!("{handwritten}{TITLE}{}", reference.properties()));
+}
+
+#[test]
+#[should_panic(expected = "`cut.from` of Action")]
+fn a_field_without_an_example_is_named() {
+    scenario_reference::Reference::new(r#"{ "rules": [{ "from": 1, "verdict": "drop" }] }"#);
 }
 
 #[test]

@@ -10,27 +10,47 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the workspace")
 }
 
+/// The README and the pages in `docs`, each with its text.
+fn documents() -> Vec<(String, String)> {
+    // These need Python or Redis. `examples/check-documents` and `check.rs` follow them.
+    const TESTED_ELSEWHERE: [&str; 3] = ["docs/tutorial.md", "docs/ten-mistakes.md", "docs/check.md"];
+    fs::read_dir(root().join("docs"))
+        .expect("the folder exists")
+        .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))
+        .filter(|path| path.ends_with(".md") && !TESTED_ELSEWHERE.contains(&path.as_str()))
+        .chain(["README.md".to_owned()])
+        .map(|path| (path.clone(), fs::read_to_string(root().join(path)).expect("documents are text")))
+        .collect()
+}
+
+/// The language and the content of each block of code.
+fn blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    let blocks = text.split("```").skip(1).step_by(2);
+    blocks.map(|block| block.split_once('\n').expect("a block begins on a line of its own"))
+}
+
+/// The text after the name of the program, if it begins with a call of it.
+fn after_prompt(text: &str) -> Option<&str> {
+    let prompts = ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run -- "];
+    prompts.iter().find_map(|prompt| text.strip_prefix(prompt))
+}
+
 /// Runs the commands of a document, from top to bottom, in a folder with the scenarios that it shows. In the output that it
 /// shows, a line `...` stands for any lines.
 #[test]
 fn commands_print_what_the_documents_show() {
-    for document in ["README.md", "docs/guide.md"] {
+    let mut commands = 0;
+    for (document, text) in documents() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let example = "docs/stale-read.json";
         fs::create_dir(folder.path().join("docs")).expect("the folder is new");
         fs::copy(root().join(example), folder.path().join(example)).expect("the example exists");
-        let text = fs::read_to_string(root().join(document)).expect("the document exists");
-        let mut commands = 0;
-        for block in text.split("```").skip(1).step_by(2) {
-            let (language, block) = block.split_once('\n').expect("a block begins on a line of its own");
-            if let Ok(Value::Object(scenario)) = serde_json::from_str(block) {
-                let name = scenario["name"].as_str().expect("scenarios have names");
+        for (language, block) in blocks(&text) {
+            if let Some(name) = serde_json::from_str::<Value>(block).unwrap_or_default()["name"].as_str() {
                 fs::write(folder.path().join(name).with_extension("json"), block)
                     .expect("the folder is writable");
             }
-            let prompts = ["$ seaworthy ", "$ cargo run --release -- "];
-            let command = prompts.iter().find_map(|prompt| block.strip_prefix(prompt));
-            let Some(command) = command.filter(|_| language == "text") else { continue };
+            let Some(command) = after_prompt(block).filter(|_| language == "text") else { continue };
             let (command, shown) = command.split_once('\n').expect("its output follows");
             let mut program = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
             let output = program.args(command.split(' ')).current_dir(&folder).output().expect("it runs");
@@ -42,7 +62,26 @@ fn commands_print_what_the_documents_show() {
             );
             commands += 1;
         }
-        assert!(1 < commands, "{document} shows some commands");
+    }
+    assert!(10 <= commands, "only {commands} commands were found");
+}
+
+/// The commands in `console` blocks take too long to be run. With `--help` at their end, they are only parsed.
+#[test]
+fn commands_without_output_have_valid_options() {
+    for (document, text) in documents() {
+        let blocks = blocks(&text).filter(|(language, _)| *language == "console");
+        for command in blocks.flat_map(|(_, block)| block.lines()).filter_map(after_prompt) {
+            let is_for_the_shell = |word: &str| word.starts_with(['#', '|', '<', '>', '&', '\\']);
+            let words = command.split_whitespace().take_while(|word| !is_for_the_shell(word));
+            let output =
+                Command::new(env!("CARGO_BIN_EXE_seaworthy")).args(words).arg("--help").output().unwrap();
+            assert!(
+                output.status.success(),
+                "{document}: {command}\n{}",
+                String::from_utf8_lossy(&output.stderr)
+            );
+        }
     }
 }
 
