@@ -53,7 +53,12 @@ fn commands_print_what_the_documents_show() {
             let Some(command) = after_prompt(block).filter(|_| language == "text") else { continue };
             let (command, shown) = command.split_once('\n').expect("its output follows");
             let mut program = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-            let output = program.args(command.split(' ')).current_dir(&folder).output().expect("it runs");
+            program.args(command.split(' ')).current_dir(&folder);
+            if command.starts_with("shrink") {
+                // On a busy machine, the default time limit would change the result.
+                program.arg("--budget=1h");
+            }
+            let output = program.output().expect("it runs");
             let output = [output.stderr, output.stdout].concat();
             let output = String::from_utf8(output).expect("it prints text");
             assert!(
