@@ -1,6 +1,5 @@
 """Fills template.md with the results and the findings of all systems."""
 
-import json
 import os
 import sys
 from pathlib import Path
@@ -25,7 +24,7 @@ COVERAGE = {
 class Row:
     def __init__(self, system, first_number):
         self.system, self.notes = system, system.notes()
-        self.results = json.loads(system.results_file().read_text())
+        self.results = system.results()
         self.cells = {column: self.results[column] for column in COLUMNS if self.results.get(column)}
         self.findings = dict(enumerate(self.notes["findings"], first_number))
         self.title = f"[{self.notes['library']}](#{system.name})"
@@ -46,7 +45,9 @@ class Row:
         parts = ["–"]
         if cell := self.cells.get(column):
             parts = [f"{cell['ok']:,}" if cell["ok"] == cell["runs"] else f"**{cell['ok']:,} of {cell['runs']:,}**"]
-            parts += [f"**{len(cell['unexplained'])} unexplained**"] if cell["unexplained"] else []
+            # A sweep lists only the first of its undecided runs.
+            explained = len(set(cell["failed_seeds"]) - set(cell["unexplained"]))
+            parts += [f"**{cell['runs'] - cell['ok'] - explained} unexplained**"] if cell["unexplained"] else []
         links = [f"[{label(n, finding)}](#finding-{n})" for n, finding in self.findings.items() if column_of(finding) == column]
         return " ".join(parts + links)
 

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import sys
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -39,9 +40,17 @@ class System:
         if self.folder is None or not (path := ROOT / self.folder / name).exists():
             return True
         result = subprocess.run([path])
-        if result.returncode != TOOLS_MISSING and not may_fail:
-            result.check_returncode()
+        if result.returncode == TOOLS_MISSING:
+            self.report(f"SKIPPED {self.folder}/{name}: its tools are missing")
+        elif result.returncode != 0:
+            self.report(f"FAILED {self.folder}/{name}: exit code {result.returncode}")
+            if not may_fail:
+                sys.exit(1)
         return result.returncode == 0
+
+    def report(self, line):
+        # One write, so that the lines of two systems do not mix.
+        print(f"{self.name}: {line}\n", end="", flush=True)
 
     def command(self, profile="release"):
         if self.folder is None:
@@ -54,6 +63,9 @@ class System:
 
     def results_file(self):
         return ROOT / "docs/crash-test/results" / f"{self.name}.json"
+
+    def results(self):
+        return json.loads(self.results_file().read_text())
 
     def picture(self, finding):
         return f"docs/crash-test/pictures/{self.name}-{Path(finding['scenario']).stem}.png"
