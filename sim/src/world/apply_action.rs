@@ -2,6 +2,7 @@
 //! operators in `membership_operator`.
 
 use super::{Phase, Stop, World, base_sync};
+use crate::capabilities::Activation;
 use crate::duration_sampler::Sampler;
 use crate::event::Event;
 use crate::fault::FaultKind;
@@ -273,7 +274,12 @@ impl<R: Replica> World<'_, R> {
     fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
         let shown = self.hosts.iter().map(|host| Membership::clone(&host.view.membership));
         let on_disks = self.hosts.iter().filter_map(|host| membership_on::<R>(host.disk.durable()));
-        let configurations: Vec<Membership> = shown.chain(on_disks).collect();
+        let mut configurations: Vec<Membership> = shown.chain(on_disks).collect();
+        // Such a node does not show a configuration that it is still writing, but may commit it later.
+        if self.declaration.capabilities.activation == Activation::WhenApplied {
+            let pending = self.hosts.iter().flat_map(|host| host.disk.pending());
+            configurations.extend(pending.flat_map(memberships_in::<R>));
+        }
         let keeps_quorum = |survivors: &[NodeId]| {
             let is_left = |voter| survivors.contains(&voter).then_some(true);
             configurations.iter().all(|membership| membership.voters.vote(is_left) == VoteResult::Won)
@@ -327,6 +333,13 @@ impl<R: Replica> World<'_, R> {
             self.counts.fault(kind);
         }
     }
+}
+
+/// The configurations that a write appends to the log.
+fn memberships_in<R: Replica>(write: &R::Write) -> Vec<Membership> {
+    let mut log = LogFacts::default();
+    R::describe_write(write, &mut log);
+    log.memberships.into_iter().map(|(_, membership)| membership).collect()
 }
 
 /// The configuration that a node uses when it starts from this disk; `None` if the disk is blank.
