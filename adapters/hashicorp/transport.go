@@ -56,6 +56,9 @@ func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft
 func (t *transport) AppendEntries(
 	to raft.ServerID, _ raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse,
 ) error {
+	if !t.node.mayReplicateIn(request.Term) {
+		return raft.ErrLeadershipLost
+	}
 	err := t.call(to, request, reply)
 	if isHeartbeat := lastIndex(request) == 0; err == nil && reply.Success && !isHeartbeat {
 		t.acknowledged[nodeID(to)] = acknowledgement{request.Term, lastIndex(request)}
@@ -73,6 +76,9 @@ func (t *transport) InstallSnapshot(
 	to raft.ServerID, _ raft.ServerAddress, request *raft.InstallSnapshotRequest, reply *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
+	if !t.node.mayReplicateIn(request.Term) {
+		return raft.ErrLeadershipLost
+	}
 	return t.call(to, &snapshotRequest{*request, must(io.ReadAll(data))}, reply)
 }
 

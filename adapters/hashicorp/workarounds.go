@@ -24,11 +24,13 @@ const (
 	repeatsTransfer = "repeats_transfer"
 	// The library learns the id of a candidate, and refuses one that is no voter in its own configuration.
 	refusesUnknownCandidate = "refuses_unknown_candidate"
+	// A former leader sends entries and snapshots in a term that it has left.
+	replicatesInOldTerm = "replicates_in_old_term"
 )
 
 var bugs = []string{
 	sendsEarly, readsByVerifyLeader, refusesCompactedEntries, installsOldSnapshot,
-	keepsConflictingLog, learnerCampaigns, repeatsTransfer, refusesUnknownCandidate,
+	keepsConflictingLog, learnerCampaigns, repeatsTransfer, refusesUnknownCandidate, replicatesInOldTerm,
 }
 
 // confirmLeadership commits an entry. VerifyLeader counts replies of learners, and replies from before its call.
@@ -48,6 +50,12 @@ func (n *node) transferLeadership(to uint64) {
 		n.lastTransferTerm = term
 		n.raft.LeadershipTransferToServer(serverID(to), serverAddress(to))
 	}
+}
+
+// mayReplicateIn reports whether a leader's request of this term may leave. The library's replication can outlast the
+// leadership, and then sends the log and commit index of a later term.
+func (n *node) mayReplicateIn(term uint64) bool {
+	return term == n.storage.term || n.hasBug(replicatesInOldTerm)
 }
 
 // serve returns the reply to a request of a peer. It first corrects requests that the library would get wrong.

@@ -86,6 +86,12 @@ func (n *node) write() {
 	wait(n.Apply(nil, 0))
 }
 
+func (n *node) setTimeout(timeout time.Duration) {
+	config := n.ReloadableConfig()
+	config.HeartbeatTimeout, config.ElectionTimeout = timeout, timeout
+	check(n.ReloadConfig(config))
+}
+
 // compact takes a snapshot, and keeps no entries before it.
 func (n *node) compact() {
 	config := n.ReloadableConfig()
