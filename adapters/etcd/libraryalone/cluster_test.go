@@ -22,8 +22,8 @@ type node struct {
 
 type cluster map[uint64]*node
 
-// newCluster starts the voters 1 to size, each with a snapshot at index 1.
-func newCluster(size uint64, config raft.Config) cluster {
+// newCluster starts the voters 1 to size and the joiners, which are no members yet, each with a snapshot at index 1.
+func newCluster(size uint64, config raft.Config, joiners ...uint64) cluster {
 	first := pb.SnapshotMetadata{Index: 1, Term: 1}
 	for id := range size {
 		first.ConfState.Voters = append(first.ConfState.Voters, id+1)
@@ -32,7 +32,7 @@ func newCluster(size uint64, config raft.Config) cluster {
 	config.MaxSizePerMsg, config.MaxInflightMsgs = math.MaxUint64, 64
 	config.Logger = &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}
 	c := cluster{}
-	for _, id := range first.ConfState.Voters {
+	for _, id := range slices.Concat(first.ConfState.Voters, joiners) {
 		storage := raft.NewMemoryStorage()
 		check(storage.ApplySnapshot(pb.Snapshot{Metadata: first}))
 		check(storage.SetHardState(pb.HardState{Term: 1, Commit: 1}))

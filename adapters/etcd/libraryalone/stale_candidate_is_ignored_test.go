@@ -8,10 +8,8 @@ import (
 )
 
 func TestCandidateNeverLearnsTheTermOfItsOnlyPeer(t *testing.T) {
-	c := newCluster(3, raft.Config{})
-	c.campaign(1, 2, 3)
-	check(c[1].ProposeConfChange(removal(3)))
-	c.settle(1, 2, 3)
+	c := newCluster(2, raft.Config{}, 3)
+	c.campaign(1, 2)
 
 	// Node 2 accepts the addition of node 3, but misses its commit and the removal of node 1.
 	check(c[1].ProposeConfChange(pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: 3}.AsV2()))
