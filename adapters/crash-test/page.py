@@ -48,8 +48,10 @@ class Row:
             # A sweep lists only the first of its undecided runs.
             explained = len(set(cell["failed_seeds"]) - set(cell["unexplained"]))
             parts += [f"**{cell['runs'] - cell['ok'] - explained} unexplained**"] if cell["unexplained"] else []
-        links = [f"[{label(n, finding)}](#finding-{n})" for n, finding in self.findings.items() if column_of(finding) == column]
-        return " ".join(parts + links)
+        for number, finding in self.findings.items():
+            if column_of(finding) == column or finding.get("symptom", "").startswith(f"{column} "):
+                parts.append(f"[{label(number, finding)}](#finding-{number})")
+        return " ".join(parts)
 
     def coverage(self):
         return [self.title, *(f"{self.covered(key):,}" for key in COVERAGE)]
