@@ -43,7 +43,7 @@ use crate::run::Simulator;
 use crate::sweep::{Source, SourceError};
 use crate::system::{Simulated, System};
 use arguments::{Arguments, Command};
-use clap::error::{ContextKind, ContextValue};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 use exit_code::Exit;
 use output::Output;
@@ -107,10 +107,8 @@ impl Simulator {
                 dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
             }
             Err(mut error) => {
-                if error
-                    .get(ContextKind::InvalidArg)
-                    .is_some_and(|option| option.to_string().starts_with("--system"))
-                {
+                let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
+                if error.kind() == ErrorKind::UnknownArgument && option.starts_with("--system") {
                     let tip =
                         format!("this option goes before the command: {name} --system 'node raft.js' sweep");
                     error.remove(ContextKind::SuggestedArg);

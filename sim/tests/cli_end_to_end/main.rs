@@ -1,5 +1,7 @@
 //! Tests of the command line with real runs.
 
+mod habits;
+
 use seaworthy_sim::report::Verdict;
 use serde_json::Value;
 use std::fs;
@@ -17,6 +19,26 @@ struct CommandResult {
     code: i32,
     stdout: String,
     stderr: String,
+}
+
+impl CommandResult {
+    fn of(command: &mut Command) -> Self {
+        let output = command.output().unwrap();
+        Self {
+            code: output.status.code().unwrap(),
+            stdout: String::from_utf8(output.stdout).unwrap(),
+            stderr: String::from_utf8(output.stderr).unwrap(),
+        }
+    }
+
+    /// Checks the exit code, and that one of the outputs contains `part`.
+    #[track_caller]
+    fn expect(self, code: i32, part: &str) -> Self {
+        let text = format!("{}{}", self.stderr, self.stdout);
+        assert_eq!(self.code, code, "{text}");
+        assert!(text.contains(part), "no {part:?} in: {text}");
+        self
+    }
 }
 
 impl TestDirectory {
@@ -56,12 +78,16 @@ impl TestDirectory {
     }
 
     fn run(&self, arguments: &str) -> CommandResult {
-        let output = self.command(arguments).output().unwrap();
-        CommandResult {
-            code: output.status.code().unwrap(),
-            stdout: String::from_utf8(output.stdout).unwrap(),
-            stderr: String::from_utf8(output.stderr).unwrap(),
-        }
+        CommandResult::of(&mut self.command(arguments))
+    }
+
+    /// Runs a line of bash, in which `seaworthy` is the program.
+    #[cfg(unix)]
+    fn shell(&self, line: &str) -> CommandResult {
+        let folder = Path::new(env!("CARGO_BIN_EXE_seaworthy")).parent().unwrap();
+        let path = format!("{}:{}", folder.display(), std::env::var_os("PATH").unwrap().display());
+        let mut bash = Command::new("bash");
+        CommandResult::of(bash.env_clear().env("PATH", path).current_dir(&self.dir).args(["-c", line]))
     }
 
     /// The only artifact below `seaworthy.out`.
