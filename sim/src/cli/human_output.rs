@@ -144,7 +144,8 @@ const FAILED: usize = 2;
 pub(super) fn table(summary: &Summary) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Dynamic);
-    if !table.is_tty() {
+    // Terminals of containers and serial lines report 0 columns.
+    if matches!(table.width(), None | Some(0)) {
         table.set_width(80);
     }
     let undecided = summary.tally.cutoffs > 0;

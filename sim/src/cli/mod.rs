@@ -100,7 +100,12 @@ impl Simulator {
         let is_own = !self.system().is_built_in() || !self.system().properties.is_empty();
         let path = std::env::args_os().next().filter(|_| is_own);
         let name = path.map_or_else(|| "seaworthy".into(), |path| shell_quoted(&path.to_string_lossy()));
-        let matches = with_program_name(Arguments::command(), &name).try_get_matches();
+        let mut command = with_program_name(Arguments::command(), &name);
+        // In a terminal without a width, the help would have one word per line.
+        if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
+            command = command.term_width(80);
+        }
+        let matches = command.try_get_matches();
         let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
             Ok(arguments) => {
                 set_program(name + &arguments.system.as_options());

@@ -11,3 +11,14 @@ fn only_a_misplaced_option_of_the_system_gets_the_tip_about_its_place() {
     let result = directory.run("--system-timeout 3 sweep").expect(2, "a number and a unit");
     assert!(!result.stderr.contains("goes before"), "{}", result.stderr);
 }
+
+#[test]
+fn a_terminal_without_a_width_counts_as_80_columns() {
+    let directory = TestDirectory::new();
+    directory.shell("COLUMNS=0 seaworthy run --help").expect(0, "Run each scenario once");
+    if !directory.shell("script --version").stdout.contains("util-linux") {
+        return eprintln!("skipped: this test needs `script` of util-linux");
+    }
+    let line = "script -qec 'stty cols 0 rows 0; seaworthy sweep calm.json --seeds 1' /dev/null";
+    directory.shell(line).expect(0, "scenario  runs failed");
+}
