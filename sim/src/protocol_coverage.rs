@@ -1,10 +1,13 @@
 //! Protocol coverage: which messages arrived at nodes in which role, which changes of role happened, and how far terms
 //! and replicas were apart. It shows what a sweep has tested, and what it never reached.
 
+use crate::randomness::Randomness;
 use crate::replica::{MessageFacts, MessageKind};
 use crate::report::RunReport;
-use crate::trace::Record;
-use crate::trace::Recording;
+use crate::run::Simulator;
+use crate::scenario::Scenario;
+use crate::trace::{Record, Recording};
+use crate::world::Options;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 use serde::Serialize;
@@ -45,6 +48,14 @@ struct NodeState {
 }
 
 impl Coverage {
+    /// Makes a run, and records only what its coverage needs.
+    pub fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
+        let options = Options { record: true, details: false, ..Options::default() };
+        let (report, recording) = simulator.run_with(scenario, Randomness::seeded(seed), seed, options);
+        let coverage = Self::of(&report, &recording);
+        (report, coverage)
+    }
+
     /// The coverage of one run.
     pub fn of(report: &RunReport, recording: &Recording) -> Self {
         let mut coverage = Self { runs: 1, faults: report.faults.clone(), ..Self::default() };

@@ -111,7 +111,7 @@ impl Simulator {
 impl Default for Options {
     /// All checkers, and no recording.
     fn default() -> Self {
-        Self { record: false, check: true, max_steps: DEFAULT_MAX_STEPS }
+        Self { record: false, details: true, check: true, max_steps: DEFAULT_MAX_STEPS }
     }
 }
 

@@ -63,8 +63,7 @@ pub(super) fn sweep(
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
-        let (report, recording) = simulator.run_recorded(scenario, seed);
-        let coverage = Coverage::of(&report, &recording);
+        let (report, coverage) = Coverage::measure(simulator, scenario, seed);
         covered.lock().expect("nothing panics while it holds the lock").add(coverage);
         report
     };

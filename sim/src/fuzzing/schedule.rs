@@ -61,7 +61,7 @@ fn assert_holds<S: Simulated>(
     max_steps: u64,
     reached: &mut dyn FnMut(u64),
 ) -> RunReport {
-    let options = Options { record: false, check: true, max_steps };
+    let options = Options { max_steps, ..Options::default() };
     let mut random = Randomness::from_bytes(randomness);
     let mut world =
         World::<S::Replica>::with_specification(&system.specification, &scenario, &mut random, options);

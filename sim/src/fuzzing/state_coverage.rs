@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn the_hash_depends_on_differences_between_nodes_not_on_their_order_or_terms() {
         let scenario = Scenario::named("calm", "Nothing happens.");
-        let options = Options { record: false, check: false, max_steps: 2_000 };
+        let options = Options { check: false, max_steps: 2_000, ..Options::default() };
         let mut random = Randomness::seeded(1);
         let mut world = World::<RaftReplica>::new(&scenario, &mut random, options);
         let at_start = abstract_state_hash(world.nodes());

@@ -248,7 +248,7 @@ pub fn run_bounded(scenario: &Scenario, seed: u64) -> RunReport {
 }
 
 fn run_checked(scenario: &Scenario, seed: u64, visibility: Visibility) -> RunReport {
-    let options = Options { record: false, check: true, max_steps: MAX_STEPS };
+    let options = Options { max_steps: MAX_STEPS, ..Options::default() };
     let mut random = Randomness::seeded(seed);
     let (report, _) = World::<RaftReplica<Store, InjectedBugs>>::new(scenario, &mut random, options)
         .with_visibility(visibility)

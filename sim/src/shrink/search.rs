@@ -463,6 +463,6 @@ fn at_all(
 
 /// Runs a scenario without recording it.
 fn simulate(simulator: &Simulator, scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
-    let options = WorldOptions { record: false, check: true, max_steps };
+    let options = WorldOptions { max_steps, ..WorldOptions::default() };
     simulator.run_with(scenario, Randomness::seeded(seed), seed, options).0
 }

@@ -76,7 +76,7 @@ mod tests {
         let written = Scenario { timeline: moments.to_vec(), ..by_hand.clone() };
         for seed in 0..5 {
             let mut random = Randomness::seeded(seed);
-            let options = Options { record: false, check: true, max_steps: DEFAULT_MAX_STEPS };
+            let options = Options { record: false, details: true, check: true, max_steps: DEFAULT_MAX_STEPS };
             let mut world = World::<RaftReplica>::new(&by_hand, &mut random, options);
             let mut stop = Ok(());
             for moment in &moments {

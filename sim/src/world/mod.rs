@@ -65,6 +65,8 @@ use time_limits::Waits;
 pub struct Options {
     /// Whether to record the trace as text, the history and the actions.
     pub record: bool,
+    /// Whether a recording also has the writes and states of nodes, which explanations and the viewer need.
+    pub details: bool,
     /// Whether to run the checkers.
     pub check: bool,
     /// The number of steps after which the run ends undecided.
@@ -226,7 +228,7 @@ impl<'a, R: Replica> World<'a, R> {
                 options.check.then(checkers),
                 setup::operations::<R>(specification, scenario, &unchecked, options),
                 specification,
-                options.record,
+                options,
             ),
             custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
             unchecked,

@@ -1,7 +1,7 @@
 //! Passes everything that happens to the checkers, the trace and the history.
 
-use super::Stop;
 use super::client_operations::ClientOperations;
+use super::{Options, Stop};
 use crate::check::Checkers;
 use crate::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::network::Owner;
@@ -36,7 +36,7 @@ impl<A: Application> Observers<A> {
         checkers: Option<Checkers>,
         operations: ClientOperations<A>,
         specification: &Specification<A>,
-        record: bool,
+        Options { record, details, .. }: Options,
     ) -> Self {
         Self {
             now: Time::ZERO,
@@ -48,7 +48,7 @@ impl<A: Application> Observers<A> {
             trace: Trace::new(record),
             history: record.then(Vec::new),
             actions: record.then(Vec::new),
-            details: record.then(Vec::new),
+            details: (record && details).then(Vec::new),
             missed: None,
         }
     }

@@ -15,7 +15,7 @@ fn scenario(fields: &str) -> Scenario {
     serde_json::from_str(&text).expect("a valid scenario")
 }
 
-const UNCHECKED: Options = Options { record: false, check: false, max_steps: 200_000 };
+const UNCHECKED: Options = Options { record: false, details: true, check: false, max_steps: 200_000 };
 
 fn run(scenario: &Scenario, random: &mut Randomness, record: bool) -> (RunReport, Recording) {
     World::<ToyReplica>::new(scenario, random, Options { record, ..UNCHECKED }).run()

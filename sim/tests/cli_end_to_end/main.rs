@@ -686,3 +686,13 @@ fn a_missed_expectation_is_kept_as_it_is() {
         result.stderr
     );
 }
+
+#[test]
+fn the_coverage_of_a_sweep_is_that_of_a_full_recording() {
+    let directory = TestDirectory::new();
+    let scenario = seaworthy_sim::scenario::load(&directory.path("calm.json")).unwrap();
+    let (report, recording) = seaworthy_sim::run::run_recorded(&scenario, 0);
+    let full = seaworthy_sim::protocol_coverage::Coverage::of(&report, &recording);
+    let sweep = json(&directory.run("sweep calm.json --seeds 1 --coverage --format json").stdout);
+    assert_eq!(sweep["coverage"], serde_json::to_value(full).unwrap());
+}

@@ -8,7 +8,7 @@ use crate::world::Options;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Term};
 
-const CHECKED: Options = Options { record: false, check: true, max_steps: 1_000_000 };
+const CHECKED: Options = Options { record: false, details: true, check: true, max_steps: 1_000_000 };
 
 /// A scenario with two clients and these further fields.
 fn scenario(fields: &str) -> Scenario {
