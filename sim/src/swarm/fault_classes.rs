@@ -2,72 +2,71 @@
 //! which class a system does not survive. Every system gets the same scenario for a seed.
 
 use super::faults::{Intensity, nemesis_of};
-use super::{Generator, describe, liveness_limit, whole_micros};
-use crate::capabilities::Capabilities;
+use super::{Generator, RandomScenarios, describe, liveness_limit, whole_micros};
 use crate::fault::FaultKind;
 use crate::scenario::Scenario;
 use crate::scenario::model::{Action, Cluster, Distribution, Fault, TimelineEvent, Workload};
 use crate::time::Span;
 
-/// A column of the crash test.
-pub struct FaultClass {
-    /// The argument that selects its scenarios.
-    pub argument: &'static str,
-    /// The scenario of a seed.
-    pub generate: fn(u64) -> Scenario,
-    /// Whether a system is meant to survive it.
-    pub applies_to: fn(&Capabilities) -> bool,
-}
-
-/// All classes.
-pub const FAULT_CLASSES: [FaultClass; 10] = [
-    FaultClass {
+/// The columns of the crash test.
+pub const FAULT_CLASSES: [RandomScenarios; 10] = [
+    RandomScenarios {
         argument: "crash-test/loss",
+        description: "Random scenarios with lost messages.",
         generate: |seed| generate("loss", seed, Generator::add_loss),
         applies_to: |system| system.supports(FaultKind::Drop),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/reordering",
+        description: "Random scenarios with messages that overtake each other.",
         generate: |seed| generate("reordering", seed, Generator::add_reordering),
         applies_to: |system| !system.assumes_ordered_links,
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/duplicates",
+        description: "Random scenarios with messages that arrive twice.",
         generate: |seed| generate("duplicates", seed, Generator::add_duplicates),
         applies_to: |system| system.supports(FaultKind::Duplicate),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/partial-partitions",
+        description: "Random scenarios with nodes that reach only some others.",
         generate: |seed| generate("partial-partitions", seed, Generator::add_partial_partition),
         applies_to: |system| system.supports(FaultKind::Sever),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/crashes",
+        description: "Random scenarios with crashes and restarts.",
         generate: |seed| generate("crashes", seed, Generator::add_crashes),
         applies_to: |system| system.supports(FaultKind::Crash),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/disks",
+        description: "Random scenarios with faults of disks.",
         generate: |seed| generate("disks", seed, Generator::add_disk_faults),
         applies_to: |system| system.supports(FaultKind::SlowDisk),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/clocks",
+        description: "Random scenarios with errors of clocks.",
         generate: |seed| generate("clocks", seed, Generator::add_clock_errors),
         applies_to: |system| system.supports(FaultKind::ClockJump),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/membership",
+        description: "Random scenarios with membership changes.",
         generate: |seed| generate("membership", seed, Generator::add_membership_changes),
         applies_to: |system| system.supports(FaultKind::ChangeMembership),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/snapshots",
+        description: "Random scenarios with snapshots.",
         generate: |seed| generate("snapshots", seed, Generator::add_snapshots),
         applies_to: |system| system.supports(FaultKind::TakeSnapshot),
     },
-    FaultClass {
+    RandomScenarios {
         argument: "crash-test/transfers",
+        description: "Random scenarios with leadership transfers.",
         generate: |seed| generate("transfers", seed, Generator::add_transfers),
         applies_to: |system| system.supports(FaultKind::TransferLeadership),
     },

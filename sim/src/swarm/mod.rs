@@ -25,12 +25,52 @@ pub mod fault_classes;
 #[cfg(test)]
 mod tests;
 
+use crate::capabilities::Capabilities;
 use crate::randomness::{Randomness, Stream};
 use crate::scenario::Scenario;
 use crate::scenario::model::{Cluster, Cpus, Liveness, Workload};
 use crate::scenario::scalar::Ppm;
 use crate::time::Span;
 pub use description::describe;
+
+/// A kind of random scenarios.
+#[derive(Clone, Copy)]
+pub struct RandomScenarios {
+    /// The argument that selects them. The part before a slash is their topic, as for bundled scenarios.
+    pub argument: &'static str,
+    /// One sentence for `seaworthy list`.
+    pub description: &'static str,
+    /// The scenario of a seed.
+    pub generate: fn(u64) -> Scenario,
+    /// Whether a system is meant to survive them.
+    pub applies_to: fn(&Capabilities) -> bool,
+}
+
+impl RandomScenarios {
+    pub(crate) const SWARM: Self = Self {
+        argument: "swarm",
+        description: "Random scenarios: each seed draws its own cluster, workload and faults.",
+        generate,
+        applies_to: |_| true,
+    };
+
+    pub(crate) const MESSAGE_ORDERS: Self = Self {
+        argument: "message-orders",
+        description: "Small random scenarios, in which messages arrive in any order.",
+        generate: random_message_order::generate,
+        applies_to: |_| true,
+    };
+
+    /// All kinds.
+    pub fn all() -> impl Iterator<Item = Self> {
+        [Self::SWARM, Self::MESSAGE_ORDERS].into_iter().chain(fault_classes::FAULT_CLASSES)
+    }
+
+    /// The kind that `argument` selects.
+    pub fn find(argument: &str) -> Option<Self> {
+        Self::all().find(|random| random.argument == argument)
+    }
+}
 
 /// The approximate maximum of steps in a run.
 const STEPS: u64 = 60_000;

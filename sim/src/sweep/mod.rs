@@ -10,7 +10,9 @@ mod summary;
 
 pub use crate::catch_panic::{Panic, catch_panic};
 pub use parallel::run_parallel_ordered;
-pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source, SourceError, bundled_sources, find_sources};
+pub use scenario_source::{
+    MESSAGE_ORDERS, SWARM, Source, SourceError, built_in_names, bundled_sources, find_sources,
+};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,

@@ -4,19 +4,15 @@ use crate::artifact::{RESULT, shell_quoted};
 use crate::program::program;
 use crate::scenario::model::Expectation;
 use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled, parse};
-use crate::swarm;
-use crate::swarm::fault_classes::{FAULT_CLASSES, FaultClass};
+use crate::swarm::{self, RandomScenarios};
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
 /// The argument that selects the swarm.
-pub const SWARM: &str = "swarm";
+pub const SWARM: &str = RandomScenarios::SWARM.argument;
 
 /// The argument that selects small random scenarios, in which messages arrive in any order.
-pub const MESSAGE_ORDERS: &str = "message-orders";
-
-/// The argument that selects all [classes of faults](FAULT_CLASSES) which a system is meant to survive.
-const CRASH_TEST: &str = "crash-test";
+pub const MESSAGE_ORDERS: &str = RandomScenarios::MESSAGE_ORDERS.argument;
 
 /// After the name of a scenario with injected bugs, this selects the same scenario without them.
 const WITHOUT_BUGS: &str = "#without-bugs";
@@ -70,7 +66,8 @@ pub enum SourceError {
     },
     /// The system is not meant to survive this class of faults.
     #[error(
-        "{system} does not support the faults of {argument}; `sweep {CRASH_TEST}` runs those that it does"
+        "{system} does not support the faults of {argument}; `sweep {}` runs those that it does",
+        topic_of(argument)
     )]
     Unsupported {
         /// The argument.
@@ -100,14 +97,14 @@ fn suggestion(near: Option<&str>) -> String {
 
 impl Source {
     /// The swarm: a random scenario for each seed.
-    pub const SWARM: Self = Self::Generated { argument: SWARM, generate: swarm::generate, system: None };
+    pub const SWARM: Self = Self::random(RandomScenarios::SWARM);
 
     /// A small random scenario for each seed, in which messages arrive in any order.
-    pub const MESSAGE_ORDERS: Self = Self::Generated {
-        argument: MESSAGE_ORDERS,
-        generate: swarm::random_message_order::generate,
-        system: None,
-    };
+    pub const MESSAGE_ORDERS: Self = Self::random(RandomScenarios::MESSAGE_ORDERS);
+
+    const fn random(RandomScenarios { argument, generate, .. }: RandomScenarios) -> Self {
+        Self::Generated { argument, generate, system: None }
+    }
 
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
     /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs.
@@ -116,18 +113,14 @@ impl Source {
             let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
         }
-        if let Some(random) =
-            [Self::SWARM, Self::MESSAGE_ORDERS].into_iter().find(|random| random.argument() == argument)
-        {
-            return Ok(random.for_system(system));
-        }
-        if let Some(&FaultClass { argument, generate, applies_to }) =
-            FAULT_CLASSES.iter().find(|class| class.argument == argument)
-        {
-            if !applies_to(&system.capabilities) {
-                return Err(SourceError::Unsupported { argument, system: system.name.clone() });
+        if let Some(random) = RandomScenarios::find(argument) {
+            if !(random.applies_to)(&system.capabilities) {
+                return Err(SourceError::Unsupported {
+                    argument: random.argument,
+                    system: system.name.clone(),
+                });
             }
-            return Ok(Self::Generated { argument, generate, system: None }.for_system(system));
+            return Ok(Self::random(random).for_system(system));
         }
         let path = Path::new(argument);
         if path.exists() && !path.is_dir() {
@@ -137,6 +130,22 @@ impl Source {
             return Ok(Self::Fixed { argument, file, scenario: Box::new(scenario), warnings });
         }
         Self::bundled(argument, system)
+    }
+
+    /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
+    /// `elections` for those of its scenarios that the system must pass.
+    pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
+        // As in `find`, the names of random scenarios come before those of files.
+        let is_random = RandomScenarios::all()
+            .any(|random| [random.argument, topic_of(random.argument)].contains(&argument));
+        let files = if is_random { Vec::new() } else { scenario_files(Path::new(argument)) };
+        if !files.is_empty() {
+            return files.iter().map(|file| Self::find(&file.to_string_lossy(), system)).collect();
+        }
+        match names_in_topic(argument, system).as_deref() {
+            None | Some([]) => Ok(vec![Self::find(argument, system)?]),
+            Some(names) => names.iter().map(|name| Self::find(name, system)).collect(),
+        }
     }
 
     /// The bundled scenario that `argument` names.
@@ -154,13 +163,10 @@ impl Source {
                 Ok(Self::Fixed { argument, file, scenario, warnings: None })
             }
             [] => {
-                if let Some(right) = folder(argument) {
+                if let Some(right) = folder(argument, system) {
                     return Err(SourceError::Folder { argument: argument.to_owned(), right });
                 }
-                let near = nearest(
-                    wanted,
-                    names().map(|(name, _)| name).chain(FAULT_CLASSES.map(|class| class.argument)),
-                );
+                let near = nearest(wanted, built_in_names(&SystemDescription::default()));
                 Err(SourceError::Unknown { argument: argument.to_owned(), near })
             }
             several => {
@@ -266,12 +272,24 @@ fn generate_for(system: &SystemDescription, generate: fn(u64) -> Scenario, seed:
     Scenario { claim: format!("All properties hold with {}.", swarm::describe(&scenario)), ..scenario }
 }
 
-/// The bundled scenarios that a system supports and must pass.
-fn bundled_for(system: &SystemDescription) -> impl Iterator<Item = &'static Bundled> {
-    bundled().iter().filter(|entry| {
-        system.is_built_in()
-            || parse(entry.path, entry.text).is_ok_and(|scenario| system.must_pass(&scenario))
-    })
+/// Whether a system supports a bundled scenario, and must pass it.
+fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
+    system.is_built_in() || parse(entry.path, entry.text).is_ok_and(|scenario| system.must_pass(&scenario))
+}
+
+/// The names of the random and the bundled scenarios that a system must pass.
+pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
+    let random = RandomScenarios::all().filter(|random| (random.applies_to)(&system.capabilities));
+    let fixed = bundled().iter().filter(|entry| holds_for(entry, system));
+    random.map(|random| random.argument).chain(fixed.map(|entry| bare(entry.path)))
+}
+
+/// Those of them in the topic that `argument` names; `None` if it names no topic.
+fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
+    let wanted = Some(topic(argument)).filter(|topic| !topic.is_empty())?;
+    let is_wanted = |name: &&str| topic_of(name) == wanted;
+    built_in_names(&SystemDescription::default()).find(is_wanted)?;
+    Some(built_in_names(system).filter(is_wanted).collect())
 }
 
 /// All bundled scenarios that hold for a system.
@@ -279,36 +297,21 @@ fn bundled_for(system: &SystemDescription) -> impl Iterator<Item = &'static Bund
 /// # Errors
 /// If one is not valid.
 pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
-    let sources = bundled_for(system)
+    let sources = bundled()
+        .iter()
+        .filter(|entry| holds_for(entry, system))
         .map(|entry| Source::bundled(entry.path, system))
         .collect::<Result<Vec<_>, _>>()?;
     Ok(with_controls(sources))
 }
 
-/// What a sweep of `argument` runs: as [`Source::find`], but a folder stands for all scenarios in it. It may be a folder of
-/// files, with those in folders below, or one of bundled scenarios.
+/// What a sweep of `argument` runs: the scenarios of [`Source::find_all`], and those that test the checkers also without
+/// their injected bugs.
 ///
 /// # Errors
 /// If it names no scenario, or one that is not valid.
 pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
-    let path = Path::new(argument);
-    let names: Vec<String> = if argument == CRASH_TEST {
-        let classes = FAULT_CLASSES.iter().filter(|class| (class.applies_to)(&system.capabilities));
-        classes.map(|class| class.argument.to_owned()).collect()
-    } else if path.join(RESULT).is_file() {
-        Vec::new()
-    } else if path.is_dir() {
-        scenario_files(path).iter().map(|file| file.to_string_lossy().into_owned()).collect()
-    } else {
-        let of_topic = bundled_for(system).filter(|entry| entry.topic() == topic(argument));
-        of_topic.map(|entry| entry.path.to_owned()).collect()
-    };
-    let sources = if names.is_empty() {
-        vec![Source::find(argument, system)?]
-    } else {
-        names.iter().map(|name| Source::find(name, system)).collect::<Result<_, _>>()?
-    };
-    Ok(with_controls(sources))
+    Source::find_all(argument, system).map(with_controls)
 }
 
 /// After each scenario that tests the checkers, the same without its injected bugs: there the checkers must find nothing.
@@ -343,7 +346,7 @@ fn scenario_files(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// The right argument, if `argument` is a folder of files or of bundled scenarios; `None` if it is no folder.
-fn folder(argument: &str) -> Option<String> {
+fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
     let argument = argument.trim_end_matches('/');
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
@@ -360,11 +363,10 @@ fn folder(argument: &str) -> Option<String> {
             },
         ));
     }
-    if argument == CRASH_TEST {
-        return Some(format!("name a class of faults, such as {}", FAULT_CLASSES[0].argument));
-    }
-    let first = bundled().iter().find(|entry| entry.topic() == topic(argument))?;
-    Some(format!("name a scenario in it, such as {}", bare(first.path)))
+    Some(match names_in_topic(argument, system)?.first() {
+        Some(first) => format!("name a scenario in it, such as {first}"),
+        None => format!("no scenario in it is meant for {}", system.name),
+    })
 }
 
 /// The folder of bundled scenarios that `argument` would name. `clients.json` names none, although there is a folder
@@ -379,6 +381,11 @@ fn bare(path: &str) -> &str {
     let path = path.strip_prefix("./").unwrap_or(path);
     let path = path.strip_prefix("scenarios/").unwrap_or(path);
     path.strip_suffix(".json").unwrap_or(path)
+}
+
+/// `elections` for `elections/first-election`; empty for `swarm`.
+fn topic_of(name: &str) -> &str {
+    name.rsplit_once('/').map_or("", |(topic, _)| topic)
 }
 
 fn stem(name: &str) -> &str {
