@@ -108,17 +108,17 @@ fn a_folder_instead_of_a_scenario_exits_with_2() {
     std::fs::create_dir(dir.path().join("empty")).unwrap();
     let mut text = String::new();
     for (command, folder) in
-        [("run", "mine"), ("run", "mine/"), ("run", "empty"), ("run", "saved"), ("run", "elections")]
+        [("shrink", "mine"), ("keep", "mine/"), ("run", "empty"), ("run", "saved"), ("shrink", "elections")]
     {
-        let output = seaworthy(dir.path()).args([command, folder]).output().unwrap();
+        let output = seaworthy(dir.path()).args([command, folder, "--seed=0"]).output().unwrap();
         text += &format!("$ seaworthy {command} {folder}\n{}", as_text(&output));
     }
     insta::assert_snapshot!(text, @r#"
-        $ seaworthy run mine
+        $ seaworthy shrink mine
         exit 2
         --- stderr
         error: "mine" is a folder, not a scenario: name a file in it, such as 'mine/a b.json'
-        $ seaworthy run mine/
+        $ seaworthy keep mine/
         exit 2
         --- stderr
         error: "mine/" is a folder, not a scenario: name a file in it, such as 'mine/a b.json'
@@ -130,7 +130,7 @@ fn a_folder_instead_of_a_scenario_exits_with_2() {
         exit 2
         --- stderr
         error: "saved" is a folder, not a scenario: it holds a saved failure: seaworthy replay saved
-        $ seaworthy run elections
+        $ seaworthy shrink elections
         exit 2
         --- stderr
         error: "elections" is a folder, not a scenario: name a scenario in it, such as elections/first-election

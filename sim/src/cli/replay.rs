@@ -2,8 +2,8 @@
 
 use super::arguments::{Format, ReplayArguments};
 use super::output::{BAD, GOOD, UNSURE};
-use super::run::{print_trace, write_page};
-use super::{Error, Exit, Output, failure, find_source, fuzz_input, human_output, no_failure};
+use super::run::{print_trace, sources_to_run, write_page};
+use super::{Error, Exit, Output, failure, fuzz_input, human_output, no_failure};
 use crate::artifact::{ReplayOutcome, compare, find_artifact, read};
 use crate::report::{RunRecord, RunReport, Verdict, property_name};
 use crate::run::Simulator;
@@ -32,7 +32,13 @@ fn replay_target(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     match (arguments.seed, find_artifact(Path::new(target))) {
-        (Some(seed), _) => by_seed(simulator, arguments, &find_source(simulator, target)?, seed, output),
+        (Some(seed), _) => {
+            let mut exit = Exit::Ok;
+            for source in sources_to_run(simulator, &[target.to_owned()], &arguments.trace)? {
+                exit = exit.max(by_seed(simulator, arguments, &source, seed, output)?);
+            }
+            Ok(exit)
+        }
         (None, Some(dir)) => by_artifact(simulator, arguments, &dir, output),
         (None, None) => Err(no_failure(simulator, "replay", target)),
     }

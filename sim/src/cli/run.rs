@@ -3,8 +3,8 @@
 use super::arguments::{Format, RunArguments, TraceArguments};
 use super::failure::{ProcessedOutcome, process_outcome};
 use super::{
-    Error, Exit, Output, failure, find_source, github_output, human_output, interrupt, json_output,
-    junit_output,
+    Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
+    print_warnings,
 };
 use crate::report::RunReport;
 use crate::run::Simulator;
@@ -27,15 +27,12 @@ pub(super) fn run(
     if arguments.trace.trace && matches!(format, Format::Junit | Format::Github) {
         return Err(Error::Input("--trace needs --format human, json or jsonl".to_owned()));
     }
-    if arguments.trace.html.is_some() && arguments.scenarios.len() > 1 {
-        return Err(Error::Input("--html shows a single run: name only one scenario".to_owned()));
-    }
-    let batch = |argument: &String| {
-        let source = find_source(simulator, argument)?;
+    let batch = |source: Source| {
         let seeds = Seeds::only(arguments.seed.unwrap_or_else(|| source.first_seed()));
-        Ok::<_, Error>(Batch { source, seeds })
+        Batch { source, seeds }
     };
-    let batches = arguments.scenarios.iter().map(batch).collect::<Result<Vec<_>, _>>()?;
+    let sources = sources_to_run(simulator, &arguments.scenarios, &arguments.trace)?;
+    let batches: Vec<Batch> = sources.into_iter().map(batch).collect();
     let interrupted = interrupt::watch();
     let started = Instant::now();
     let mut summary = Summary::new(&batches);
@@ -58,6 +55,21 @@ pub(super) fn run(
     }
     output.flush()?;
     Ok(Exit::from(&summary))
+}
+
+/// The scenarios that `names` stand for. Prints the warnings about their files.
+pub(super) fn sources_to_run(
+    simulator: &Simulator,
+    names: &[String],
+    trace: &TraceArguments,
+) -> Result<Vec<Source>, Error> {
+    let found = names.iter().map(|name| Source::find_all(name, simulator.system()));
+    let sources = found.collect::<Result<Vec<_>, _>>()?.concat();
+    if trace.html.is_some() && sources.len() > 1 {
+        return Err(Error::Input("--html shows a single run: name only one scenario".to_owned()));
+    }
+    sources.iter().for_each(print_warnings);
+    Ok(sources)
 }
 
 /// Runs one scenario, counts its outcome, and prints it.

@@ -22,3 +22,15 @@ fn a_terminal_without_a_width_counts_as_80_columns() {
     let line = "script -qec 'stty cols 0 rows 0; seaworthy sweep calm.json --seeds 1' /dev/null";
     directory.shell(line).expect(0, "scenario  runs failed");
 }
+
+#[test]
+fn a_folder_or_a_topic_stands_for_its_scenarios() {
+    let directory = TestDirectory::new();
+    for command in ["run .", "replay . --seed 1"] {
+        directory.run(command).expect(1, "scenario calm").expect(1, "scenario failing");
+    }
+    directory.run("run clocks").expect(0, "scenario drift").expect(0, "scenario jump-causes-no-election");
+    directory.run("run clocks --html run.html").expect(2, "--html shows a single run");
+    directory.run("shrink crash-test --seed 0").expect(2, "such as crash-test/loss");
+    directory.run("run swram").expect(2, "did you mean \"swarm\"?");
+}
