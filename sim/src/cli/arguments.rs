@@ -196,7 +196,7 @@ pub(super) enum Command {
 #[derive(Debug, Args)]
 #[command(after_help = RUN_EXAMPLES)]
 pub(super) struct RunArguments {
-    /// Scenario files, folders of them, or names and topics that `list` shows
+    /// Scenario files, folders of them, "-" for standard input, or names and topics that `list` shows
     #[arg(value_name = "SCENARIO", required = true)]
     pub(super) scenarios: Vec<String>,
     /// Random seed of the run [default: the first that the scenario lists, or 0]
@@ -242,7 +242,7 @@ pub(super) struct OutcomeArguments {
 #[derive(Debug, Args)]
 #[command(after_help = SWEEP_EXAMPLES)]
 pub(super) struct SweepArguments {
-    /// Scenario files, folders of them, or names and topics that `list` shows [default: all]
+    /// Scenario files, folders of them, "-" for standard input, or names and topics that `list` shows [default: all]
     #[arg(value_name = "SCENARIO")]
     pub(super) scenarios: Vec<String>,
     /// Seeds for each scenario: N for the first N, or A..B for A to B-1 [default: 20, or 100 if scenarios are named]
@@ -369,7 +369,7 @@ pub(super) struct ShrinkLimits {
 
 #[derive(Debug, Args)]
 pub(super) struct NewArguments {
-    /// File to create; it must not exist yet
+    /// File to create; it must not exist yet. "-" is standard output
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
     /// Create a crate of this name instead, with a small protocol under test

@@ -41,6 +41,11 @@ pub(super) fn new(
         }
         None => scenario::template(&path.to_string_lossy()),
     };
+    if path == "-" {
+        output.line(text.trim_end())?;
+        output.flush()?;
+        return Ok(Exit::Ok);
+    }
     let shown = path.display();
     let mut file = OpenOptions::new().write(true).create_new(true).open(path).map_err(|error| {
         Error::Input(match error.kind() {

@@ -30,6 +30,11 @@ pub(super) fn keep(
         Some(scenario) => scenario,
         None => return Ok(Exit::Interrupted),
     };
+    if arguments.output.as_ref().is_some_and(|path| path == "-") {
+        output.text(scenario.to_short_json().as_bytes())?;
+        output.flush()?;
+        return Ok(Exit::Ok);
+    }
     let path = create(arguments.output.as_deref(), scenario)?;
     let (system, with) = match simulator.system() {
         own if !own.properties.is_empty() => ("", ".system(your_system())"),

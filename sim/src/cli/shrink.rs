@@ -98,7 +98,7 @@ fn write(arguments: &ShrinkArguments, shrunk: &ShrunkScenario, output: &mut Outp
         "{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({} tried{end})",
         counted(*candidates, "candidate"),
     );
-    match &arguments.output {
+    match arguments.output.as_ref().filter(|path| *path != "-") {
         None => output.text(text.as_bytes())?,
         Some(path) => {
             fs::write(path, text)

@@ -162,10 +162,7 @@ impl SystemDescription {
     /// As [`load`].
     pub fn load(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let name = path.display().to_string();
-        let unread = |error: std::io::Error| {
-            let message = format!("the file cannot be read: {error}");
-            Diagnostics::unread(&name, "E0001", message, "check the path and the permissions")
-        };
+        let unread = |error| unreadable(&name, &error);
         let file = File::open(path).map_err(unread)?;
         let metadata = file.metadata().map_err(unread)?;
         if metadata.is_dir() {
@@ -175,14 +172,26 @@ impl SystemDescription {
         if metadata.len() > json_syntax::MAX_BYTES {
             return Err(json_syntax::too_large(&name, metadata.len()));
         }
+        self.read(&name, file)
+    }
+
+    /// As [`SystemDescription::load`], from a file or a pipe that is open. `name` is only used in messages.
+    pub(crate) fn read(&self, name: &str, file: impl Read) -> Result<(Scenario, Diagnostics), Diagnostics> {
         // The length of a device or a pipe is not known in advance.
         let mut bytes = Vec::new();
-        file.take(json_syntax::MAX_BYTES + 1).read_to_end(&mut bytes).map_err(unread)?;
+        file.take(json_syntax::MAX_BYTES + 1)
+            .read_to_end(&mut bytes)
+            .map_err(|error| unreadable(name, &error))?;
         match String::from_utf8(bytes) {
-            Ok(text) => self.parse(&name, &text),
-            Err(error) => Err(not_utf8(&name, error.as_bytes(), error.utf8_error().valid_up_to())),
+            Ok(text) => self.parse(name, &text),
+            Err(error) => Err(not_utf8(name, error.as_bytes(), error.utf8_error().valid_up_to())),
         }
     }
+}
+
+fn unreadable(name: &str, error: &std::io::Error) -> Diagnostics {
+    let message = format!("the file cannot be read: {error}");
+    Diagnostics::unread(name, "E0001", message, "check the path and the permissions")
 }
 
 fn not_utf8(name: &str, bytes: &[u8], offset: usize) -> Diagnostics {

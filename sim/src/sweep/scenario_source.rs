@@ -107,7 +107,8 @@ impl Source {
     }
 
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
-    /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs.
+    /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs. `-` is the
+    /// standard input.
     pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
             let control = Self::find(argument, system)?.without_bugs();
@@ -123,13 +124,15 @@ impl Source {
             return Ok(Self::random(random).for_system(system));
         }
         let path = Path::new(argument);
-        if path.exists() && !path.is_dir() {
-            let (scenario, diagnostics) = system.load(path)?;
-            let warnings = Some(diagnostics).filter(|found| !found.warnings.is_empty());
-            let (argument, file) = (argument.to_owned(), Some(argument.to_owned()));
-            return Ok(Self::Fixed { argument, file, scenario: Box::new(scenario), warnings });
-        }
-        Self::bundled(argument, system)
+        let ((scenario, diagnostics), file) = if argument == "-" {
+            (system.read("standard input", std::io::stdin())?, None)
+        } else if path.exists() && !path.is_dir() {
+            (system.load(path)?, Some(argument.to_owned()))
+        } else {
+            return Self::bundled(argument, system);
+        };
+        let warnings = Some(diagnostics).filter(|found| !found.warnings.is_empty());
+        Ok(Self::Fixed { argument: argument.to_owned(), file, scenario: Box::new(scenario), warnings })
     }
 
     /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as

@@ -34,3 +34,17 @@ fn a_folder_or_a_topic_stands_for_its_scenarios() {
     directory.run("shrink crash-test --seed 0").expect(2, "such as crash-test/loss");
     directory.run("run swram").expect(2, "did you mean \"swarm\"?");
 }
+
+#[test]
+fn a_dash_is_standard_input_or_output() {
+    let directory = TestDirectory::new();
+    assert_eq!(directory.shell("seaworthy run - < calm.json").stdout, directory.run("run calm.json").stdout);
+    directory.shell("seaworthy new - | seaworthy sweep - --seeds 2").expect(0, "ok: 2 runs");
+    directory.shell("seaworthy replay - --seed 3 < failing.json").expect(1, "seed 3 · scenario failing");
+    let shrink = "seaworthy shrink injected/votes-twice --seed 0 --candidates 20 -o - | seaworthy run -";
+    directory.shell(shrink).expect(0, "\nok");
+    directory.run("keep failing.json --seed 0 --candidates 5 -o -").expect(0, "elections_at_least");
+    directory.shell("echo '{' | seaworthy run -").expect(2, "--> standard input:");
+    directory.shell("yes | seaworthy run -").expect(2, "E0003");
+    assert!(!directory.path("-").exists());
+}
