@@ -122,8 +122,9 @@ const REPLAY_EXAMPLES: &str = "\
 Exits with 1 if the run still fails, and with 0 if it does not.
 
 Examples:
+  seaworthy replay
   seaworthy replay seaworthy.out/9c1f0a3e00c0ffee
-  seaworthy replay seaworthy.out/9c1f0a3e00c0ffee --html run.html
+  seaworthy replay 9c1f --html run.html
   seaworthy replay my.json --seed 7 --trace
   seaworthy replay --fuzz-input fuzz/artifacts/schedule/crash-0c0ffee";
 
@@ -135,8 +136,9 @@ writes a regression test. The result does not depend on --jobs. If --budget or
 Ctrl-C ends the command early, the smallest scenario so far is written.
 
 Examples:
+  seaworthy shrink
   seaworthy shrink seaworthy.out/9c1f0a3e00c0ffee
-  seaworthy shrink seaworthy.out/9c1f0a3e00c0ffee -o small.json
+  seaworthy shrink 9c1f -o small.json
   seaworthy shrink my.json --seed 7 --budget 10s";
 
 const KEEP_EXAMPLES: &str = "\
@@ -146,8 +148,9 @@ fails until the bug is fixed, and then guards against its return: run it with
 If it fails only with some seeds, it lists them, and every sweep runs them.
 
 Examples:
+  seaworthy keep
   seaworthy keep seaworthy.out/9c1f0a3e00c0ffee
-  seaworthy keep seaworthy.out/9c1f0a3e00c0ffee -o tests/two-leaders.json
+  seaworthy keep 9c1f -o tests/two-leaders.json
   seaworthy keep my.json --seed 7";
 
 /// Finds bugs in replicated systems: simulates faults, and checks every step.
@@ -305,12 +308,8 @@ pub(super) struct BugsArguments {
 #[derive(Debug, Args)]
 #[command(after_help = REPLAY_EXAMPLES)]
 pub(super) struct ReplayArguments {
-    /// Folder of a saved failure, or a scenario together with --seed
-    #[arg(value_name = "ARTIFACT|SCENARIO", required_unless_present = "fuzz_input")]
-    pub(super) target: Option<String>,
-    /// Random seed of the run; a saved failure has its own
-    #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true)]
-    pub(super) seed: Option<u64>,
+    #[command(flatten)]
+    pub(super) failure: FailureArguments,
     /// Run this input of a fuzz target; its folder has the name of the target
     #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "seed"])]
     pub(super) fuzz_input: Option<PathBuf>,
@@ -345,12 +344,15 @@ pub(super) struct KeepArguments {
 /// The run that failed.
 #[derive(Debug, Args)]
 pub(super) struct FailureArguments {
-    /// Folder of a saved failure, or a scenario together with --seed
-    #[arg(value_name = "ARTIFACT|SCENARIO")]
-    pub(super) target: String,
+    /// Folder of a saved failure, the beginning of its fingerprint, or a scenario together with --seed [default: the last failure]
+    #[arg(value_name = "FAILURE|SCENARIO")]
+    pub(super) target: Option<String>,
     /// Random seed of the run; a saved failure has its own
-    #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true)]
+    #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, requires = "target")]
     pub(super) seed: Option<u64>,
+    /// Folder of the saved failures
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
+    pub(super) out: PathBuf,
 }
 
 /// When to stop looking for a smaller scenario.

@@ -32,6 +32,7 @@ mod progress;
 mod check_input_files;
 mod replay;
 mod run;
+mod saved_failures;
 mod shrink;
 mod bugs_detection_study;
 mod sweep;

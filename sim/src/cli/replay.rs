@@ -3,6 +3,7 @@
 use super::arguments::{Format, ReplayArguments};
 use super::output::{BAD, GOOD, UNSURE};
 use super::run::{print_trace, sources_to_run, write_page};
+use super::saved_failures::full_target;
 use super::{Error, Exit, Output, failure, fuzz_input, human_output, no_failure};
 use crate::artifact::{ReplayOutcome, compare, find_artifact, read};
 use crate::report::{RunRecord, RunReport, Verdict, property_name};
@@ -16,10 +17,14 @@ pub(super) fn replay(
     arguments: &ReplayArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let exit = match (&arguments.fuzz_input, &arguments.target) {
-        (Some(path), _) => fuzz_input::replay(simulator, arguments, path, output)?,
-        (None, Some(target)) => replay_target(simulator, arguments, target, output)?,
-        (None, None) => unreachable!("clap requires one of them"),
+    let exit = match &arguments.fuzz_input {
+        Some(path) => fuzz_input::replay(simulator, arguments, path, output)?,
+        None => replay_target(
+            simulator,
+            arguments,
+            &full_target(simulator.system(), &arguments.failure)?,
+            output,
+        )?,
     };
     output.flush()?;
     Ok(exit)
@@ -31,7 +36,7 @@ fn replay_target(
     target: &str,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    match (arguments.seed, find_artifact(Path::new(target))) {
+    match (arguments.failure.seed, find_artifact(Path::new(target))) {
         (Some(seed), _) => {
             let mut exit = Exit::Ok;
             for source in sources_to_run(simulator, &[target.to_owned()], &arguments.trace)? {

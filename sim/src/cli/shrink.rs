@@ -4,6 +4,7 @@ use super::arguments::{FailureArguments, ShrinkArguments, ShrinkLimits};
 use super::human_output::{counted, grouped};
 use super::output::{GOOD, UNSURE};
 use super::progress::Spinner;
+use super::saved_failures::full_target;
 use super::{Error, Exit, Output, find_source, interrupt, no_failure, threads};
 use crate::artifact::{find_artifact, read, shell_quoted};
 use crate::program::program;
@@ -68,7 +69,7 @@ pub(super) fn find_failure(
     command: &str,
     arguments: &FailureArguments,
 ) -> Result<FailedRun, Error> {
-    let target = &arguments.target;
+    let target = &full_target(simulator.system(), arguments)?;
     match (arguments.seed, find_artifact(Path::new(target))) {
         (Some(seed), _) => {
             Ok(FailedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })

@@ -48,3 +48,30 @@ fn a_dash_is_standard_input_or_output() {
     directory.shell("yes | seaworthy run -").expect(2, "E0003");
     assert!(!directory.path("-").exists());
 }
+
+#[test]
+fn a_failure_is_found_as_the_last_one_or_by_the_beginning_of_its_fingerprint() {
+    let directory = TestDirectory::new();
+    for command in ["replay", "shrink", "keep"] {
+        directory.run(command).expect(2, "there is no saved failure in seaworthy.out");
+    }
+    for (seed, year) in [(1, 2001), (2, 2003), (3, 2002)] {
+        let line = format!(
+            "seaworthy run failing.json --seed {seed} --out new; touch -t {year}01010000 new/*/result.json
+             mkdir -p seaworthy.out; mv new/* seaworthy.out/ab{seed}0000000000000"
+        );
+        directory.shell(&line).expect(0, "Replay:");
+    }
+    for (command, seed) in
+        [("replay", 2), ("replay seaworthy.out", 2), ("replay AB1", 1), ("replay seaworthy.out/ab3", 3)]
+    {
+        directory.run(command).expect(1, &format!("seed {seed} ·"));
+    }
+    directory.run("keep ab3 --candidates 5").expect(0, "kept as");
+    directory.run("shrink ab").expect(2, "ab is ambiguous: write one of ab2");
+    directory.run("replay ab1 --out other").expect(2, "no saved failure in other begins with ab1");
+
+    // The last failure is now one of another system.
+    let line = "sed -i.old s/seaworthy-core/other/ seaworthy.out/ab2*/result.json; seaworthy replay";
+    directory.shell(line).expect(1, "seed 3 ·");
+}
