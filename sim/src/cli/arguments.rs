@@ -166,6 +166,9 @@ Examples:
 pub(super) struct Arguments {
     #[command(flatten)]
     pub(super) system: SystemArguments,
+    /// Print only verdicts, failures and warnings
+    #[arg(short, long, global = true, display_order = 100)]
+    pub(super) quiet: bool,
     #[command(subcommand)]
     pub(super) command: Command,
 }

@@ -2,7 +2,7 @@
 
 use super::arguments::{BugsArguments, BugsFormat};
 use super::human_output::{counted, grouped};
-use super::output::{BAD, FAINT, GOOD, UNSURE};
+use super::output::{BAD, FAINT, GOOD, UNSURE, is_quiet};
 use super::parallel_bug_searches::search_all;
 use super::{Error, Exit, Output, bugs_detection_study, bugs_shrink, interrupt, json_output, threads};
 use crate::bug_catalogue::{self, InjectedBug};
@@ -100,11 +100,13 @@ fn ranges(first: &Range<u64>, count: NonZeroUsize) -> Result<Vec<Range<u64>>, Er
 
 /// Prints the table and the verdict, after a description of each bug if `describe` is true.
 fn print(report: &BugsReport, time: Duration, describe: bool, output: &mut Output) -> io::Result<()> {
-    if describe {
-        report.bugs.iter().try_for_each(|bug| describe_bug(bug, output))?;
+    if !is_quiet() {
+        if describe {
+            report.bugs.iter().try_for_each(|bug| describe_bug(bug, output))?;
+        }
+        output.line(table(report))?;
+        output.line("")?;
     }
-    output.line(table(report))?;
-    output.line("")?;
     for bug in report.bugs.iter().filter(|bug| bug.verdict > BugVerdict::Interrupted) {
         output.line(failure_line(bug))?;
     }

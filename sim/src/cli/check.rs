@@ -3,6 +3,7 @@
 use super::check_arguments::{CheckArguments, CheckFormat};
 use super::check_input_files::{RecordedFile, find_files};
 use super::check_output::{self, CheckedHistory, HistoryVerdict};
+use super::output::note;
 use super::{Error, Exit, Output, json_output, output};
 use crate::linearizability::Store;
 use crate::scenario::Diagnostics;
@@ -64,10 +65,10 @@ fn check_file(arguments: &CheckArguments, file: &RecordedFile) -> Result<Option<
     let history = read_and_check(arguments, file, arguments.in_memory)?;
     let verdict = history.as_ref().map(|history| &history.report.verdict);
     if matches!(verdict, Some(ReportedVerdict::NeedsWholeHistory)) && file.can_be_read_again() {
-        anstream::eprintln!(
+        note(format_args!(
             "{} cannot be checked while it is read: reading all of it into memory",
             file.name()
-        );
+        ));
         return read_and_check(arguments, file, true);
     }
     Ok(history)
@@ -145,6 +146,6 @@ fn write_page(arguments: &CheckArguments, history: &CheckedHistory) -> Result<()
     let page = viewer::counterexample_page(&history.file, counterexample);
     fs::write(path, page)
         .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
-    anstream::eprintln!("wrote {}; open it in a browser", path.display());
+    note(format_args!("wrote {}; open it in a browser", path.display()));
     Ok(())
 }

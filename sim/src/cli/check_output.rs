@@ -2,7 +2,7 @@
 
 use super::check::Tally;
 use super::human_output::{counted, grouped};
-use super::output::{BAD, FAINT, GOOD, Output, UNSURE};
+use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::report::SCHEMA_VERSION;
 use seaworthy_history::report::{Counterexample, Report, ReportedVerdict, ShownOperation, timeline};
 use serde::Serialize;
@@ -70,7 +70,7 @@ pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
                 "{BAD}VIOLATION{BAD:#} {file}: not linearizable after {} of {operations} {FAINT}({model}){FAINT:#}",
                 grouped(counterexample.started as u64)
             ))?;
-            violation(output, counterexample)
+            if is_quiet() { Ok(()) } else { violation(output, counterexample) }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Handling of a failure: saves the run, and prints its explanation and the commands with which to examine it.
 
-use super::output::{BAD, FAINT, Output};
+use super::output::{BAD, FAINT, Output, is_quiet};
 use super::{Exit, human_output};
 use crate::artifact::{Capture, capture, compare_traces, next_commands};
 use crate::explanation::explain;
@@ -95,6 +95,9 @@ pub(super) fn print_explanation(
     report: &RunReport,
     recording: &Recording,
 ) -> io::Result<()> {
+    if is_quiet() {
+        return Ok(());
+    }
     output.line("")?;
     if let Some((file, missed)) = file.zip(recording.missed.as_ref()) {
         output.line(format_args!("  {}:", place_of_expectation(file, missed)))?;

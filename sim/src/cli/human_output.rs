@@ -1,6 +1,6 @@
 //! Text for people, in at most 80 columns.
 
-use super::output::{BAD, FAINT, GOOD, Output, UNSURE};
+use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::artifact::Difference;
 use crate::report::{RunReport, headline, run_identity};
 use crate::scenario::Scenario;
@@ -34,6 +34,9 @@ pub(super) fn verdict_and_identity(output: &mut Output, report: &RunReport) -> i
 /// Prints a run in a few lines: verdict, fingerprint, counts.
 pub(super) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
     verdict_and_identity(output, report)?;
+    if is_quiet() {
+        return Ok(());
+    }
     output.line(format_args!(
         "  {} in {} of virtual time, {}",
         counted(report.steps, "step"),

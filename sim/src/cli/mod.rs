@@ -137,7 +137,8 @@ fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
     command.mut_subcommands(|command| with_program_name(command, name))
 }
 
-fn dispatch(built_in: &Simulator, Arguments { system, command }: Arguments) -> Result<Exit, Error> {
+fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Arguments) -> Result<Exit, Error> {
+    output::set_quiet(quiet);
     let process = if let Command::Process(_) = command { None } else { system.start()? };
     let checks_determinism = match &command {
         Command::Run(arguments) => arguments.outcome.verify_determinism,

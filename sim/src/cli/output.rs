@@ -5,6 +5,7 @@ use anstyle::{AnsiColor, Style};
 use serde::Serialize;
 use std::fmt;
 use std::io::{self, BufWriter, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Style of a success.
 pub(super) const GOOD: Style = AnsiColor::Green.on_default().bold();
@@ -69,6 +70,25 @@ impl Output {
             }
             result => result,
         }
+    }
+}
+
+static QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Applies `--quiet` to both outputs of the process.
+pub(super) fn set_quiet(quiet: bool) {
+    QUIET.store(quiet, Ordering::Relaxed);
+}
+
+/// Whether progress, counts, tables and explanations are left out.
+pub(super) fn is_quiet() -> bool {
+    QUIET.load(Ordering::Relaxed)
+}
+
+/// Prints a line to stderr that is neither a result nor a warning.
+pub(super) fn note(line: impl fmt::Display) {
+    if !is_quiet() {
+        anstream::eprintln!("{line}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
 
 use super::human_output::grouped;
+use super::output::{is_quiet, note};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use std::fmt::Write;
 use std::io::{IsTerminal, stderr};
@@ -50,13 +51,13 @@ impl Progress {
             self.last_logged = Some(Instant::now());
             let (done, total) = (grouped(self.done), grouped(self.total));
             let seconds = self.started.elapsed().as_secs();
-            anstream::eprintln!("{done}/{total} {} in {seconds}s, {failed} failed", self.units);
+            note(format_args!("{done}/{total} {} in {seconds}s, {failed} failed", self.units));
         }
     }
 
     /// Prints a line above the bar.
     pub(super) fn print(&self, line: &str) {
-        self.bar.suspend(|| anstream::eprintln!("{line}"));
+        self.bar.suspend(|| note(line));
     }
 
     /// Removes the bar, and returns the time since the start.
@@ -90,7 +91,7 @@ impl Spinner {
             && last.elapsed() >= LOG_INTERVAL
         {
             self.last_logged = Some(Instant::now());
-            anstream::eprintln!("{line}");
+            note(line);
         }
     }
 
@@ -102,5 +103,5 @@ impl Spinner {
 
 /// Whether stderr is a terminal that a person watches.
 fn is_watched() -> bool {
-    stderr().is_terminal() && std::env::var_os("CI").is_none()
+    !is_quiet() && stderr().is_terminal() && std::env::var_os("CI").is_none()
 }

@@ -2,6 +2,7 @@
 
 use super::arguments::{Format, RunArguments, TraceArguments};
 use super::failure::{ProcessedOutcome, process_outcome};
+use super::output::{is_quiet, note};
 use super::{
     Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
     print_warnings,
@@ -129,7 +130,7 @@ fn print_outcome(
 ) -> Result<(), Error> {
     if let Outcome::Finished(report) = &processed.outcome {
         human_output::run(output, report)?;
-        if matches!(source, Source::Generated { .. }) {
+        if matches!(source, Source::Generated { .. }) && !is_quiet() {
             human_output::swarm_features(output, &source.scenario(seed))?;
         }
         if let Some(recording) = processed.recording.as_ref().filter(|_| !arguments.trace.trace)
@@ -154,7 +155,7 @@ pub(super) fn write_page(
     let Some(path) = &arguments.html else { return Ok(()) };
     fs::write(path, viewer::page(scenario, report, recording))
         .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
-    anstream::eprintln!("wrote {}; open it in a browser", path.display());
+    note(format_args!("wrote {}; open it in a browser", path.display()));
     Ok(())
 }
 

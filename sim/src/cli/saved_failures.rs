@@ -2,6 +2,7 @@
 
 use super::Error;
 use super::arguments::FailureArguments;
+use super::output::note;
 use crate::artifact::{ArtifactError, RESULT, read};
 use crate::report::Fingerprint;
 use crate::scenario::SystemDescription;
@@ -34,7 +35,7 @@ fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
     let is_own = |path: &&PathBuf| !matches!(read(path, system), Err(ArtifactError::OtherProgram { .. }));
     let own = saved.iter().find(is_own);
     if let Some(path) = own {
-        anstream::eprintln!("the last failure of {} is {}", system.name(), path.display());
+        note(format_args!("the last failure of {} is {}", system.name(), path.display()));
     }
     own.or(saved.first()).map(|path| path.display().to_string())
 }

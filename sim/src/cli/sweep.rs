@@ -2,7 +2,7 @@
 
 use super::arguments::{Format, SweepArguments};
 use super::failure::{ProcessedOutcome, process_outcome};
-use super::output::{BAD, UNSURE};
+use super::output::{BAD, UNSURE, is_quiet};
 use super::progress::Progress;
 use super::{
     Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
@@ -195,12 +195,18 @@ fn print(
         failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;
         output.line("")?;
     }
-    output.line(human_output::table(summary))?;
-    output.line("")?;
+    if !is_quiet() {
+        output.line(human_output::table(summary))?;
+        output.line("")?;
+    }
     if let Some(covered) = &summary.coverage {
         sweep_coverage::print(covered, output)?;
     }
     human_output::untested_faults(output, summary)?;
     human_output::undecided(output, summary)?;
-    human_output::sweep_verdict(summary).into_iter().try_for_each(|line| output.line(line))
+    let [speed, verdict] = human_output::sweep_verdict(summary);
+    if !is_quiet() {
+        output.line(speed)?;
+    }
+    output.line(verdict)
 }

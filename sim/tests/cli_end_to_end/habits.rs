@@ -75,3 +75,18 @@ fn a_failure_is_found_as_the_last_one_or_by_the_beginning_of_its_fingerprint() {
     let line = "sed -i.old s/seaworthy-core/other/ seaworthy.out/ab2*/result.json; seaworthy replay";
     directory.shell(line).expect(1, "seed 3 ·");
 }
+
+#[test]
+fn quiet_leaves_verdicts_and_failures() {
+    let directory = TestDirectory::new();
+    let quiet = |command, code, part| {
+        let result = directory.run(command).expect(code, part);
+        assert_eq!(result.stderr, "", "{command}");
+        result.stdout.lines().count()
+    };
+    assert_eq!(quiet("sweep calm.json --seeds 2 --quiet", 0, "ok: 2 runs"), 1);
+    assert_eq!(quiet("-q run calm.json --html run.html", 0, "ok\nseed 0"), 2);
+    assert!(quiet("sweep failing.json --seeds 1 -q", 1, "Replay:") <= 8);
+    assert_eq!(quiet("sweep failing.json --seeds 1 -q --format json", 1, "\"expectations\":1"), 1);
+    assert_eq!(quiet("replay -q", 1, "same fingerprint"), 3);
+}
