@@ -163,6 +163,7 @@ impl<S: Simulated> System<S> {
             capabilities: S::Replica::CAPABILITIES,
             own_bugs: S::OWN_BUGS,
             own_commands: None,
+            unchecked: self.specification.unchecked.clone(),
             properties: self
                 .specification
                 .properties

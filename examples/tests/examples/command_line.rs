@@ -89,3 +89,10 @@ fn a_new_crate_holds_the_primary_with_backups() {
     assert!(run(created, env!("CARGO"), "metadata --no-deps --offline", 0).contains("seaworthy-sim"));
     assert!(run(&folder, BANK, "new --system primary-backup", 2).contains("already exists"));
 }
+
+#[test]
+fn a_program_lists_the_properties_of_its_own_system() {
+    assert!(run(".", BANK, "list properties", 0).contains("Holds after every step."));
+    let list = run(".", PRIMARY_BACKUP, "list --quiet", 0);
+    assert!(list.contains("linearizability") && !list.contains("election_safety"), "{list}");
+}

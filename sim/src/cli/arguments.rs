@@ -191,6 +191,8 @@ pub(super) enum Command {
     Check(CheckArguments),
     /// Check or debug a Raft in another language, for --system
     Process(ProcessArguments),
+    /// List scenarios, injected bugs and properties
+    List(ListArguments),
     /// Print the JSON Schema of scenario files, for editors
     Schema,
     /// Create a scenario file, or a crate to test your own protocol
@@ -305,7 +307,7 @@ pub(super) struct BugsArguments {
     pub(super) jobs: Option<NonZeroUsize>,
     /// Output format
     #[arg(long, default_value = "human")]
-    pub(super) format: BugsFormat,
+    pub(super) format: HumanOrJson,
 }
 
 #[derive(Debug, Args)]
@@ -373,6 +375,17 @@ pub(super) struct ShrinkLimits {
 }
 
 #[derive(Debug, Args)]
+#[command(after_help = "With --quiet, only the names are printed.")]
+pub(super) struct ListArguments {
+    /// "scenarios", "bugs", "properties", a topic such as "elections", or a folder [default: the first three]
+    #[arg(value_name = "LIST")]
+    pub(super) lists: Vec<String>,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(super) format: HumanOrJson,
+}
+
+#[derive(Debug, Args)]
 pub(super) struct NewArguments {
     /// File to create; it must not exist yet. "-" is standard output
     #[arg(value_name = "FILE")]
@@ -386,7 +399,7 @@ pub(super) struct NewArguments {
     /// Write the small random scenario of this seed, in which messages arrive in any order
     #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
     pub(super) message_orders: Option<u64>,
-    /// Inject a bug into it; `seaworthy bugs` lists the names
+    /// Inject a bug into it; `seaworthy list bugs` shows the names
     #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
     pub(super) inject: Vec<String>,
 }
@@ -408,7 +421,7 @@ pub(super) enum Format {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum BugsFormat {
+pub(super) enum HumanOrJson {
     Human,
     Json,
 }

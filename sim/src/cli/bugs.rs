@@ -1,6 +1,6 @@
 //! `seaworthy bugs`: searches for the injected bugs, and reports how soon the checkers find each.
 
-use super::arguments::{BugsArguments, BugsFormat};
+use super::arguments::{BugsArguments, HumanOrJson};
 use super::human_output::{counted, grouped};
 use super::output::{BAD, FAINT, GOOD, UNSURE, is_quiet};
 use super::parallel_bug_searches::search_all;
@@ -55,8 +55,8 @@ pub(super) fn bugs(arguments: &BugsArguments, output: &mut Output) -> Result<Exi
     }
     report.interrupted = interrupt.load(Ordering::Relaxed);
     match arguments.format {
-        BugsFormat::Human => print(&report, time, !arguments.names.is_empty(), output)?,
-        BugsFormat::Json => json_output::bugs(output, &report)?,
+        HumanOrJson::Human => print(&report, time, !arguments.names.is_empty(), output)?,
+        HumanOrJson::Json => json_output::bugs(output, &report)?,
     }
     output.flush()?;
     Ok(if report.interrupted { Exit::Interrupted } else { Exit::from(report.verdict()) })
@@ -80,7 +80,7 @@ fn all_named(names: &[String]) -> Result<Vec<&'static InjectedBug>, Error> {
 fn named(name: &str) -> Result<&'static InjectedBug, Error> {
     bug_catalogue::find(name).ok_or_else(|| {
         let right = bug_catalogue::nearest(name).map_or_else(
-            || "`seaworthy bugs` lists all".to_owned(),
+            || "`seaworthy list bugs` shows all".to_owned(),
             |near| format!("did you mean {near:?}?"),
         );
         Error::Input(format!("there is no injected bug {name:?}; {right}"))

@@ -1,6 +1,6 @@
 //! `seaworthy bugs --study`: what checkers find that see less, as a table for a document.
 
-use super::arguments::{BugsArguments, BugsFormat};
+use super::arguments::{BugsArguments, HumanOrJson};
 use super::human_output::{counted, grouped};
 use super::parallel_bug_searches::search_all;
 use super::{Exit, Output, interrupt, json_output, threads};
@@ -44,8 +44,8 @@ pub(super) fn study(
     });
     study.interrupted = interrupt.load(Ordering::Relaxed);
     match arguments.format {
-        BugsFormat::Human => print(&study, output)?,
-        BugsFormat::Json => json_output::study(output, &study)?,
+        HumanOrJson::Human => print(&study, output)?,
+        HumanOrJson::Json => json_output::study(output, &study)?,
     }
     output.flush()?;
     Ok(match (study.interrupted, study.control.failed) {

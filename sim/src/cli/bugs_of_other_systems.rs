@@ -1,6 +1,6 @@
 //! `bugs` in the program of another system: searches the swarm for each bug, and saves the first run that fails.
 
-use super::arguments::{BugsArguments, BugsFormat};
+use super::arguments::{BugsArguments, HumanOrJson};
 use super::failure::{advise, process_outcome};
 use super::output::{BAD, GOOD};
 use super::{Error, Exit, Output, interrupt, json_output, threads};
@@ -91,7 +91,7 @@ fn search(
         &out_of_environment(),
         false,
     );
-    if let (BugsFormat::Human, Some(failure)) = (arguments.format, &processed.failure) {
+    if let (HumanOrJson::Human, Some(failure)) = (arguments.format, &processed.failure) {
         output.line(format_args!("{GOOD}found{GOOD:#} {name} at seed {seed}: {}", failure.headline()))?;
         advise(simulator, output, &source, seed, &processed)?;
     } else {

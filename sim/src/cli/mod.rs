@@ -26,6 +26,7 @@ mod interrupt;
 mod json_output;
 mod junit_output;
 mod keep;
+mod list;
 mod output;
 mod process;
 mod progress;
@@ -159,6 +160,7 @@ fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Argument
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         Command::Check(arguments) => check::check(&arguments, &mut output),
         Command::Process(arguments) => process::process(&system, &arguments, &mut output),
+        Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Schema => file_generators::schema(&mut output),
         Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),

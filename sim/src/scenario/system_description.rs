@@ -6,7 +6,7 @@ use super::restrictions::restrict;
 use crate::bug_catalogue;
 use crate::capabilities::Capabilities;
 use crate::custom_property::When;
-use crate::property::Property;
+use crate::property::{Property, Unchecked};
 use crate::raft_replica::SYSTEM;
 use seaworthy_core::kv::Command;
 use std::fmt;
@@ -22,6 +22,8 @@ pub struct SystemDescription {
     /// `None` if the application is the key-value store.
     pub(crate) own_commands: Option<Arc<dyn OwnCommands>>,
     pub(crate) properties: Vec<(Property, When)>,
+    /// Properties that the user has switched off, besides those that the capabilities name.
+    pub(crate) unchecked: Vec<Property>,
 }
 
 /// The commands of an application, as text.
@@ -41,6 +43,7 @@ impl Default for SystemDescription {
             own_bugs: None,
             own_commands: None,
             properties: Vec::new(),
+            unchecked: Vec::new(),
         }
     }
 }
@@ -67,6 +70,12 @@ impl SystemDescription {
         self.properties.iter().find(|(other, _)| *other == property).map(|(_, when)| *when)
     }
 
+    /// Whether a property applies to the system, and is not switched off.
+    pub fn checks(&self, property: Property) -> bool {
+        let unchecked = Unchecked([self.capabilities.unchecked, &self.unchecked].concat());
+        self.capabilities.shows.is_enough_for(property) && !unchecked.contains(property)
+    }
+
     /// Checks the name of an injected bug. The error says what would be right.
     pub(crate) fn check_bug(&self, name: &str) -> Result<(), String> {
         match self.own_bugs {
@@ -79,7 +88,7 @@ impl SystemDescription {
             None if bug_catalogue::find(name).is_some() => Ok(()),
             None => Err(match bug_catalogue::nearest(name) {
                 Some(near) => format!("did you mean {}?", quoted(near)),
-                None => "`seaworthy bugs` lists the names, as in \"read_unconfirmed\"".into(),
+                None => "`seaworthy list bugs` shows the names, as in \"read_unconfirmed\"".into(),
             }),
         }
     }

@@ -90,3 +90,17 @@ fn quiet_leaves_verdicts_and_failures() {
     assert_eq!(quiet("sweep failing.json --seeds 1 -q --format json", 1, "\"expectations\":1"), 1);
     assert_eq!(quiet("replay -q", 1, "same fingerprint"), 3);
 }
+
+#[test]
+fn list_shows_names_with_their_descriptions() {
+    let directory = TestDirectory::new();
+    let names = |list: &str| directory.run(&format!("list {list} -q")).stdout;
+    assert!(names("bugs").lines().eq(seaworthy_sim::bug_catalogue::names()));
+    let random = seaworthy_sim::swarm::RandomScenarios::all().count();
+    assert_eq!(names("scenarios").lines().count(), random + seaworthy_sim::scenario::bundled().len());
+    assert_eq!(names("."), "./calm.json\n./failing.json\n");
+    directory.run("list").expect(0, "properties:\n  election_safety ").expect(0, "At most one leader");
+    let entry = json(&directory.run("list drift --format json").stdout);
+    assert_eq!([&entry["type"], &entry["name"]], ["scenario", "clocks/drift"]);
+    directory.run("list bug").expect(2, "did you mean \"bugs\"?");
+}

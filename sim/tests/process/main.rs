@@ -292,3 +292,11 @@ fn a_process_ends_when_the_simulator_is_killed() {
     let output = Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_seaworthy")]).output().unwrap();
     assert_eq!((output.status.code(), &output.stdout[..]), (None, &b""[..]));
 }
+
+#[test]
+fn list_shows_only_what_applies_to_the_process() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let list = seaworthy.expect(&broken("pass"), "list -q", 0, &["any-system/no-faults", "election_safety"]);
+    assert!(!list.contains("injected/") && !list.contains("bounded_resources"), "{list}");
+    seaworthy.expect(&broken("pass"), "run injected", 2, &["no scenario in it is meant for"]);
+}
