@@ -193,6 +193,11 @@ pub(super) enum Command {
     Process(ProcessArguments),
     /// List scenarios, injected bugs and properties
     List(ListArguments),
+    /// Explain an error code, a property or an injected bug
+    Explain {
+        /// A code such as E0106, or a name that `list` shows [default: list the codes]
+        name: Option<String>,
+    },
     /// Print the JSON Schema of scenario files, for editors
     Schema,
     /// Create a scenario file, or a crate to test your own protocol

@@ -17,6 +17,7 @@ mod check_arguments;
 mod check_output;
 mod sweep_coverage;
 mod exit_code;
+mod explain;
 mod failure;
 mod file_generators;
 mod fuzz_input;
@@ -161,6 +162,7 @@ fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Argument
         Command::Check(arguments) => check::check(&arguments, &mut output),
         Command::Process(arguments) => process::process(&system, &arguments, &mut output),
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
+        Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema => file_generators::schema(&mut output),
         Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
@@ -194,6 +196,9 @@ fn report_error(error: &Error) -> Exit {
         Error::Source(SourceError::Invalid(diagnostics))
         | Error::Artifact(ArtifactError::Scenario(diagnostics)) => {
             anstream::eprint!("{}", diagnostics.render(output::stderr_is_styled()));
+            if let Some(first) = diagnostics.problems.first() {
+                output::note(format_args!("\nExplain: {} explain {}", program(), first.code));
+            }
         }
         error => anstream::eprintln!("{}error:{:#} {error}", output::BAD, output::BAD),
     }

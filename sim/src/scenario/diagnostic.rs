@@ -20,7 +20,7 @@ const MARGIN: usize = 80;
 /// A mistake in a scenario that may have no file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
-    /// The error code, as in the table of [`crate::scenario`].
+    /// The error code, which `seaworthy explain` describes.
     pub code: &'static str,
     /// What is wrong, without a full stop.
     pub message: String,
@@ -41,7 +41,7 @@ impl fmt::Display for Problem {
 /// An error or a warning at a place in a scenario file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Diagnostic {
-    /// The error code, as in the table of [`crate::scenario`].
+    /// The error code, which `seaworthy explain` describes.
     pub code: &'static str,
     /// What is wrong, without a full stop.
     pub message: String,

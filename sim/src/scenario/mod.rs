@@ -10,49 +10,7 @@
 //! `structure` and `validation` report all errors that they find. Every error names the file, the line and the column,
 //! shows the line with a caret, and says what would be right. A scenario never refers to another file.
 //!
-//! # Error codes
-//! | code | what is wrong |
-//! |---|---|
-//! | E0001 | the file cannot be read |
-//! | E0002 | the path is a directory |
-//! | E0003 | the file is larger than 4 MiB |
-//! | E0004 | the file is not UTF-8 |
-//! | E0005 | the file is empty |
-//! | E0006 | the file begins with a byte order mark |
-//! | E0007 | objects and lists are nested too deep |
-//! | E0101 | the text is not JSON |
-//! | E0102 | the text has a comment |
-//! | E0103 | a comma follows the last element |
-//! | E0104 | an object has the same field twice |
-//! | E0105 | a field does not exist |
-//! | E0106 | a name is none of the allowed ones |
-//! | E0107 | a field is missing |
-//! | E0108 | a value has the wrong type |
-//! | E0109 | a value has the right type and is not allowed |
-//! | E0110 | an escape is half of a surrogate pair |
-//! | E0111 | serde refuses what the schema allows, which is a bug of this program |
-//! | E0201 | there is no such node |
-//! | E0202 | there is no such client, or it belongs to the workload |
-//! | E0203 | a command is not valid |
-//! | E0204 | a time is after the end of the run |
-//! | E0205 | a list is empty, or a role that no node can have |
-//! | E0206 | a node is named twice |
-//! | E0207 | the timeouts contradict each other |
-//! | E0208 | a number is out of range |
-//! | E0209 | bounds are in the wrong order |
-//! | E0210 | every weight is zero |
-//! | E0211 | an expectation can never be checked, or never hold |
-//! | E0212 | an initial state is impossible in Raft |
-//! | E0213 | a list has two entries for the same thing |
-//! | E0214 | there is no such injected bug |
-//! | E0215 | a rule can never apply |
-//! | E0216 | an action, a link or a fault has no effect |
-//! | E0217 | a name or a claim is not valid |
-//! | E0218 | time would not advance |
-//! | E0219 | a lease is impossible in this cluster |
-//! | E0220 | the system under test does not support this |
-//! | E0301 | an event of a recorded history is wrong |
-//! | W0001 | a name has changed; the old one still works |
+//! `seaworthy explain` lists the error codes. A new code needs a section in `cli/error_codes.txt`.
 
 pub mod evaluate_expectations;
 pub mod model;
