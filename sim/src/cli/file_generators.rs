@@ -1,13 +1,12 @@
-//! `schema`, `new` and `completions`: the commands that generate a file.
+//! `schema` and `new`: the commands that generate a file.
 
-use super::arguments::{Arguments, CompletionsArguments, NewArguments};
+use super::arguments::NewArguments;
 use super::{Error, Exit, Output};
 use crate::artifact::shell_quoted;
 use crate::program::program;
 use crate::run::Simulator;
 use crate::scenario::{self, Scenario};
 use crate::sweep::Source;
-use clap::CommandFactory;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 
@@ -67,14 +66,4 @@ fn inject(simulator: &Simulator, mut scenario: Scenario, names: &[String]) -> Re
         scenario.injected.push(name.clone());
     }
     Ok(scenario.to_json())
-}
-
-/// Prints a completion script for a shell.
-pub(super) fn completions(arguments: &CompletionsArguments, output: &mut Output) -> Result<Exit, Error> {
-    let name = program().rsplit('/').next().unwrap_or_default();
-    let mut script = Vec::new();
-    clap_complete::generate(arguments.shell, &mut Arguments::command(), name, &mut script);
-    output.text(&script)?;
-    output.flush()?;
-    Ok(Exit::Ok)
 }

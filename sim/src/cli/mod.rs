@@ -16,6 +16,7 @@ mod check;
 mod check_arguments;
 mod check_output;
 mod sweep_coverage;
+mod completions;
 mod exit_code;
 mod explain;
 mod failure;
@@ -166,7 +167,9 @@ fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Argument
         Command::Schema => file_generators::schema(&mut output),
         Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
-        Command::Completions(arguments) => file_generators::completions(&arguments, &mut output),
+        Command::Completions(arguments) => {
+            completions::completions(simulator.system(), arguments.shell, &mut output)
+        }
     }
 }
 

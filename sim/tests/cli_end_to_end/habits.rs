@@ -104,3 +104,22 @@ fn list_shows_names_with_their_descriptions() {
     assert_eq!([&entry["type"], &entry["name"]], ["scenario", "clocks/drift"]);
     directory.run("list bug").expect(2, "did you mean \"bugs\"?");
 }
+
+#[test]
+fn bash_completes_names_and_files() {
+    let directory = TestDirectory::new();
+    let complete = |words: &str| {
+        let line = format!(
+            r#"eval "$(seaworthy completions bash)"; COMP_WORDS=(seaworthy {words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
+               _seaworthy seaworthy "${{COMP_WORDS[COMP_CWORD]}}" "${{COMP_WORDS[COMP_CWORD - 1]}}"; echo "${{COMPREPLY[@]}}""#
+        );
+        directory.shell(&line)
+    };
+    complete("run c").expect(0, "clocks/drift").expect(0, "calm.json");
+    complete("sweep swarm c").expect(0, "crash-test ").expect(0, "calm.json");
+    complete("bugs votes_t").expect(0, "votes_twice");
+    complete("new --inject votes_t").expect(0, "votes_twice");
+    complete("explain election_s").expect(0, "election_safety");
+    directory.run("completions zsh").expect(0, "; _files}");
+    directory.run("completions fish").expect(0, " clocks/drift ");
+}
