@@ -81,6 +81,7 @@ wall_seconds, steps_per_second, virtual_per_wall and the time in junit.
 
 Examples:
   seaworthy sweep
+  seaworthy sweep --for 10min
   seaworthy sweep my.json --seeds 10000 --jobs 8
   seaworthy sweep scenarios/regressions     all scenarios in a folder
   seaworthy sweep crash-test                one row per class of faults
@@ -264,6 +265,9 @@ pub(super) struct SweepArguments {
     /// Seeds of the swarm, with five small scenarios for each [default: 2000, or none if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(super) swarm_seeds: Option<Range<u64>>,
+    /// Run seed after seed for this real time, such as 10min, or until --seeds ends; the scenarios take turns
+    #[arg(long = "for", value_name = "T")]
+    pub(super) time_limit: Option<Span>,
     /// Run part K of N, to split the sweep among N machines
     #[arg(long, value_name = "K/N", allow_hyphen_values = true)]
     pub(super) shard: Option<Shard>,

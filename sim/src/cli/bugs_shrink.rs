@@ -24,7 +24,7 @@ pub(super) fn shrink_all(
     arguments: &BugsArguments,
     interrupt: &AtomicBool,
 ) {
-    let mut progress = Progress::new(report.bugs.len() as u64, "runs shrunk");
+    let mut progress = Progress::new(Some(report.bugs.len() as u64), "runs shrunk");
     for (position, search) in searches.iter().enumerate().take(report.bugs.len()) {
         if interrupt.load(Ordering::Relaxed) {
             break;

@@ -25,7 +25,7 @@ pub(super) fn search_all<T: Send>(
         let (search, range) = locate(number);
         run(search, range)
     };
-    let mut progress = Progress::new(total, "searches");
+    let mut progress = Progress::new(Some(total), "searches");
     let (mut results, mut failed) = (Vec::new(), 0);
     run_parallel_ordered(total, jobs, interrupt, &work, &mut |number, result| {
         results.push(result);

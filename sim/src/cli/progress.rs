@@ -12,7 +12,9 @@ const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 const TEMPLATE: &str = "{bar:30} {human_pos}/{human_len} {prefix}  {rate}  ETA {eta}  {msg}";
 
-/// The progress of a known number of runs, or of other units.
+const TEMPLATE_WITHOUT_TOTAL: &str = "{spinner} {human_pos} {prefix} in {elapsed}  {rate}  {msg}";
+
+/// The progress of a number of runs, or of other units.
 pub(super) struct Progress {
     /// What is counted, in the plural.
     units: &'static str,
@@ -20,20 +22,22 @@ pub(super) struct Progress {
     last_logged: Option<Instant>,
     started: Instant,
     done: u64,
-    total: u64,
+    total: Option<u64>,
 }
 
 impl Progress {
-    pub(super) fn new(total: u64, units: &'static str) -> Self {
+    /// `total` is `None` for work that a time limit ends.
+    pub(super) fn new(total: Option<u64>, units: &'static str) -> Self {
         let watched = is_watched();
         let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         // If the rate cannot be written, no rate is shown.
         let rate = |state: &ProgressState, out: &mut dyn Write| {
             let _ = write!(out, "{:.0}/s", state.per_sec());
         };
-        let style = ProgressStyle::with_template(TEMPLATE).expect("the template is well formed");
+        let template = if total.is_some() { TEMPLATE } else { TEMPLATE_WITHOUT_TOTAL };
+        let style = ProgressStyle::with_template(template).expect("the template is well formed");
         let style = style.with_key("rate", rate);
-        let bar = ProgressBar::with_draw_target(Some(total), target).with_style(style).with_prefix(units);
+        let bar = ProgressBar::with_draw_target(total, target).with_style(style).with_prefix(units);
         let started = Instant::now();
         Self { units, bar, last_logged: (!watched).then_some(started), started, done: 0, total }
     }
@@ -49,10 +53,16 @@ impl Progress {
             && last.elapsed() >= LOG_INTERVAL
         {
             self.last_logged = Some(Instant::now());
-            let (done, total) = (grouped(self.done), grouped(self.total));
+            let done = grouped(self.done);
+            let total = self.total.map_or_else(String::new, |total| format!("/{}", grouped(total)));
             let seconds = self.started.elapsed().as_secs();
-            note(format_args!("{done}/{total} {} in {seconds}s, {failed} failed", self.units));
+            note(format_args!("{done}{total} {} in {seconds}s, {failed} failed", self.units));
         }
+    }
+
+    /// The time since the start.
+    pub(super) fn elapsed(&self) -> Duration {
+        self.started.elapsed()
     }
 
     /// Prints a line above the bar.

@@ -14,7 +14,8 @@ use crate::run::Simulator;
 use crate::scenario::Scenario;
 use crate::swarm::random_message_order;
 use crate::sweep::{
-    Batch, Options, Outcome, Runner, Source, Summary, bundled_sources, find_sources, runs, sweep as run_all,
+    Batch, Options, Outcome, Runner, ScenarioFigures, Source, Summary, bundled_sources, find_sources, runs,
+    sweep as run_all, sweep_in_turns,
 };
 use std::io;
 use std::ops::{ControlFlow, Range};
@@ -27,6 +28,8 @@ const BUNDLED_SEEDS: Range<u64> = 0..20;
 const NAMED_SEEDS: Range<u64> = 0..100;
 /// Default seeds of the swarm.
 const SWARM_SEEDS: Range<u64> = 0..2000;
+/// Default seeds of everything with `--for`.
+const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 
 /// Runs all seeds of all scenarios, and prints a table and a verdict.
 pub(super) fn sweep(
@@ -34,13 +37,40 @@ pub(super) fn sweep(
     arguments: &SweepArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let batches = batches(simulator, arguments)?;
-    let total = runs(&batches);
-    if total == 0 {
+    let requested = requested(simulator, arguments)?;
+    let batch = |(source, seeds): &(Source, _)| Batch::new(source.clone(), seeds, arguments.shard);
+    let batches: Vec<Batch> = requested.iter().map(batch).collect();
+    if runs(&batches) == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
         anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
         return Ok(Exit::NothingRan);
     }
+    let (mut summary, failed) = run_batches(simulator, arguments, &batches, output)?;
+    if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
+        // No number of runs was requested, but the verdict must show scenarios that had no turn.
+        let planned =
+            |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
+        summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
+    }
+    let exit = Exit::from(&summary);
+    match arguments.outcome.format {
+        Format::Human => print(simulator, &summary, &batches, &failed, output)?,
+        Format::Json | Format::Jsonl => json_output::sweep(output, &summary)?,
+        Format::Junit => junit_output::write(output, &summary)?,
+        Format::Github => github_output::verdict(output, &summary)?,
+    }
+    output.flush()?;
+    Ok(exit)
+}
+
+/// Runs the batches until they end or a limit is reached, and reports each outcome.
+fn run_batches(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    batches: &[Batch],
+    output: &mut Output,
+) -> io::Result<(Summary, Vec<FailedRun>)> {
+    let total = runs(batches);
     let interrupt = interrupt::watch();
     let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
     let options = Options {
@@ -48,18 +78,11 @@ pub(super) fn sweep(
         second_run: arguments.outcome.verify_determinism.then_some(&run_again),
         interrupt,
     };
-    let mut summary = Summary::new(&batches);
+    let mut summary = Summary::new(batches);
     summary.shard = arguments.shard;
-    let progress = Progress::new(total, "runs");
-    let mut reporter = SweepReporter {
-        simulator,
-        arguments,
-        batches: &batches,
-        output,
-        summary,
-        progress,
-        failed: Vec::new(),
-    };
+    let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
+    let mut reporter =
+        SweepReporter { simulator, arguments, batches, output, summary, progress, failed: Vec::new() };
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
@@ -69,30 +92,28 @@ pub(super) fn sweep(
     };
     let runner: Runner<'_> =
         if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
-    run_all(&batches, options, runner, &mut |position, seed, outcome| {
+    let run = if arguments.time_limit.is_some() { sweep_in_turns } else { run_all };
+    run(batches, options, runner, &mut |position, seed, outcome| {
         reporter.log(position, seed, outcome).unwrap_or_else(|error| {
             written = Err(error);
             ControlFlow::Break(())
         })
     });
     written?;
-    let SweepReporter { output, mut summary, progress, failed, .. } = reporter;
+    let SweepReporter { mut summary, progress, mut failed, .. } = reporter;
+    // The summary is the same whether or not the batches took turns.
+    failed.sort_by_key(|run| run.position);
+    summary.failures = failed.iter().filter_map(|run| run.processed.failure.clone()).collect();
+    summary.hash_in_order();
     summary.interrupted = interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
     summary.set_wall_time(progress.finish());
     let covered = covered.into_inner().expect("nothing panics while it holds the lock");
     summary.coverage = arguments.coverage.then_some(covered);
-    match arguments.outcome.format {
-        Format::Human => print(simulator, &summary, &batches, &failed, output)?,
-        Format::Json | Format::Jsonl => json_output::sweep(output, &summary)?,
-        Format::Junit => junit_output::write(output, &summary)?,
-        Format::Github => github_output::verdict(output, &summary)?,
-    }
-    output.flush()?;
-    Ok(Exit::from(&summary))
+    Ok((summary, failed))
 }
 
-/// The scenarios and seeds to run. All scenarios are read here, so that a mistake is reported before the first run.
-fn batches(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<Batch>, Error> {
+/// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
+fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
     let by_default = arguments.scenarios.is_empty();
     let (sources, seeds) = if by_default {
         (bundled_sources(simulator.system())?, BUNDLED_SEEDS)
@@ -100,21 +121,18 @@ fn batches(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<Batc
         let found = arguments.scenarios.iter().map(|argument| find_sources(argument, simulator.system()));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
     };
-    let seeds = arguments.seeds.clone().unwrap_or(seeds);
-    let batch = |source| Batch::new(source, &seeds, arguments.shard);
-    let mut batches: Vec<Batch> = sources.into_iter().inspect(print_warnings).map(batch).collect();
-    let swarm = (by_default && !arguments.no_swarm).then_some(SWARM_SEEDS);
+    let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { seeds };
+    let seeds = arguments.seeds.clone().unwrap_or(default(seeds));
+    let mut all: Vec<_> =
+        sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
+    let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
-        batches.push(Batch::new(Source::SWARM.for_system(simulator.system()), &seeds, arguments.shard));
-        let seeds = random_message_order::seeds(&seeds);
-        batches.push(Batch::new(
-            Source::MESSAGE_ORDERS.for_system(simulator.system()),
-            &seeds,
-            arguments.shard,
-        ));
+        let small = random_message_order::seeds(&seeds);
+        all.push((Source::SWARM.for_system(simulator.system()), seeds));
+        all.push((Source::MESSAGE_ORDERS.for_system(simulator.system()), small));
     }
-    batches.retain(|batch| !batch.seeds.is_empty());
-    Ok(batches)
+    all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
+    Ok(all)
 }
 
 /// Counts and reports the outcomes of a sweep.
@@ -147,16 +165,16 @@ impl SweepReporter<'_> {
             (Format::Github, Some(failure)) => github_output::error(self.output, source, failure)?,
             (Format::Github, None) | (Format::Human | Format::Json | Format::Junit, _) => {}
         }
-        if let Some(failure) = &processed.failure {
+        if processed.failure.is_some() {
             self.progress.print(&announcement(source, seed, &processed.outcome));
-            self.summary.failures.push(failure.clone());
             // Only the first failure is explained, to keep the report short.
             processed.recording = processed.recording.filter(|_| self.failed.is_empty());
             self.failed.push(FailedRun { position, seed, processed });
         }
         let failed = self.summary.tally.failed();
         self.progress.advance(failed);
-        Ok(if failed < self.arguments.max_failures.get() {
+        let has_time = self.arguments.time_limit.is_none_or(|limit| self.progress.elapsed() < limit.into());
+        Ok(if has_time && failed < self.arguments.max_failures.get() {
             ControlFlow::Continue(())
         } else {
             ControlFlow::Break(())

@@ -42,11 +42,7 @@ impl Batch {
     /// them that belongs to it.
     pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
         let seeds = shard.map_or_else(|| range.clone().into(), |shard| Seeds::of_shard(range, shard));
-        let seeds = match &source {
-            Source::Fixed { scenario, .. } => seeds.after(&scenario.seeds, shard),
-            Source::Generated { .. } => seeds,
-        };
-        Self { source, seeds }
+        Self { seeds: seeds.after(source.listed_seeds(), shard), source }
     }
 }
 
@@ -91,6 +87,26 @@ pub fn sweep(
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
+    sweep_by(locate, batches, options, runner, consume);
+}
+
+/// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
+pub fn sweep_in_turns(
+    batches: &[Batch],
+    options: Options<'_>,
+    runner: Runner<'_>,
+    consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
+) {
+    sweep_by(locate_in_turns, batches, options, runner, consume);
+}
+
+fn sweep_by(
+    locate: fn(&[Batch], u64) -> (usize, u64),
+    batches: &[Batch],
+    options: Options<'_>,
+    runner: Runner<'_>,
+    consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
+) {
     let attempt = |index| {
         let (batch, seed) = locate(batches, index);
         run_seed(&batches[batch].source, seed, options.second_run, runner)
@@ -128,6 +144,27 @@ fn locate(batches: &[Batch], mut index: u64) -> (usize, u64) {
         index -= length;
     }
     unreachable!("only numbers below the total are handed out")
+}
+
+/// As [`locate`], in rounds. A round has one seed of each fixed scenario. Random scenarios find more, so each kind of them
+/// gets as many seeds as all fixed ones together.
+fn locate_in_turns(batches: &[Batch], index: u64) -> (usize, u64) {
+    let is_fixed = |batch: &Batch| matches!(batch.source, Source::Fixed { .. });
+    let random_per_round = batches.iter().filter(|batch| is_fixed(batch)).count().max(1) as u64;
+    let done = |batch: &Batch, rounds: u64| {
+        rounds.saturating_mul(if is_fixed(batch) { 1 } else { random_per_round }).min(batch.seeds.len())
+    };
+    let all_done = |rounds| batches.iter().map(|batch| done(batch, rounds)).fold(0, u64::saturating_add);
+    // Rounds become shorter as batches end, so the round of `index` is found by bisection.
+    let (mut round, mut later) = (0, index + 1);
+    while round + 1 < later {
+        let middle = u64::midpoint(round, later);
+        if all_done(middle) <= index { round = middle } else { later = middle }
+    }
+    let mut turns = batches.iter().enumerate().flat_map(|(position, batch)| {
+        (done(batch, round)..done(batch, round + 1)).map(move |at| (position, batch.seeds.at(at)))
+    });
+    turns.nth((index - all_done(round)) as usize).expect("only numbers below the total are handed out")
 }
 
 #[cfg(test)]

@@ -246,12 +246,17 @@ impl Source {
         }
     }
 
-    /// The first seed at which the scenario is known to have failed, or 0.
-    pub fn first_seed(&self) -> u64 {
+    /// The seeds at which the scenario is known to have failed.
+    pub fn listed_seeds(&self) -> &[u64] {
         match self {
-            Self::Fixed { scenario, .. } => scenario.seeds.first().copied().unwrap_or(0),
-            Self::Generated { .. } => 0,
+            Self::Fixed { scenario, .. } => &scenario.seeds,
+            Self::Generated { .. } => &[],
         }
+    }
+
+    /// The first of them, or 0.
+    pub fn first_seed(&self) -> u64 {
+        self.listed_seeds().first().copied().unwrap_or(0)
     }
 
     /// The scenario for `seed`.

@@ -111,7 +111,7 @@ impl Seeds {
 
     /// Number of seeds.
     pub fn len(&self) -> u64 {
-        self.listed.len() as u64 + self.count
+        self.count.saturating_add(self.listed.len() as u64)
     }
 
     /// Whether there are no seeds.

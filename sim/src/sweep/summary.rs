@@ -123,6 +123,9 @@ pub struct ScenarioFigures {
     /// The counts.
     #[serde(flatten)]
     pub tally: Tally,
+    /// Of each run, in the order of the seeds; `None` for a run without a verdict.
+    #[serde(skip)]
+    pub(super) fingerprints: Vec<Option<Fingerprint>>,
 }
 
 /// A failed run.
@@ -162,6 +165,7 @@ impl Summary {
             scenario: batch.source.name().to_owned(),
             argument: batch.source.argument().to_owned(),
             tally: Tally::default(),
+            fingerprints: Vec::new(),
         });
         let running = trace::fingerprint_hasher::FingerprintHasher::default();
         Self {
@@ -189,21 +193,37 @@ impl Summary {
         figures.tally.count(outcome);
         let failure = Failure::of(figures, seed, outcome);
         self.tally.count(outcome);
+        let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
+        if let Some(cutoff) = report.and_then(|report| report.cutoff)
+            && self.undecided.len() < UNDECIDED_KEPT
+        {
+            let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
+            self.undecided.push(UndecidedRun { scenario, argument, seed, cutoff });
+        }
+        let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
+        figures.fingerprints.push(fingerprint);
+        self.hash(fingerprint);
+        failure
+    }
+
+    /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
+    pub fn hash_in_order(&mut self) {
+        self.running = Default::default();
+        self.fingerprint = Fingerprint(self.running.value());
+        let scenarios = std::mem::take(&mut self.scenarios);
+        scenarios.iter().flat_map(|figures| &figures.fingerprints).for_each(|run| self.hash(*run));
+        self.scenarios = scenarios;
+    }
+
+    fn hash(&mut self, run: Option<Fingerprint>) {
         // A run without a fingerprint also changes the hash.
         self.running.word(0);
-        if let Outcome::Finished(report) = outcome {
-            if let Some(cutoff) = report.cutoff
-                && self.undecided.len() < UNDECIDED_KEPT
-            {
-                let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
-                self.undecided.push(UndecidedRun { scenario, argument, seed, cutoff });
-            }
-            self.fingerprints.insert(report.fingerprint);
+        if let Some(Fingerprint(fingerprint)) = run {
+            self.fingerprints.insert(fingerprint);
             self.distinct_fingerprints = self.fingerprints.len();
-            self.running.word(report.fingerprint);
+            self.running.word(fingerprint);
         }
         self.fingerprint = Fingerprint(self.running.value());
-        failure
     }
 
     /// Sets the real time of the sweep, and calculates its speed.

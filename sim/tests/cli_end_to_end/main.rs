@@ -1,6 +1,7 @@
 //! Tests of the command line with real runs.
 
 mod habits;
+mod campaigns;
 mod error_codes;
 
 use seaworthy_sim::report::Verdict;
