@@ -1,5 +1,6 @@
 //! Reads the values of options. An error says what would be right.
 
+use crate::sweep::{Shard, ShardError};
 use seaworthy_core::types::NodeId;
 use std::ops::Range;
 
@@ -38,6 +39,29 @@ pub(super) fn seeds(text: &str) -> Result<Range<u64>, String> {
 
 fn after(last: u64) -> Result<u64, String> {
     last.checked_add(1).ok_or_else(|| "the last seed of a range is at most 18446744073709551614".to_owned())
+}
+
+/// A shard: `K/N`, or `auto/N` with the index that a scheduler has put into the environment.
+pub(super) fn shard(text: &str) -> Result<Shard, String> {
+    let parse = |text: &str| text.parse().map_err(|error: ShardError| error.to_string());
+    let Some(of) = text.strip_prefix("auto/") else { return parse(text) };
+    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+    // The smallest index of an array is not subtracted, so that `--array=3` repeats shard 3.
+    let array_has_0 = variable("SLURM_ARRAY_TASK_MIN").is_some_and(|smallest| smallest == "0");
+    let schedulers =
+        [("SLURM_ARRAY_TASK_ID", array_has_0), ("JOB_COMPLETION_INDEX", true), ("PARALLEL_SEQ", false)];
+    let mut set = schedulers.into_iter().filter_map(|(name, from_0)| Some((name, variable(name)?, from_0)));
+    match (set.next(), set.next()) {
+        (None, _) => {
+            Err(format!("none of {} is set; write K/N", schedulers.map(|(name, _)| name).join(", ")))
+        }
+        (Some((one, ..)), Some((other, ..))) => Err(format!("both {one} and {other} are set; write K/N")),
+        (Some((name, index, from_0)), None) => {
+            let index: u32 = index.parse().map_err(|_| format!("{name} is {index:?}, which is no index"))?;
+            let number = u64::from(index) + u64::from(from_0);
+            parse(&format!("{number}/{of}")).map_err(|error| format!("{name} is {index}, but {error}"))
+        }
+    }
 }
 
 /// A node: `1` or `n1`.

@@ -1,6 +1,6 @@
 //! The commands and options of the command line, and their help.
 
-use super::argument_values::{node, positive, seed, seeds};
+use super::argument_values::{node, positive, seed, seeds, shard};
 use super::check_arguments::CheckArguments;
 use super::process::{ProcessArguments, SystemArguments};
 use crate::artifact::DEFAULT_OUT;
@@ -66,7 +66,8 @@ any order (\"message-orders\").
 A scenario that expects an injected bug to be found is also run without the bug,
 as NAME#without-bugs: then nothing may be found.
 A failing run is saved below --out, with all that `seaworthy replay` needs.
-With --shard, each seed belongs to exactly one of the N parts.
+With --shard, each seed belongs to exactly one of the N parts. With auto/N, K
+is taken from a Slurm array, a Kubernetes Indexed Job or GNU parallel.
 
 Formats:
   human   text and a table for people
@@ -269,7 +270,7 @@ pub(super) struct SweepArguments {
     #[arg(long = "for", value_name = "T")]
     pub(super) time_limit: Option<Span>,
     /// Run part K of N, to split the sweep among N machines
-    #[arg(long, value_name = "K/N", allow_hyphen_values = true)]
+    #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
     pub(super) shard: Option<Shard>,
     /// Run no random scenarios
     #[arg(long)]

@@ -33,3 +33,23 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     assert_eq!(Vec::from_iter(order).join(" "), "f0 f0 s0 m0 m1 f1 f1 m2 m3 m4");
     assert_eq!(summary(&in_turns), summary(&directory.run(sweep)));
 }
+
+#[test]
+fn the_shard_is_taken_from_the_index_of_a_scheduler() {
+    let directory = TestDirectory::new();
+    for (environment, code, part) in [
+        ("SLURM_ARRAY_TASK_ID=2 SLURM_ARRAY_TASK_MIN=0", 0, "shard 3/3"),
+        ("SLURM_ARRAY_TASK_ID=2 SLURM_ARRAY_TASK_MIN=1", 0, "shard 2/3"),
+        ("SLURM_ARRAY_TASK_ID=2 SLURM_ARRAY_TASK_MIN=2", 0, "shard 2/3"),
+        ("JOB_COMPLETION_INDEX=0", 0, "shard 1/3"),
+        ("PARALLEL_SEQ=3 JOB_COMPLETION_INDEX=", 0, "shard 3/3"),
+        ("JOB_COMPLETION_INDEX=3", 2, "JOB_COMPLETION_INDEX is 3, but there is no shard 4 of 3"),
+        ("PARALLEL_SEQ=-1", 2, "which is no index"),
+        ("PARALLEL_SEQ=1 JOB_COMPLETION_INDEX=1", 2, "both JOB_COMPLETION_INDEX and PARALLEL_SEQ"),
+        ("", 2, "none of SLURM_ARRAY_TASK_ID"),
+    ] {
+        directory
+            .shell(&format!("{environment} seaworthy sweep calm.json --seeds 3 --shard auto/3"))
+            .expect(code, part);
+    }
+}
