@@ -22,7 +22,8 @@
 //! - `world/action.rs`: its effect.
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
+use std::collections::BTreeMap;
 
 /// The properties of a fault, which are the columns of its table.
 #[derive(Clone, Copy, Debug)]
@@ -165,6 +166,17 @@ macro_rules! fault_kinds {
             }
         }
     };
+}
+
+/// Reads counts by the [names](FaultKind::name) of kinds.
+pub(crate) fn counts_by_name<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<&'static str, u64>, D::Error> {
+    let known = |(name, count): (String, u64)| match FAULT_KINDS.iter().find(|kind| kind.name() == name) {
+        Some(kind) => Ok((kind.name(), count)),
+        None => Err(serde::de::Error::custom(format!("there is no fault {name:?}"))),
+    };
+    BTreeMap::deserialize(deserializer)?.into_iter().map(known).collect()
 }
 
 fault_kinds! {

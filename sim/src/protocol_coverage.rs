@@ -10,17 +10,17 @@ use crate::trace::{Record, Recording};
 use crate::world::Options;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Counts over runs. They do not depend on the order of the runs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
     /// The number of runs.
     pub runs: u64,
     /// Messages that arrived, by kind, by the receiver's role, and by whether their term was lower than the receiver's,
     /// equal or higher.
-    pub deliveries: BTreeMap<String, BTreeMap<&'static str, [u64; 3]>>,
+    pub deliveries: BTreeMap<String, BTreeMap<String, [u64; 3]>>,
     /// Changes of role, as in `"candidate to leader"`. Restarts do not count.
     pub transitions: BTreeMap<String, u64>,
     /// Elected leaders, by the number of terms without a leader before them, in [`SIZE_CLASSES`].
@@ -30,6 +30,7 @@ pub struct Coverage {
     /// `AppendEntries` messages that arrived, by the number of their entries.
     pub batches: [u64; 5],
     /// How often each kind of fault happened.
+    #[serde(deserialize_with = "crate::fault::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
 }
 
@@ -97,7 +98,7 @@ impl Coverage {
 
     fn deliver(&mut self, message: &MessageFacts, receiver: NodeState) {
         let by_role = self.deliveries.entry(message.kind.to_string()).or_default();
-        let counts = by_role.entry(ROLES[receiver.role].name()).or_default();
+        let counts = by_role.entry(ROLES[receiver.role].name().to_owned()).or_default();
         counts[(message.term.cmp(&receiver.term) as i8 + 1) as usize] += 1;
         if message.kind == MessageKind::AppendEntries {
             self.batches[size(message.entries.into())] += 1;

@@ -44,6 +44,7 @@ fn help_has_the_documented_text() {
     insta::assert_snapshot!("help", help(&["--help"]));
     insta::assert_snapshot!("help-run", help(&["run", "--help"]));
     insta::assert_snapshot!("help-sweep", help(&["sweep", "--help"]));
+    insta::assert_snapshot!("help-merge", help(&["merge", "--help"]));
     insta::assert_snapshot!("help-bugs", help(&["bugs", "--help"]));
     insta::assert_snapshot!("help-replay", help(&["replay", "--help"]));
     insta::assert_snapshot!("help-shrink", help(&["shrink", "--help"]));

@@ -40,7 +40,7 @@ pub(crate) fn out_of_environment() -> PathBuf {
     std::env::var_os("SEAWORTHY_OUT").map_or_else(|| DEFAULT_OUT.into(), PathBuf::from)
 }
 
-const SCENARIO: &str = "scenario.json";
+pub(crate) const SCENARIO: &str = "scenario.json";
 pub(crate) const RESULT: &str = "result.json";
 const HISTORY: &str = "history.jsonl";
 const TRACE: &str = "trace.jsonl.zst";

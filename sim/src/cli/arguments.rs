@@ -89,6 +89,15 @@ Examples:
   seaworthy sweep --shard 2/4               the second of four machines
   seaworthy sweep --no-swarm --format json";
 
+const MERGE_EXAMPLES: &str = "\
+The counts, the failures and the exit code are those of the whole sweep. Exits
+with 2 if a shard is missing, doubled, damaged, or of another sweep.
+
+Examples:
+  seaworthy sweep --shard 1/2 --format json > 1.json
+  seaworthy sweep --shard 2/2 --format json > 2.json
+  seaworthy merge 1.json 2.json";
+
 const BUGS_EXAMPLES: &str = "\
 This tests the checkers. Each bug is injected into the Raft core, and seed after
 seed is run until a checker finds it. The search is repeated with other seeds.
@@ -181,6 +190,8 @@ pub(super) enum Command {
     Run(RunArguments),
     /// Run scenarios with many seeds, and random scenarios
     Sweep(SweepArguments),
+    /// Join the results of the shards of a sweep
+    Merge(MergeArguments),
     /// Inject known bugs, and measure how soon the checkers find them
     Bugs(BugsArguments),
     /// Run a failure again, and report whether it still fails
@@ -286,6 +297,17 @@ pub(super) struct SweepArguments {
     pub(super) max_failures: NonZeroU64,
     #[command(flatten)]
     pub(super) outcome: OutcomeArguments,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = MERGE_EXAMPLES)]
+pub(super) struct MergeArguments {
+    /// Results in JSON, folders of them, or "-" for standard input
+    #[arg(value_name = "FILE", required = true)]
+    pub(super) files: Vec<String>,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(super) format: Format,
 }
 
 #[derive(Debug, Args)]

@@ -1,8 +1,8 @@
 //! `seaworthy check`: judges histories that were recorded from any system.
 
 use super::check_arguments::{CheckArguments, CheckFormat};
-use super::check_input_files::{RecordedFile, find_files};
 use super::check_output::{self, CheckedHistory, HistoryVerdict};
+use super::input_files::{InputFile, find_files};
 use super::output::note;
 use super::{Error, Exit, Output, json_output, output};
 use crate::linearizability::Store;
@@ -61,7 +61,7 @@ pub(super) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<E
 }
 
 /// Checks a file; `None` if it is in a folder and no history.
-fn check_file(arguments: &CheckArguments, file: &RecordedFile) -> Result<Option<CheckedHistory>, ReadError> {
+fn check_file(arguments: &CheckArguments, file: &InputFile) -> Result<Option<CheckedHistory>, ReadError> {
     let history = read_and_check(arguments, file, arguments.in_memory)?;
     let verdict = history.as_ref().map(|history| &history.report.verdict);
     if matches!(verdict, Some(ReportedVerdict::NeedsWholeHistory)) && file.can_be_read_again() {
@@ -76,7 +76,7 @@ fn check_file(arguments: &CheckArguments, file: &RecordedFile) -> Result<Option<
 
 fn read_and_check(
     arguments: &CheckArguments,
-    file: &RecordedFile,
+    file: &InputFile,
     in_memory: bool,
 ) -> Result<Option<CheckedHistory>, ReadError> {
     let mut events = match Events::new(file.open()?, arguments.input.map(Into::into)) {

@@ -1,12 +1,12 @@
 //! `--format github`: workflow commands, which GitHub Actions shows as annotations of files.
 
 use super::{Output, human_output};
-use crate::sweep::{Failure, Source, Summary};
+use crate::sweep::{Failure, Summary};
 use std::io;
 
 /// Prints a failure as an error at the scenario's file, if there is one.
-pub(super) fn error(output: &mut Output, source: &Source, failure: &Failure) -> io::Result<()> {
-    let file = source.file().map_or_else(String::new, |file| format!("file={},", property(file)));
+pub(super) fn error(output: &mut Output, file: Option<&str>, failure: &Failure) -> io::Result<()> {
+    let file = file.map_or_else(String::new, |file| format!("file={},", property(file)));
     let title = property(&format!("{} seed {}: {}", failure.scenario, failure.seed, failure.short_name()));
     let message = data(&format!("{}\n{}", failure.headline(), failure.replay_command()));
     output.line(format_args!("::error {file}title={title}::{message}"))?;
@@ -34,7 +34,7 @@ mod tests {
     use super::super::output::tests::printed;
     use super::*;
     use crate::scenario::parse;
-    use crate::sweep::{Batch, Outcome, Panic, Seeds};
+    use crate::sweep::{Batch, Outcome, Panic, Seeds, Source};
 
     #[test]
     fn no_text_can_end_a_command_or_a_property_of_it() {
@@ -50,8 +50,8 @@ mod tests {
         let panic = Panic { message: "100% wrong\nreally".to_owned(), location: "a.rs:1:2".to_owned() };
         let failure = summary.count(0, 7, &Outcome::Panicked(panic)).unwrap();
         let text = printed(|output| {
-            error(output, &batches[0].source, &failure)?;
-            error(output, &Source::bundled("first-election", &Default::default()).unwrap(), &failure)?;
+            error(output, batches[0].source.file(), &failure)?;
+            error(output, Source::bundled("first-election", &Default::default()).unwrap().file(), &failure)?;
             verdict(output, &summary)
         });
         insta::assert_snapshot!(text, @r#"

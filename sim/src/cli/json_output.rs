@@ -7,7 +7,7 @@ use crate::artifact::TraceRecord;
 use crate::injected_bug_search::detection_study::Study;
 use crate::injected_bug_search::results::BugsReport;
 use crate::report::{RunRecord, SCHEMA_VERSION};
-use crate::sweep::{Failure, Outcome, Summary};
+use crate::sweep::{Failure, Outcome, ShardResult, Summary};
 use crate::trace::TraceLine;
 use serde::Serialize;
 use std::io;
@@ -25,6 +25,9 @@ enum Line<'a> {
     Failure(Versioned<&'a Failure>),
     /// A whole sweep.
     Sweep(&'a Summary),
+    /// One shard of a sweep.
+    #[serde(rename = "sweep")]
+    Shard(&'a ShardResult),
     /// A recorded history.
     History(HistoryRecord<'a>),
     /// The results of `seaworthy bugs`.
@@ -69,6 +72,11 @@ pub(super) fn run(
 /// Prints the summary of a sweep.
 pub(super) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
     output.json(&Line::Sweep(summary))
+}
+
+/// Prints the summary of a shard, with the fields that `merge` needs.
+pub(super) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()> {
+    output.json(&Line::Shard(result))
 }
 
 /// Prints the verdict about a recorded history.

@@ -29,10 +29,11 @@ mod json_output;
 mod junit_output;
 mod keep;
 mod list;
+mod merge;
 mod output;
 mod process;
 mod progress;
-mod check_input_files;
+mod input_files;
 mod replay;
 mod run;
 mod saved_failures;
@@ -155,6 +156,7 @@ fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Argument
     match command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
         Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
+        Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
         Command::Bugs(arguments) if simulator.system().is_built_in() => bugs::bugs(&arguments, &mut output),
         Command::Bugs(arguments) => bugs_of_other_systems::bugs(simulator, &arguments, &mut output),
         Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),

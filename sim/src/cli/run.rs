@@ -107,7 +107,7 @@ fn run_one(
     match (format, &processed.failure) {
         (Format::Human, _) => print_outcome(simulator, arguments, (source, seed), &processed, output)?,
         (Format::Json | Format::Jsonl, _) => json_output::run(output, &processed, Some(wall))?,
-        (Format::Github, Some(failure)) => github_output::error(output, source, failure)?,
+        (Format::Github, Some(failure)) => github_output::error(output, source.file(), failure)?,
         (Format::Github, None) | (Format::Junit, _) => {}
     }
     if format != Format::Human && processed.failure.is_some() {

@@ -9,13 +9,13 @@ use super::{
     print_warnings, sweep_coverage, threads,
 };
 use crate::protocol_coverage::Coverage;
-use crate::report::headline;
+use crate::report::{VERSION, headline};
 use crate::run::Simulator;
 use crate::scenario::Scenario;
 use crate::swarm::random_message_order;
 use crate::sweep::{
-    Batch, Options, Outcome, Runner, ScenarioFigures, Source, Summary, bundled_sources, find_sources, runs,
-    sweep as run_all, sweep_in_turns,
+    Batch, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, ShardResult, Source, Summary,
+    bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
 };
 use std::io;
 use std::ops::{ControlFlow, Range};
@@ -43,7 +43,10 @@ pub(super) fn sweep(
     if runs(&batches) == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
         anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
-        return Ok(Exit::NothingRan);
+        // `merge` must be able to tell an empty shard from a lost one.
+        if arguments.shard.is_none() || !matches!(arguments.outcome.format, Format::Json | Format::Jsonl) {
+            return Ok(Exit::NothingRan);
+        }
     }
     let (mut summary, failed) = run_batches(simulator, arguments, &batches, output)?;
     if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
@@ -55,7 +58,13 @@ pub(super) fn sweep(
     let exit = Exit::from(&summary);
     match arguments.outcome.format {
         Format::Human => print(simulator, &summary, &batches, &failed, output)?,
-        Format::Json | Format::Jsonl => json_output::sweep(output, &summary)?,
+        Format::Json | Format::Jsonl => match arguments.shard {
+            Some(shard) => json_output::shard(
+                output,
+                &ShardResult::new(plan(simulator, arguments, &requested), shard, summary),
+            )?,
+            None => json_output::sweep(output, &summary)?,
+        },
         Format::Junit => junit_output::write(output, &summary)?,
         Format::Github => github_output::verdict(output, &summary)?,
     }
@@ -135,6 +144,17 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
     Ok(all)
 }
 
+fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source, Range<u64>)]) -> Plan {
+    Plan {
+        version: VERSION.to_owned(),
+        system: simulator.system().name().to_owned(),
+        verify_determinism: arguments.outcome.verify_determinism,
+        coverage: arguments.coverage,
+        time_limit: arguments.time_limit,
+        batches: requested.iter().map(|(source, seeds)| PlannedBatch::new(source, seeds)).collect(),
+    }
+}
+
 /// Counts and reports the outcomes of a sweep.
 struct SweepReporter<'a> {
     simulator: &'a Simulator,
@@ -162,7 +182,7 @@ impl SweepReporter<'_> {
             process_outcome(self.simulator, &mut self.summary, (position, source, seed), outcome, out, false);
         match (self.arguments.outcome.format, &processed.failure) {
             (Format::Jsonl, _) => json_output::run(self.output, &processed, None)?,
-            (Format::Github, Some(failure)) => github_output::error(self.output, source, failure)?,
+            (Format::Github, Some(failure)) => github_output::error(self.output, source.file(), failure)?,
             (Format::Github, None) | (Format::Human | Format::Json | Format::Junit, _) => {}
         }
         if processed.failure.is_some() {
@@ -213,6 +233,11 @@ fn print(
         failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;
         output.line("")?;
     }
+    print_summary(summary, output)
+}
+
+/// Prints the table, the warnings, and the verdict.
+pub(super) fn print_summary(summary: &Summary, output: &mut Output) -> io::Result<()> {
     if !is_quiet() {
         output.line(human_output::table(summary))?;
         output.line("")?;

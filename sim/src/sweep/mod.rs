@@ -7,13 +7,20 @@ mod parallel;
 mod seeds_and_shards;
 mod scenario_source;
 mod summary;
+mod failure_record;
+mod plan;
+mod shard_result;
+mod merge_shards;
 
 pub use crate::catch_panic::{Panic, catch_panic};
+pub use merge_shards::merge;
 pub use parallel::run_parallel_ordered;
+pub use plan::{Plan, PlannedBatch};
 pub use scenario_source::{
     MESSAGE_ORDERS, SWARM, Source, SourceError, built_in_names, bundled_sources, find_sources,
 };
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
+pub use shard_result::ShardResult;
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,
     verify_command,

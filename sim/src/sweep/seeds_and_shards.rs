@@ -1,6 +1,6 @@
 //! The seeds of a batch, and how they are divided among machines.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::num::NonZeroU64;
 use std::ops::Range;
@@ -12,8 +12,8 @@ use std::str::FromStr;
 /// range of the sweep, and the shards of a scenario differ by at most one seed in size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
-    number: NonZeroU64,
-    of: NonZeroU64,
+    pub(super) number: NonZeroU64,
+    pub(super) of: NonZeroU64,
 }
 
 /// Why a text is not a shard.
@@ -59,6 +59,12 @@ impl fmt::Display for Shard {
 impl Serialize for Shard {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Shard {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
     }
 }
 

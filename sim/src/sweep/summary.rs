@@ -9,14 +9,13 @@ use crate::report::{
     property_name,
 };
 use crate::trace;
-use serde::ser::SerializeStruct;
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
 /// A sweep as one JSON object. Everything except [`Summary::speed`] is a function of the batches.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Summary {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
@@ -53,10 +52,10 @@ pub struct Summary {
 }
 
 /// How many undecided runs are listed.
-const UNDECIDED_KEPT: usize = 10;
+pub(super) const UNDECIDED_KEPT: usize = 10;
 
 /// A run that exceeded a limit, so that its verdict is unknown.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UndecidedRun {
     /// Name of the scenario.
     pub scenario: String,
@@ -69,7 +68,7 @@ pub struct UndecidedRun {
 }
 
 /// Counts over several runs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     /// Finished runs.
     pub runs: u64,
@@ -87,8 +86,8 @@ pub struct Tally {
     pub not_deterministic: u64,
     /// Checked steps.
     pub steps: u64,
-    /// Virtual time; in JSON a number of seconds.
-    #[serde(rename = "virtual_seconds", serialize_with = "seconds")]
+    /// Virtual time; in JSON a rounded number of seconds, which is not read back.
+    #[serde(rename = "virtual_seconds", serialize_with = "seconds", skip_deserializing)]
     pub virtual_time: Duration,
     /// Messages between nodes, by outcome.
     pub messages: MessageCounts,
@@ -97,13 +96,15 @@ pub struct Tally {
     /// Elections won.
     pub elections: u64,
     /// How often each kind of fault happened.
+    #[serde(deserialize_with = "crate::fault::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
     /// Each kind of fault that was enabled but never happened, and the number of runs in which it was enabled.
+    #[serde(deserialize_with = "crate::fault::counts_by_name")]
     pub never_fired: BTreeMap<&'static str, u64>,
 }
 
 /// Real time and speed. They depend on the machine, and have no influence on the runs.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Speed {
     /// Real time, in seconds.
     pub wall_seconds: f64,
@@ -114,7 +115,7 @@ pub struct Speed {
 }
 
 /// The counts of one scenario.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ScenarioFigures {
     /// Name of the scenario.
     pub scenario: String,
@@ -190,9 +191,10 @@ impl Summary {
     /// then adds the failure to [`Summary::failures`].
     pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
         let figures = &mut self.scenarios[position];
-        figures.tally.count(outcome);
+        let tally = Tally::of(outcome);
+        figures.tally.add(&tally);
         let failure = Failure::of(figures, seed, outcome);
-        self.tally.count(outcome);
+        self.tally.add(&tally);
         let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
         if let Some(cutoff) = report.and_then(|report| report.cutoff)
             && self.undecided.len() < UNDECIDED_KEPT
@@ -250,37 +252,51 @@ impl Tally {
         self.faults.values().sum()
     }
 
-    fn count(&mut self, outcome: &Outcome) {
-        self.runs += 1;
+    fn of(outcome: &Outcome) -> Self {
+        let one = Self { runs: 1, ..Self::default() };
         match outcome {
-            Outcome::Finished(report) => self.add(report),
-            Outcome::Differed { .. } => self.not_deterministic += 1,
-            Outcome::Panicked(_) => self.panics += 1,
+            Outcome::Differed { .. } => Self { not_deterministic: 1, ..one },
+            Outcome::Panicked(_) => Self { panics: 1, ..one },
+            Outcome::Finished(report) => Self {
+                ok: (report.verdict == Verdict::Ok).into(),
+                violations: (report.verdict == Verdict::Violation).into(),
+                expectations: (report.verdict == Verdict::Expectation).into(),
+                cutoffs: (report.verdict == Verdict::Cutoff).into(),
+                steps: report.steps,
+                virtual_time: report.virtual_time.into(),
+                messages: report.messages,
+                operations: report.operations,
+                elections: report.elections,
+                faults: report.faults.clone(),
+                never_fired: report.enabled_faults.iter().map(|kind| (kind.name(), 1)).collect(),
+                ..one
+            },
         }
     }
 
-    fn add(&mut self, report: &RunReport) {
-        match report.verdict {
-            Verdict::Ok => self.ok += 1,
-            Verdict::Violation => self.violations += 1,
-            Verdict::Expectation => self.expectations += 1,
-            Verdict::Cutoff => self.cutoffs += 1,
-        }
-        self.steps += report.steps;
-        self.virtual_time += Duration::from(report.virtual_time);
-        self.messages.sent += report.messages.sent;
-        self.messages.delivered += report.messages.delivered;
-        self.messages.dropped += report.messages.dropped;
-        self.messages.duplicated += report.messages.duplicated;
-        self.operations.ok += report.operations.ok;
-        self.operations.fail += report.operations.fail;
-        self.operations.info += report.operations.info;
-        self.elections += report.elections;
-        for (name, count) in &report.faults {
+    pub(super) fn add(&mut self, other: &Self) {
+        self.runs += other.runs;
+        self.ok += other.ok;
+        self.violations += other.violations;
+        self.expectations += other.expectations;
+        self.cutoffs += other.cutoffs;
+        self.panics += other.panics;
+        self.not_deterministic += other.not_deterministic;
+        self.steps += other.steps;
+        self.virtual_time += other.virtual_time;
+        self.messages.sent += other.messages.sent;
+        self.messages.delivered += other.messages.delivered;
+        self.messages.dropped += other.messages.dropped;
+        self.messages.duplicated += other.messages.duplicated;
+        self.operations.ok += other.operations.ok;
+        self.operations.fail += other.operations.fail;
+        self.operations.info += other.operations.info;
+        self.elections += other.elections;
+        for (name, count) in &other.faults {
             *self.faults.entry(name).or_default() += count;
         }
-        for kind in &report.enabled_faults {
-            *self.never_fired.entry(kind.name()).or_default() += 1;
+        for (name, runs) in &other.never_fired {
+            *self.never_fired.entry(name).or_default() += runs;
         }
         self.never_fired.retain(|name, _| !self.faults.contains_key(name));
     }
@@ -295,7 +311,7 @@ impl UndecidedRun {
 
 impl FailureCause {
     /// The cause as one of a few names, as in files.
-    fn name(&self) -> &'static str {
+    pub(super) fn name(&self) -> &'static str {
         match self {
             Self::Violation(_) => "violation",
             Self::Expectation(_) => "expectation",
@@ -304,14 +320,14 @@ impl FailureCause {
         }
     }
 
-    fn detail(&self) -> &str {
+    pub(super) fn detail(&self) -> &str {
         match self {
             Self::Violation(found) => &found.detail,
             Self::Expectation(detail) | Self::NotDeterministic(detail) | Self::Panic(detail) => detail,
         }
     }
 
-    fn violation(&self) -> Option<&FoundViolation> {
+    pub(super) fn violation(&self) -> Option<&FoundViolation> {
         if let Self::Violation(found) = self { Some(found) } else { None }
     }
 }
@@ -363,25 +379,6 @@ impl Failure {
         };
         let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
         Some(Self { scenario, argument, seed, cause, fingerprint, artifact: None })
-    }
-}
-
-impl Serialize for Failure {
-    /// One flat object, in which `property`, `at` and `step` are null unless a property was violated.
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let found = self.cause.violation();
-        let mut object = serializer.serialize_struct("Failure", 10)?;
-        object.serialize_field("scenario", &self.scenario)?;
-        object.serialize_field("argument", &self.argument)?;
-        object.serialize_field("seed", &self.seed)?;
-        object.serialize_field("cause", self.cause.name())?;
-        object.serialize_field("property", &found.map(|found| found.property))?;
-        object.serialize_field("at", &found.map(|found| found.at))?;
-        object.serialize_field("step", &found.map(|found| found.step))?;
-        object.serialize_field("detail", self.cause.detail())?;
-        object.serialize_field("fingerprint", &self.fingerprint)?;
-        object.serialize_field("artifact", &self.artifact)?;
-        object.end()
     }
 }
 

@@ -47,9 +47,12 @@ fn options(jobs: usize) -> Options<'static> {
 }
 
 fn summary(jobs: usize, failures_max: usize) -> Summary {
-    let batches = batches();
-    let mut summary = Summary::new(&batches);
-    sweep(&batches, options(jobs), &runner, &mut |position, seed, outcome| {
+    summary_of(&batches(), jobs, failures_max)
+}
+
+fn summary_of(batches: &[Batch], jobs: usize, failures_max: usize) -> Summary {
+    let mut summary = Summary::new(batches);
+    sweep(batches, options(jobs), &runner, &mut |position, seed, outcome| {
         let failure = summary.count(position, seed, &outcome);
         summary.failures.extend(failure);
         if summary.failures.len() < failures_max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
@@ -65,6 +68,29 @@ fn the_summary_does_not_depend_on_the_number_of_threads() {
             assert_eq!(serde_json::to_string(&summary(jobs, failures_max)).unwrap(), one);
         }
     }
+}
+
+#[test]
+fn merged_shards_have_the_panics_and_the_first_undecided_runs_of_the_whole_sweep() {
+    let (sources, seeds) = (Vec::from_iter(batches().into_iter().map(|batch| batch.source)), 5..70);
+    let run = |shard: Option<Shard>| {
+        let batches = Vec::from_iter(sources.iter().map(|source| Batch::new(source.clone(), &seeds, shard)));
+        let mut summary = summary_of(&batches, 1, usize::MAX);
+        summary.shard = shard;
+        summary
+    };
+    let plan = Plan {
+        batches: sources.iter().map(|source| PlannedBatch::new(source, &seeds)).collect(),
+        ..Plan::default()
+    };
+    let results = ["3/3", "1/3", "2/3"].map(|name| {
+        let shard = name.parse().unwrap();
+        let json = serde_json::to_value(ShardResult::new(plan.clone(), shard, run(Some(shard)))).unwrap();
+        (name.to_owned(), ShardResult::read(&json).unwrap())
+    });
+    let (whole, merged) = (run(None), merge(&results).unwrap().1);
+    assert_eq!((whole.tally.panics, whole.tally.cutoffs), (18, 15));
+    assert_eq!(serde_json::to_value(merged).unwrap(), serde_json::to_value(whole).unwrap());
 }
 
 #[test]

@@ -53,3 +53,77 @@ fn the_shard_is_taken_from_the_index_of_a_scheduler() {
             .expect(code, part);
     }
 }
+
+/// Writes the results of all shards to `results/1.json` and so on.
+fn run_shards(directory: &TestDirectory, sweep: &str, of: u32) {
+    fs::create_dir_all(directory.path("results")).unwrap();
+    for number in 1..=of {
+        let result = directory.run(&format!("{sweep} --shard {number}/{of}"));
+        fs::write(directory.path(&format!("results/{number}.json")), result.stdout).unwrap();
+    }
+}
+
+/// With seeds that a scenario lists, a scenario that is named twice, and for 11 shards an empty one.
+#[test]
+fn merged_shards_equal_the_whole_sweep() {
+    let directory = TestDirectory::new();
+    let bug = r#"{"name": "bug", "claim": "It fails.", "injected": ["vote_not_persisted"], "seeds": [901, 4, 900]}"#;
+    fs::write(directory.path("bug.json"), bug).unwrap();
+    let sweep = "sweep failing.json calm.json bug.json failing.json message-orders --seeds 3..6 --coverage \
+                 --max-failures 99 --out results/failures --format jsonl";
+    let whole = summary(&directory.run(sweep));
+    assert_eq!([&whole["violations"], &whole["expectations"]], [5, 6]);
+    for of in [1, 2, 11] {
+        run_shards(&directory, sweep, of);
+        assert_eq!(summary(&directory.run("merge results --format json")), whole, "{of} shards");
+    }
+    directory
+        .shell("cat results/*.json | gzip | seaworthy merge -")
+        .expect(1, "seaworthy replay results/failures/");
+    directory.run("merge results --format github").expect(1, "::error file=bug.json,title=bug seed 901");
+    directory.run("merge results --format junit").expect(1, "failures=\"11\"");
+    fs::remove_dir_all(directory.path("results/failures")).unwrap();
+    directory.run("merge results").expect(1, "seaworthy replay bug.json --seed 901");
+}
+
+#[test]
+fn merge_reports_shards_that_stopped_early() {
+    let directory = TestDirectory::new();
+    run_shards(&directory, "sweep failing.json --seeds 9 --max-failures 1 --format json", 2);
+    directory
+        .run("merge results")
+        .expect(1, "2 FAILED: 2 runs, 0 ok, 2 distinct; stopped, 7 runs not started");
+    run_shards(&directory, "sweep calm.json --for 0s --format json", 2);
+    directory.run("merge results").expect(0, "ok: 2 runs, 2 distinct\n");
+}
+
+#[test]
+fn merge_refuses_anything_but_each_shard_once() {
+    let directory = TestDirectory::new();
+    run_shards(&directory, "sweep calm.json --seeds 3 --format json", 3);
+    directory.run("merge results/2.json").expect(2, "the shards 1,3 of 3 are missing");
+    let sweep = |options: &str| format!("seaworthy sweep --format json {options}");
+    let edit = |script: &str| format!("sed -E '{script}' results/1.json");
+    for (first_shard, problem) in [
+        ("cat results/2.json".to_owned(), "shard 2/3 is there twice"),
+        ("true".to_owned(), "it has no result"),
+        ("head -c 500 results/1.json".to_owned(), "it is not complete JSON"),
+        (sweep("calm.json --seeds 3"), "without --shard"),
+        (sweep("calm.json --seeds 3 --shard 1/2"), "it is one of 2 shards, not of 3"),
+        (sweep("calm.json --seeds 4 --shard 1/3"), "its seeds are 0..4, not 0..3"),
+        (sweep("calm.json --seeds 3 --shard 1/3 --verify-determinism"), "it differs in"),
+        (sweep("failing.json --seeds 3 --shard 1/3"), "it runs failing.json, not calm.json"),
+        (
+            format!("cp failing.json calm.json; {}", sweep("calm.json --seeds 3 --shard 1/3")),
+            "another content",
+        ),
+        (edit("s/seaworthy-core/other/"), "it tests other"),
+        (edit(r#"s/"version":"/&9/"#), "its version is 9"),
+        (edit(r#"s/"ok":1,/"ok":2,/g"#), "do not add up"),
+        (edit(r#"s/"steps":[0-9]+/"steps":18446744073709551615/g"#), "too large"),
+        (edit(r#"s/"fingerprints":\[/&null,/"#), "its fingerprint is not that of its runs"),
+    ] {
+        let result = directory.shell(&format!("{first_shard} | seaworthy merge - results/[23].json"));
+        assert_eq!(result.expect(2, problem).expect(2, "shard 1/3 is missing").stdout, "");
+    }
+}

@@ -1,4 +1,4 @@
-//! Finds the files that `seaworthy check` reads, and decompresses them.
+//! Finds the files that `check` and `merge` read, and decompresses them.
 
 use super::Error;
 use flate2::read::MultiGzDecoder;
@@ -6,8 +6,8 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
-/// A file that may contain a history.
-pub(super) struct RecordedFile {
+/// A file that may contain a history, or the result of a shard.
+pub(super) struct InputFile {
     /// `None` for the standard input.
     path: Option<PathBuf>,
     /// Whether it was found in a folder, which can also contain other files.
@@ -15,12 +15,12 @@ pub(super) struct RecordedFile {
 }
 
 /// The files that the arguments name, in their order. Those in a folder are sorted by path.
-pub(super) fn find_files(arguments: &[String]) -> Result<Vec<RecordedFile>, Error> {
+pub(super) fn find_files(arguments: &[String]) -> Result<Vec<InputFile>, Error> {
     let mut found = Vec::new();
     for argument in arguments {
         let path = Path::new(argument);
         if argument == "-" {
-            found.push(RecordedFile { path: None, is_in_folder: false });
+            found.push(InputFile { path: None, is_in_folder: false });
         } else if path.is_dir() {
             let before = found.len();
             add_folder(path, &mut found).map_err(|error| Error::Input(format!("{argument}: {error}")))?;
@@ -28,26 +28,26 @@ pub(super) fn find_files(arguments: &[String]) -> Result<Vec<RecordedFile>, Erro
                 return Err(Error::Input(format!("the folder {argument:?} is empty")));
             }
         } else {
-            found.push(RecordedFile { path: Some(path.to_owned()), is_in_folder: false });
+            found.push(InputFile { path: Some(path.to_owned()), is_in_folder: false });
         }
     }
     Ok(found)
 }
 
-fn add_folder(folder: &Path, found: &mut Vec<RecordedFile>) -> io::Result<()> {
+fn add_folder(folder: &Path, found: &mut Vec<InputFile>) -> io::Result<()> {
     let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     paths.sort();
     for path in paths {
         if path.is_dir() {
             add_folder(&path, found)?;
         } else {
-            found.push(RecordedFile { path: Some(path), is_in_folder: true });
+            found.push(InputFile { path: Some(path), is_in_folder: true });
         }
     }
     Ok(())
 }
 
-impl RecordedFile {
+impl InputFile {
     /// The path as it is shown.
     pub(super) fn name(&self) -> String {
         self.path.as_ref().map_or_else(|| "standard input".to_owned(), |path| path.display().to_string())

@@ -1,0 +1,108 @@
+//! Joins the results of all shards to the summary of the whole sweep.
+
+use super::summary::UNDECIDED_KEPT;
+use super::{Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, Tally};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// How many missing shards are named.
+const MISSING_NAMED: usize = 50;
+
+/// The plan of a sweep and its summary, from the results of its shards in any order, each with the name of its file. Unless
+/// a shard has stopped early, the summary equals that of the sweep without shards. Its real time is that of the slowest.
+///
+/// # Errors
+/// One sentence for each result that is doubled or of another sweep, and one for the missing shards.
+pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
+    let shards = one_of_each(results)?;
+    let plan = &shards[0].plan;
+    let mut whole = Summary::new(&[]);
+    let mut failures: Vec<_> = shards.iter().map(|result| result.summary.failures.iter()).collect();
+    for (position, batch) in plan.batches.iter().enumerate() {
+        let figures = merge_scenario(&shards, position, batch);
+        whole.tally.add(&figures.tally);
+        whole.scenarios.push(figures);
+        // The failures of a shard are in the order of the scenarios.
+        let first = whole.failures.len();
+        for (result, failures) in shards.iter().zip(&mut failures) {
+            let failed = result.summary.scenarios[position].tally.failed();
+            whole.failures.extend(failures.take(failed as usize).cloned());
+        }
+        whole.failures[first..].sort_by_key(|failure| batch.order(failure.seed));
+    }
+    let mut slowest = Duration::ZERO;
+    for ShardResult { summary, .. } in shards {
+        whole.planned = whole.planned.saturating_add(summary.planned);
+        whole.interrupted |= summary.interrupted;
+        whole.undecided.extend_from_slice(&summary.undecided);
+        if let Some(coverage) = &summary.coverage {
+            whole.coverage.get_or_insert_default().add(coverage.clone());
+        }
+        slowest = slowest.max(Duration::try_from_secs_f64(summary.speed.wall_seconds).unwrap_or_default());
+    }
+    whole.undecided.sort_by_cached_key(|run| {
+        let position = plan.batches.iter().position(|batch| batch.argument == run.argument)?;
+        Some((position, plan.batches[position].order(run.seed)))
+    });
+    whole.undecided.truncate(UNDECIDED_KEPT);
+    whole.hash_in_order();
+    whole.set_wall_time(slowest);
+    Ok((plan, whole))
+}
+
+fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch) -> ScenarioFigures {
+    let (mut tally, mut runs) = (Tally::default(), Vec::new());
+    for result in shards {
+        let figures = &result.summary.scenarios[position];
+        tally.add(&figures.tally);
+        runs.extend(batch.seeds_of(result.shard).iter().zip(&figures.fingerprints));
+    }
+    runs.sort_by_key(|(seed, _)| batch.order(*seed));
+    ScenarioFigures {
+        scenario: shards[0].summary.scenarios[position].scenario.clone(),
+        argument: batch.argument.clone(),
+        tally,
+        fingerprints: runs.into_iter().map(|(_, fingerprint)| *fingerprint).collect(),
+    }
+}
+
+/// The shards 1 to N, if these are exactly the results.
+fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, Vec<String>> {
+    // A leftover of another sweep should be blamed even if it is the first file.
+    let has_majority = |(_, one): &&(String, ShardResult)| {
+        results.len() < 2 * results.iter().filter(|(_, other)| difference(one, other).is_none()).count()
+    };
+    let Some((reference_file, reference)) = results.iter().find(has_majority).or(results.first()) else {
+        return Err(vec!["there is no result to merge".into()]);
+    };
+    let (mut found, mut problems) = (BTreeMap::new(), Vec::new());
+    for (file, result) in results {
+        if let Some(difference) = difference(reference, result) {
+            problems.push(format!("{file} is of another sweep than {reference_file}: {difference}"));
+        } else if let Some((earlier, _)) = found.insert(result.shard.number.get(), (file, result)) {
+            problems.push(format!("shard {} is there twice: in {earlier} and in {file}", result.shard));
+        }
+    }
+    let of = reference.shard.of.get();
+    let mut missing = (1..=of).filter(|number| !found.contains_key(number));
+    let mut named: Vec<String> =
+        missing.by_ref().take(MISSING_NAMED).map(|number| number.to_string()).collect();
+    named.extend(missing.next().map(|_| "…".to_owned()));
+    match &named[..] {
+        [] => {}
+        [only] => problems.push(format!("shard {only}/{of} is missing")),
+        _ => problems.push(format!("the shards {} of {of} are missing", named.join(","))),
+    }
+    if problems.is_empty() {
+        Ok(found.into_values().map(|(_, result)| result).collect())
+    } else {
+        Err(problems)
+    }
+}
+
+fn difference(one: &ShardResult, other: &ShardResult) -> Option<String> {
+    let (ours, theirs) = (one.shard.of, other.shard.of);
+    one.plan
+        .difference(&other.plan)
+        .or_else(|| (ours != theirs).then(|| format!("it is one of {theirs} shards, not of {ours}")))
+}
