@@ -123,3 +123,18 @@ fn bash_completes_names_and_files() {
     directory.run("completions zsh").expect(0, "; _files}");
     directory.run("completions fish").expect(0, " clocks/drift ");
 }
+
+/// Blocks of the language `shell` have pipes and redirections, which `documentation.rs` cannot run.
+#[test]
+fn shell_sessions_print_what_the_documents_show() {
+    for document in ["command-line.md", "campaigns.md"] {
+        let directory = TestDirectory::new();
+        let text = fs::read_to_string(Path::new("../docs").join(document)).unwrap();
+        let sessions: String = text.split("```").filter_map(|block| block.strip_prefix("shell\n")).collect();
+        assert!(!sessions.is_empty(), "{document}");
+        for (command, shown) in sessions.split("$ ").filter_map(|step| step.split_once('\n')) {
+            let result = directory.shell(command);
+            assert_eq!(result.stderr + &result.stdout, shown, "{command}");
+        }
+    }
+}
