@@ -41,7 +41,8 @@ fn install_hook() {
     INSTALLED.call_once(|| {
         let previous = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {
-            if CATCHING.get() {
+            // A panic that aborts is never caught, so only the previous hook can report it.
+            if CATCHING.get() && cfg!(panic = "unwind") {
                 LAST.set(Some(describe(info)));
             } else {
                 previous(info);

@@ -37,7 +37,8 @@ impl Default for Simulator {
     fn default() -> Self {
         let specification = Store::specification();
         Self::new(SystemDescription::default(), move |scenario, random, options| {
-            if scenario.injected.is_empty() {
+            // Without bugs both give the same run. The first is faster, but a browser would have to download it.
+            if cfg!(not(target_family = "wasm")) && scenario.injected.is_empty() {
                 run_world::<RaftReplica>(&specification, scenario, random, options)
             } else {
                 run_world::<RaftReplica<Store, InjectedBugs>>(&specification, scenario, random, options)

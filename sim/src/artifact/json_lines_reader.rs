@@ -33,7 +33,7 @@ impl<T: DeserializeOwned> JsonLines<T> {
     /// Opens a file that is compressed with zstd.
     pub fn compressed(path: &Path) -> Result<Self, ArtifactError> {
         let file = File::open(path).map_err(at(path))?;
-        let decoder = zstd::Decoder::new(file).map_err(at(path))?;
+        let decoder = super::platform::decompress(file).map_err(at(path))?;
         Ok(Self::new(path, Box::new(BufReader::new(decoder))))
     }
 

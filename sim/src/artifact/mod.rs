@@ -14,6 +14,8 @@ mod replay_comparison;
 mod json_lines_reader;
 mod read;
 mod record;
+#[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
+mod platform;
 
 pub use json_lines_reader::JsonLines;
 pub use read::{Artifact, find_artifact, read};
@@ -45,9 +47,6 @@ pub(crate) const RESULT: &str = "result.json";
 const HISTORY: &str = "history.jsonl";
 const TRACE: &str = "trace.jsonl.zst";
 const REPRO: &str = "repro.txt";
-
-/// This level is fast, and compresses a trace to a fifteenth of its size.
-const COMPRESSION_LEVEL: i32 = 3;
 
 /// Why a run could not be saved or read.
 #[derive(Debug, thiserror::Error)]
@@ -135,13 +134,13 @@ pub fn write(
 ) -> Result<PathBuf, ArtifactError> {
     let target = out.join(Fingerprint(report.fingerprint).to_string());
     fs::create_dir_all(out).map_err(at(out))?;
-    let staging = tempfile::Builder::new().prefix(".unfinished-").tempdir_in(out).map_err(at(out))?;
-    let fresh = staging.path().join("new");
+    let staging = platform::temporary_folder(out).map_err(at(out))?;
+    let fresh = staging.as_ref().join("new");
     fs::create_dir(&fresh).map_err(at(&fresh))?;
     write_files(&fresh, &target, scenario, report, recording)?;
     // A folder cannot replace another one that is not empty. So the old artifact is first moved to the staging folder,
     // which is removed when it goes out of scope.
-    match fs::rename(&target, staging.path().join("old")) {
+    match fs::rename(&target, staging.as_ref().join("old")) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&target)(error)),
         _ => {}
     }
@@ -173,13 +172,7 @@ fn write_files(
 
     let trace = dir.join(TRACE);
     let records = recording.trace.iter().map(TraceRecord::from);
-    to_file(&trace, |file| {
-        let mut encoder = zstd::Encoder::new(file, COMPRESSION_LEVEL)?;
-        encoder.include_checksum(true)?;
-        write_lines(&mut encoder, records)?;
-        encoder.finish().map(drop)
-    })
-    .map_err(at(&trace))
+    to_file(&trace, |file| platform::compress(file, |plain| write_lines(plain, records))).map_err(at(&trace))
 }
 
 fn write_lines(file: &mut dyn Write, records: impl Iterator<Item = impl Serialize>) -> io::Result<()> {
