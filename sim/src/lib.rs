@@ -73,7 +73,7 @@
 //! | [`trace`], [`report`], [`run`], [`explanation`] | the events of a run, its result, and the causes of a violation |
 //! | [`sweep`], [`protocol_coverage`], [`artifact`], [`shrink`] | many runs, what they covered, recordings of failures, smaller scenarios |
 //! | [`injected_bug_search`] | how soon the checkers find injected bugs |
-//! | [`viewer`], [`cargo_test`] | a run as an interactive page; sweeps in `cargo test` |
+//! | [`viewer`], `link`, [`cargo_test`] | a run as an interactive page, and as a link to the playground; sweeps in `cargo test` |
 //! | `fuzzing`, `cli` | fuzz targets; the command line |
 //!
 //! # Words
@@ -152,6 +152,8 @@ pub mod artifact;
 pub mod shrink;
 pub mod injected_bug_search;
 pub mod viewer;
+#[cfg(feature = "link")]
+pub mod link;
 pub mod cargo_test;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;

@@ -28,6 +28,7 @@ mod interrupt;
 mod json_output;
 mod junit_output;
 mod keep;
+mod link;
 mod list;
 mod merge;
 mod output;

@@ -36,6 +36,9 @@ fn replay_target(
     target: &str,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    if let Some((source, seed)) = super::link::open(simulator, target)? {
+        return by_seed(simulator, arguments, &source, arguments.failure.seed.unwrap_or(seed), output);
+    }
     match (arguments.failure.seed, find_artifact(Path::new(target))) {
         (Some(seed), _) => {
             let mut exit = Exit::Ok;
