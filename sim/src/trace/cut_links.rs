@@ -16,7 +16,6 @@ pub(crate) struct CutPeriod {
     /// The groups of nodes that can reach each other, such as `n1 | n2 n3`, or the cut links, such as `n1 ⇥ n2`.
     pub(crate) text: String,
     /// The cut links, as sender and receiver.
-    #[serde(skip)]
     pub(crate) links: BTreeSet<(u64, u64)>,
 }
 

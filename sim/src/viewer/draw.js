@@ -97,6 +97,7 @@ function redraw() {
     draw();
     drawLogs();
     drawOverview();
+    document.dispatchEvent(new Event("draw"));
   });
 }
 
@@ -121,6 +122,9 @@ function draw() {
   c.rect(GUTTER, 0, width - GUTTER, height);
   c.clip();
   drawAxis(c, bottom);
+  c.beginPath();
+  c.rect(0, 0, x(state.present) + 5, height);
+  c.clip();
   drawCuts(c, bottom);
   drawBands(c);
   if (shows("message")) drawArrows(c);
@@ -183,7 +187,7 @@ function label(c, text, x, y, room) {
 }
 
 function hit(line, text, shape) {
-  state.hits.push({ line, text, ...shape });
+  if (atLine(line) <= state.present) state.hits.push({ line, text, ...shape });
 }
 
 // Draws text on a patch of background, unless that would cover another such text. Returns whether it did.
@@ -252,7 +256,7 @@ function drawCursor(c, bottom) {
     c.setLineDash([]);
     return x;
   };
-  if (run.focus !== null && failureAt() <= state.end) {
+  if (run.focus !== null && failureAt() <= Math.min(state.end, state.present)) {
     const x = vertical(failureAt(), ink.bad, []);
     const word = run.verdict === "expectation" ? "missed" : "violation";
     const wide = c.measureText(word).width + 10;
@@ -262,6 +266,7 @@ function drawCursor(c, bottom) {
     c.fillStyle = ink.background;
     c.fillText(word, left + 5, AXIS / 2 - 1);
   }
+  if (state.present < run.end) vertical(state.present, ink.accent, []);
   if (state.selected !== null && state.selected !== run.focus) vertical(atLine(state.selected), ink.accent, [5, 3]);
 }
 
@@ -276,9 +281,8 @@ function drawGutter(c, height) {
   c.moveTo(GUTTER - 0.5, 0);
   c.lineTo(GUTTER - 0.5, height);
   c.stroke();
-  const now = Math.min(run.end, state.selected === null ? state.end : atLine(state.selected));
   c.fillStyle = ink.faint;
-  c.fillText("at " + clock(now, 1000), 8, AXIS / 2);
+  c.fillText("at " + clock(cursorTime(), 1000), 8, AXIS / 2);
   if (!isHistory()) c.fillText("network", 8, AXIS + NETWORK / 2);
   for (const [lane, place] of view.places) {
     c.font = "600 12px system-ui, sans-serif";
@@ -336,6 +340,7 @@ function drawOverview() {
     c.fillStyle = ink.bad;
     c.fillRect(x(failureAt()) - 1, 0, 2, height);
   }
+  if (state.present < run.end) c.clearRect(x(state.present), 0, width, height);
   const left = x(state.start),
     wide = Math.max(3, x(state.end) - left);
   c.fillStyle = ink.accent;

@@ -148,7 +148,7 @@ const keys = {
   "/": () => search.focus(),
   Escape: () => select(null),
 };
-document.addEventListener("keydown", (event) => {
+byId("viewer").addEventListener("keydown", (event) => {
   if (run === null || event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.target === search) {
     if (event.key === "Escape" || event.key === "Enter") {
@@ -159,7 +159,6 @@ document.addEventListener("keydown", (event) => {
     }
     return;
   }
-  if (event.target.matches("input, textarea") || event.target.isContentEditable) return;
   const kind = KINDS[Number(event.key) - 1];
   if (kind) byId("kinds").children[Number(event.key) - 1].click();
   else if (Object.hasOwn(keys, event.key)) keys[event.key]();

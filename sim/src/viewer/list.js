@@ -19,6 +19,7 @@ function traceRows() {
       element("time", "", time),
       line[TEXT],
     );
+    row.hidden = state.present < line[AT];
     row.style.top = (first + i) * ROW + "px";
     return row;
   });

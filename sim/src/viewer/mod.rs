@@ -3,7 +3,7 @@
 //! The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
 //! are embedded as escaped JSON, and the page shows them as text, never as markup.
 //!
-//! Another page can use the scripts: it has the elements of `page.html`, leaves out `start.js`, and calls `showRun` as
+//! The playground uses the same scripts: it has the elements of `page.html`, leaves out `start.js`, and calls `showRun` as
 //! often as it likes. They need no inline script, inline style or `eval`.
 
 mod page_data;
@@ -37,6 +37,11 @@ const SCRIPT: &str = concat!(
 /// from a file is only shown as text.
 pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
     page_of(&PageData::new(scenario, report, recording))
+}
+
+/// The data of that page, which `showRun` takes as JSON.
+pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> impl serde::Serialize + use<> {
+    PageData::new(scenario, report, recording)
 }
 
 /// The page of a recorded history that is not linearizable. `name` is that of its file.

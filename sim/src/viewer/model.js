@@ -101,6 +101,8 @@ function loadRun(data) {
     start: 0,
     end: Math.max(run.end, 1),
     selected: null,
+    // Nothing later is shown. A page that plays the run moves it.
+    present: Infinity,
     why: false,
     kinds: new Set(KINDS),
     lanes: new Set(model.lanes),
@@ -136,7 +138,9 @@ function byNode(items) {
 const latest = (items, line) => items[firstAt(items.length, (i) => items[i].line > line) - 1];
 const lineAt = (at) => Math.max(0, firstAt(run.lines.length, (i) => atLine(i) > at) - 1);
 // The line after which states and logs are shown.
-const cursor = () => state.selected ?? lineAt(state.end);
+const cursor = () => state.selected ?? lineAt(cursorTime());
+const cursorTime = () =>
+  state.selected === null ? Math.min(state.end, state.present, run.end) : atLine(state.selected);
 
 // An index of items with a start and an end, sorted by start. `reach[i]` is the latest end of all items up to `i`. It
 // only grows, so that a binary search finds the first item that may be visible.

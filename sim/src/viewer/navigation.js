@@ -38,6 +38,7 @@ function select(index) {
   list.setAttribute("aria-activedescendant", index === null ? "" : "line-" + index);
   const line = run.lines[index];
   if (line) {
+    if (state.present < line[AT]) state.present = Infinity;
     if (line[AT] <= state.start || state.end <= line[AT]) centre(line[AT]);
     scrollToLine(index);
   }
@@ -47,6 +48,16 @@ function select(index) {
   drawRows();
   redraw();
   document.dispatchEvent(new Event("cursorchange"));
+}
+
+// Shows the run as far as it has come at the time `at`, on an axis of `length` nanoseconds.
+function playTo(at, length) {
+  if (state.why) setWhy(false);
+  state.present = at < run.end ? at : Infinity;
+  state.start = Math.max(at - length * 0.88, -length * 0.02);
+  state.end = state.start + length;
+  scrollToLine(lineAt(at));
+  select(null);
 }
 
 function step(by) {

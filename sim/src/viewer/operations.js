@@ -2,12 +2,13 @@
 
 function operationText(operation) {
   const ends = { ok: operation.answer, fail: "failed", info: "unknown" };
-  const end = operation.outcome === null ? "…" : ends[operation.outcome];
+  const end = operation.outcome === null || state.present < operation.until ? "…" : ends[operation.outcome];
   // The commands of a recorded history include the answer.
   return end === null ? operation.command : `${operation.command} ⇨ ${end}`;
 }
 
 function operationColour(operation) {
+  if (state.present < operation.until) return ink.reply;
   if (operation === model.wrong) return ink.bad;
   if (operation.is_involved) return ink.accent;
   return { ok: ink.good, fail: ink.faint, info: ink.unsure }[operation.outcome] ?? ink.reply;
@@ -16,7 +17,7 @@ function operationColour(operation) {
 function drawOperations(c) {
   const involved = [],
     drawnUntil = new Map();
-  model.operations.each(state.start, state.end, (operation) => {
+  model.operations.each(state.start, Math.min(state.end, state.present), (operation) => {
     const place = view.places.get(clientLane(operation.client));
     if (!place || !(passesWhy(operation.line) || passesWhy(operation.end))) return;
     const x = view.x(operation.from),

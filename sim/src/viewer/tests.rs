@@ -243,6 +243,24 @@ fn the_data_has_the_documented_fields() {
             {
               "from": 0,
               "line": 0,
+              "links": [
+                [
+                  0,
+                  0
+                ],
+                [
+                  0,
+                  0
+                ],
+                [
+                  0,
+                  0
+                ],
+                [
+                  0,
+                  0
+                ]
+              ],
               "text": "n1 | n2 n3",
               "until": 0
             }
