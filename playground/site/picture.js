@@ -1,0 +1,60 @@
+// Puts runs into the viewer, and plays them.
+
+import { drawCluster } from "./cluster.js";
+import { simulator } from "./simulator.js";
+
+export const MILLISECOND = 1e6;
+export const prefersStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+
+// The scenario and the seed of the run in the viewer, and its verdict as the viewer wrote it.
+let shown = null,
+  verdict = null;
+let frame = 0;
+
+export const isShown = ({ scenario, seed }) => shown?.scenario === scenario && shown.seed === seed;
+
+// `place` is a fragment of the viewer, such as `why`.
+export async function show(wanted, place = "") {
+  showRun(await simulator.ask("draw", wanted), place);
+  const { className, textContent } = byId("verdict");
+  verdict = [className, textContent === "ok" ? "✓ The checkers have found no violation." : textContent];
+  shown = wanted;
+  byId("viewer").classList.remove("no-run");
+}
+
+export function hide() {
+  shown = null;
+  byId("viewer").classList.add("no-run");
+}
+
+// `scale` is in milliseconds per pixel.
+export function moveTo(at, scale) {
+  playTo(at, Math.max(400, canvas.clientWidth - GUTTER) * scale * MILLISECOND);
+}
+
+// Calls `advance` in each frame with the real milliseconds since the last one, until `stopAnimation`.
+export function animate(advance) {
+  stopAnimation();
+  const next = (now, before = now) => {
+    frame = requestAnimationFrame((later) => next(later, now));
+    // A hidden tab gets no frames, and must not catch up on them.
+    advance(Math.min(now - before, 100));
+  };
+  frame = requestAnimationFrame(next);
+  byId("viewer").classList.add("playing");
+}
+
+export function stopAnimation() {
+  cancelAnimationFrame(frame);
+  byId("viewer").classList.remove("playing");
+}
+
+document.addEventListener("draw", () => {
+  const isUnfinished = state.present < run.end;
+  const [className, textContent] = isUnfinished ? ["ok", "✓ The checkers have found no violation so far."] : verdict;
+  byId("viewer").classList.toggle("unfinished", isUnfinished);
+  if (byId("verdict").textContent !== textContent) Object.assign(byId("verdict"), { className, textContent });
+  drawCluster();
+});
+byId("verdict").setAttribute("aria-live", "polite");
+showPanel("legend", innerHeight > 850);

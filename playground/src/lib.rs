@@ -1,0 +1,150 @@
+//! The simulator for the page in `site/`: a request in JSON goes in, an answer in JSON comes out.
+//!
+//! No state is kept between requests. So the page can end its worker at any time, to cancel or after a panic.
+//! Seeds are text, since a number in JavaScript cannot represent all of them.
+
+// Not `forbid`: Rust counts the declarations of exports and imports as unsafe code.
+#![deny(unsafe_code)]
+
+#[cfg(target_family = "wasm")]
+mod exports;
+
+use seaworthy_sim::link::Link;
+use seaworthy_sim::randomness::Randomness;
+use seaworthy_sim::report::{Cutoff, Fingerprint, Verdict, headline, run_identity};
+use seaworthy_sim::run::Simulator;
+use seaworthy_sim::scenario::{self, Scenario};
+use seaworthy_sim::{bug_catalogue, shrink, swarm, viewer, world};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::error::Error;
+use std::num::NonZeroUsize;
+
+/// The name of the scenario in diagnostics.
+const FILE: &str = "scenario.json";
+
+/// The recording of a longer run could use up the memory of a browser's tab.
+const DRAWN_STEPS_MAX: u64 = 250_000;
+
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Request {
+    /// The schema, the injected bugs and the bundled scenarios.
+    Catalogue {},
+    /// The scenario that the swarm draws for a seed.
+    Swarm { seed: String },
+    /// The errors and warnings of a scenario.
+    Check { scenario: String },
+    /// A scenario in the layout of the command line.
+    Format { scenario: String },
+    /// Whether a run fails, and its fingerprint.
+    Judge(Run),
+    /// A run as data for the viewer.
+    Draw(Run),
+    /// The smallest run with the same failure.
+    Shrink(Run),
+    /// The fragment of a link to a run.
+    WriteLink(Run),
+    /// The run in a link.
+    ReadLink { address: String },
+}
+
+#[derive(Serialize, Deserialize)]
+struct Run {
+    scenario: String,
+    seed: String,
+    fingerprint: Option<Fingerprint>,
+}
+
+/// Answers a request. Long work calls `progress` with a line for the user.
+///
+/// # Errors
+/// If the input is not valid. The message is for the user.
+pub fn answer(request: &str, progress: fn(&str)) -> Result<String> {
+    let answer = match serde_json::from_str(request)? {
+        Request::Catalogue {} => catalogue(),
+        Request::Swarm { seed } => json!(swarm::generate(parse_seed(&seed)?).to_short_json()),
+        Request::Check { scenario } => check(&scenario),
+        Request::Format { scenario } => json!(scenario::parse(FILE, &scenario)?.to_short_json()),
+        Request::Judge(run) => run.judge()?,
+        // Too large to be built as a `Value` first.
+        Request::Draw(run) => return run.draw(),
+        Request::Shrink(run) => run.shrink(progress)?,
+        Request::WriteLink(Run { scenario, seed, fingerprint }) => {
+            json!(Link { scenario, seed: parse_seed(&seed)?, fingerprint }.fragment())
+        }
+        Request::ReadLink { address } => {
+            let Link { scenario, seed, fingerprint } = Link::parse(&address)?;
+            json!(Run { scenario, seed: seed.to_string(), fingerprint })
+        }
+    };
+    Ok(answer.to_string())
+}
+
+impl Run {
+    fn judge(&self) -> Result<Value> {
+        let (scenario, seed) = self.parse()?;
+        let report = Simulator::default().run(&scenario, seed);
+        let fails = report.violation.is_some() || report.verdict == Verdict::Expectation;
+        Ok(json!({ "fails": fails, "fingerprint": Fingerprint(report.fingerprint) }))
+    }
+
+    fn draw(&self) -> Result<String> {
+        let (scenario, seed) = self.parse()?;
+        let simulator = Simulator::default();
+        let options = world::Options { record: true, max_steps: DRAWN_STEPS_MAX, ..Default::default() };
+        let (report, recording) = simulator.run_with(&scenario, Randomness::seeded(seed), seed, options);
+        if report.cutoff == Some(Cutoff::Steps) {
+            let report = simulator.run(&scenario, seed);
+            let ((word, rest), identity) = (headline(&report), run_identity(&report));
+            return Err(
+                format!("This run is too long to draw here. Its result: {word} {rest}\n{identity}").into()
+            );
+        }
+        Ok(serde_json::to_string(&viewer::data(&scenario, &report, &recording))?)
+    }
+
+    fn shrink(&self, progress: fn(&str)) -> Result<Value> {
+        let (scenario, seed) = self.parse()?;
+        let options = shrink::Options {
+            simulator: &Simulator::default(),
+            jobs: NonZeroUsize::MIN,
+            candidates: shrink::CANDIDATES.get(),
+            stop: &|| false,
+            progress: &|now| {
+                progress(&format!("{}: {} ({} candidates tried)", now.stage, now.size, now.candidates))
+            },
+        };
+        let shrunk = shrink::shrink(&scenario, seed, &options)?;
+        Ok(json!({
+            "scenario": shrunk.scenario.to_short_json(),
+            "seed": shrunk.seed.to_string(),
+            "size": shrunk.size.to_string(),
+        }))
+    }
+
+    fn parse(&self) -> Result<(Scenario, u64)> {
+        Ok((scenario::parse(FILE, &self.scenario)?, parse_seed(&self.seed)?))
+    }
+}
+
+fn catalogue() -> Value {
+    // No checker finds the others within one run.
+    let bugs = bug_catalogue::all().filter(|bug| !bug.caught_by.is_empty());
+    json!({
+        "schema": scenario::schema(),
+        "bugs": bugs.map(|bug| (bug.name, bug.wrong)).collect::<Value>(),
+        "scenarios": scenario::bundled().iter().map(|file| (file.path, file.text)).collect::<Value>(),
+    })
+}
+
+fn check(text: &str) -> Value {
+    let (Ok((_, found)) | Err(found)) = scenario::parse_with_warnings(FILE, text);
+    json!({ "errors": found.problems, "text": found.render(false) })
+}
+
+fn parse_seed(text: &str) -> Result<u64> {
+    text.parse().map_err(|_| format!("a seed is a whole number from 0 to {}", u64::MAX).into())
+}
