@@ -70,6 +70,10 @@ pub(super) fn find_failure(
     arguments: &FailureArguments,
 ) -> Result<FailedRun, Error> {
     let target = &full_target(simulator.system(), arguments)?;
+    if let Some((source, seed)) = super::link::open(simulator, target)? {
+        let seed = arguments.seed.unwrap_or(seed);
+        return Ok(FailedRun { scenario: source.scenario(seed).into_owned(), seed });
+    }
     match (arguments.seed, find_artifact(Path::new(target))) {
         (Some(seed), _) => {
             Ok(FailedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })

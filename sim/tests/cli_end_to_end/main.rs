@@ -634,7 +634,7 @@ fn shrink_explains_why_it_cannot_shrink() {
         ),
         ("shrink calm.json --seed 1", "there is nothing to shrink: the run at seed 1 violates no property"),
         ("shrink nowhere", "there is no file and no bundled scenario \"nowhere\""),
-        ("shrink stormy.json --seed 0 --budget 0s", "stopped before the first run was complete"),
+        ("shrink stormy.json --seed 0 --budget 0s", "the time was over before shrinking began"),
         ("shrink stormy.json --seed 0 --budget soon", "a duration is a number and a unit"),
         ("shrink stormy.json --seed 0 --candidates 0", "this must be a whole number, at least 1"),
     ] {
