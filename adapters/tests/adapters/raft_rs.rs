@@ -41,7 +41,7 @@ fn joint_configurations_and_changes_to_a_sole_voter_work() {
     }
 }
 
-/// Each scenario expects its violation. It also runs without its injected bug, and must then hold.
+/// A scenario with a defect expects its violation. It also runs without its injected bug, and must then hold.
 #[test]
 fn known_defects_are_found() {
     Sweep::<RaftRs07>::file("scenarios/raft-rs").assert_holds();
