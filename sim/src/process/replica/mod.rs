@@ -169,7 +169,9 @@ impl ProcessReplica {
     /// Begins to carry out an instruction. Operators watch the cluster for the result.
     fn on_instruction(&mut self, instruction: &Instruction) -> Result<(), Refusal> {
         match instruction {
-            Instruction::TakeSnapshot => self.wants_snapshot = true,
+            Instruction::TakeSnapshot => {
+                self.wants_snapshot |= self.node.hello.has(ProcessFeature::Snapshots)
+            }
             _ if !self.node.leads() => return Err(Refusal::NotLeader { leader: self.node.leader() }),
             // The fault `rival_campaign` asks every system for a transfer.
             Instruction::TransferLeadership(_) if !self.node.hello.has(ProcessFeature::Transfers) => {}
