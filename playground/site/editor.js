@@ -28,13 +28,12 @@ export async function enter(fields, signal) {
   });
 }
 
-// Fills the lists of the editor, and returns the text with which it starts.
+// Prepares completion, and returns the text with which the editor starts.
 async function load() {
-  const [{ schema, bugs, scenarios }, first] = await Promise.all([catalogue(), fetch("first-scenario.json")]);
+  const [{ schema, bugs }, first] = await Promise.all([catalogue(), fetch("first-scenario.json")]);
   // The schema serves every system, so it cannot name the bugs of this one.
   const names = Object.entries(bugs).map(([name, description]) => ({ const: name, description }));
   setSchema({ ...JSON.parse(schema), allOf: [{ properties: { injected: { items: { anyOf: names } } } }] });
-  byId("examples").append(...Object.keys(scenarios).map((path) => new Option(path.replace(".json", ""), path)));
   return first.text();
 }
 
@@ -99,12 +98,9 @@ listen("cancel", "click", () => {
   simulator.cancel();
   showStatus("Cancelled.");
 });
-// So that the same one can be chosen again.
-listen("examples", "blur", ({ target }) => (target.value = ""));
-listen("examples", "change", async ({ target: { value } }) => {
-  if (value === "") return;
+listen("random", "click", async () => {
   simulator.cancel();
-  const { seed } = currentRun();
-  setText(value === "swarm" ? await simulator.ask("swarm", { seed }) : (await catalogue()).scenarios[value]);
+  const seed = String(Math.floor(Math.random() * 1e6));
+  setRun({ scenario: await simulator.ask("swarm", { seed }), seed });
   await job(() => draw(currentRun()));
 });

@@ -27,9 +27,10 @@ export function hide() {
   byId("viewer").classList.add("no-run");
 }
 
-// `scale` is in milliseconds per pixel.
+// The timeline zooms out while the run grows, up to `scale` milliseconds per pixel. Then it scrolls.
 export function moveTo(at, scale) {
-  playTo(at, Math.max(400, canvas.clientWidth - GUTTER) * scale * MILLISECOND);
+  const longest = Math.max(400, canvas.clientWidth - GUTTER) * scale * MILLISECOND;
+  playTo(at, Math.min(Math.max(at * 1.17, 65 * MILLISECOND), longest));
 }
 
 // Calls `advance` in each frame with the real milliseconds since the last one, until `stopAnimation`.

@@ -31,7 +31,7 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Request {
-    /// The schema, the injected bugs and the bundled scenarios.
+    /// The schema and the injected bugs.
     Catalogue {},
     /// The scenario that the swarm draws for a seed.
     Swarm { seed: String },
@@ -136,7 +136,6 @@ fn catalogue() -> Value {
     json!({
         "schema": scenario::schema(),
         "bugs": bugs.map(|bug| (bug.name, bug.wrong)).collect::<Value>(),
-        "scenarios": scenario::bundled().iter().map(|file| (file.path, file.text)).collect::<Value>(),
     })
 }
 

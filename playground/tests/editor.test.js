@@ -39,7 +39,8 @@ pageTest("the editor shows the diagnostics of the command line", async (page) =>
   const text = scenario({ cluster: { nodse: 3 }, duration: "3 days" });
   await page.fill("#source", text);
   writeScenario(text);
-  assert.equal(await shows(page, "#diagnostics", "nodse"), seaworthy("run", "scenario.json").stderr.trim());
+  const [diagnostics] = seaworthy("run", "scenario.json").stderr.split("\nExplain:");
+  assert.equal(await shows(page, "#diagnostics", "nodse"), diagnostics.trim());
 });
 
 pageTest("the editor completes fields, actions, roles and injected bugs", async (page) => {

@@ -69,7 +69,7 @@ pageTest("arrows have numbers when zoomed in, and shift-click shows one lane alo
 });
 
 pageTest("a frame of 300,000 lines draws only what can be told apart", async (page) => {
-  writeScenario('{ "name": "long", "claim": "It is long.", "duration": "150s", "workload": {} }');
+  writeScenario('{ "name": "long", "claim": "It is long.", "duration": "200s", "workload": {} }');
   await open(page, "scenario.json");
   await page.click("#to-all");
   assert.ok((await page.evaluate(() => run.lines.length)) >= 300_000);

@@ -37,8 +37,7 @@ impl Default for Simulator {
     fn default() -> Self {
         let specification = Store::specification();
         Self::new(SystemDescription::default(), move |scenario, random, options| {
-            // Without bugs both give the same run. The first is faster, but a browser would have to download it.
-            if cfg!(not(target_family = "wasm")) && scenario.injected.is_empty() {
+            if scenario.injected.is_empty() {
                 run_world::<RaftReplica>(&specification, scenario, random, options)
             } else {
                 run_world::<RaftReplica<Store, InjectedBugs>>(&specification, scenario, random, options)
