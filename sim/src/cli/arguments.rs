@@ -137,6 +137,7 @@ Examples:
   seaworthy replay seaworthy.out/9c1f0a3e00c0ffee
   seaworthy replay 9c1f --html run.html
   seaworthy replay my.json --seed 7 --trace
+  seaworthy replay 'https://example.org/playground/#run=7.eNqr...'
   seaworthy replay --fuzz-input fuzz/artifacts/schedule/crash-0c0ffee";
 
 const SHRINK_EXAMPLES: &str = "\
