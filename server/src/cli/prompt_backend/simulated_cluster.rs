@@ -210,7 +210,7 @@ fn default_latency() -> Distribution {
 /// Runs the simulation until the prompt has ended.
 fn run_world(scenario: &Scenario, seed: u64, inbox: &Receiver<Request>) {
     let mut random = Randomness::seeded(seed);
-    let options = Options { record: false, check: true, max_steps: u64::MAX };
+    let options = Options { record: false, check: true, max_steps: u64::MAX, ..Options::default() };
     let mut real_time_world = RealTimeWorld {
         world: World::new(scenario, &mut random, options),
         scenario,
