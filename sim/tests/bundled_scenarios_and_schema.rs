@@ -45,6 +45,12 @@ fn each_bundled_scenario_says_for_which_systems_it_holds() {
 }
 
 #[test]
+fn no_keyword_of_the_schema_is_null() {
+    let is_wrong = |line: &&str| line.contains("\": null") && !line.contains("\"default\"");
+    assert_eq!(schema().lines().find(is_wrong), None);
+}
+
+#[test]
 fn the_schema_matches_the_types() {
     assert_current("scenario.schema.json", &schema());
 }

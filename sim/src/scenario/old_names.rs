@@ -39,7 +39,7 @@ pub(super) fn add_to_schema(schema: &mut Json) {
             form["deprecationMessage"] = format!("`{old}` is now `{new}`").into();
             form
         };
-        if let Some(fields) = node["properties"].as_object_mut() {
+        if let Some(fields) = node.get_mut("properties").and_then(Json::as_object_mut) {
             let form = deprecated(fields[*new].clone());
             fields.insert((*old).into(), form);
             continue;
