@@ -132,7 +132,7 @@ pub fn write(
     report: &RunReport,
     recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
-    let target = out.join(Fingerprint(report.fingerprint).to_string());
+    let target = folder_for(out, report);
     fs::create_dir_all(out).map_err(at(out))?;
     let staging = platform::temporary_folder(out).map_err(at(out))?;
     let fresh = staging.as_ref().join("new");
@@ -146,6 +146,19 @@ pub fn write(
     }
     fs::rename(&fresh, &target).map_err(at(&target))?;
     Ok(target)
+}
+
+/// Scenarios that differ only in their expectations give the same run. The later ones get `<fingerprint>-2` and so on.
+fn folder_for(out: &Path, report: &RunReport) -> PathBuf {
+    let fingerprint = Fingerprint(report.fingerprint);
+    let names =
+        [fingerprint.to_string()].into_iter().chain((2..).map(|number| format!("{fingerprint}-{number}")));
+    let saved =
+        |folder: &Path| serde_json::from_slice::<ResultRecord>(&fs::read(folder.join(RESULT)).ok()?).ok();
+    names
+        .map(|name| out.join(name))
+        .find(|folder| saved(folder).is_none_or(|saved| saved.run.missed == report.missed))
+        .expect("the names do not end")
 }
 
 fn write_files(

@@ -200,3 +200,14 @@ fn a_text_that_a_shell_would_split_is_quoted() {
     assert_eq!(shell_quoted("my runs/it's"), r"'my runs/it'\''s'");
     assert_eq!(shell_quoted(""), "''");
 }
+
+#[test]
+fn equal_runs_that_miss_different_expectations_are_both_kept() {
+    let out = tempfile::tempdir().unwrap();
+    let scenario = Scenario::named("a", "It holds.");
+    let [first, second, again] = ["one", "other", "one"].map(|missed| {
+        let report = RunReport { missed: Some(missed.into()), ..sample(1, Verdict::Expectation) };
+        write(out.path(), &scenario, &report, &Recording::default()).unwrap()
+    });
+    assert!(first != second && first == again);
+}

@@ -23,6 +23,7 @@ pub(super) fn full_target(system: &SystemDescription, arguments: &FailureArgumen
     let found = match seed {
         Some(_) => None,
         None if path.exists() => last(system, path),
+        None if out.join(path).join(RESULT).exists() => Some(out.join(path).display().to_string()),
         None => by_beginning(path, out)?,
     };
     Ok(found.unwrap_or_else(|| target.clone()))
@@ -60,7 +61,9 @@ fn by_beginning(path: &Path, out: &Path) -> Result<Option<String>, Error> {
 fn newest_first(folder: &Path) -> Vec<PathBuf> {
     let paths = folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
     let mut saved: Vec<_> = paths
-        .filter(|path| name(path).parse::<Fingerprint>().is_ok())
+        .filter(|path| {
+            name(path).split('-').next().is_some_and(|digits| digits.parse::<Fingerprint>().is_ok())
+        })
         .filter_map(|path| Some((path.join(RESULT).metadata().ok()?.modified().ok()?, path)))
         .collect();
     saved.sort();
