@@ -211,6 +211,15 @@ impl Network {
         !self.links[position(from) * self.nodes + position(to)].cuts.is_empty()
     }
 
+    /// Whether no message at all passes this link.
+    pub fn is_blocked(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let loss = self.links[position(from) * self.nodes + position(to)].loss.unwrap_or(self.loss);
+        self.is_cut(from, to)
+            || self.is_clogged(from, to)
+            || loss == Ppm::ONE
+            || self.rules.drop_all(now, from, to)
+    }
+
     /// Whether messages of this link usually arrive within `limit`: few are lost or late, and none is held back.
     pub fn is_usable(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
         /// The greatest probability of loss at which a message arrives after a few attempts.

@@ -3,6 +3,7 @@
 use crate::replica::MessageFacts;
 use crate::scenario::model::{Rule, Verdict};
 use crate::time::{Span, Time};
+use seaworthy_core::types::NodeId;
 
 /// The rules, with the number of messages that each has matched.
 #[derive(Clone, Debug)]
@@ -42,6 +43,18 @@ impl Rules {
             .map(|(rule, _)| &rule.verdict)
     }
 
+    /// Whether the first rule for this link and time drops every message.
+    pub fn drop_all(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let first = self.rules.iter().find(|(rule, _)| applies_to_link(rule, now, from, to));
+        matches!(
+            first,
+            Some((
+                Rule { kind: None, term: None, with_entries: None, nth: None, verdict: Verdict::Drop, .. },
+                _
+            ))
+        )
+    }
+
     /// Removes all rules.
     pub fn clear(&mut self) {
         self.rules.clear();
@@ -50,12 +63,16 @@ impl Rules {
 
 /// Whether a message that is sent now counts for the `nth` of a rule.
 pub(crate) fn matches(rule: &Rule, now: Time, message: &MessageFacts) -> bool {
-    let since_start = Span(now.0);
-    rule.from.is_none_or(|from| from == message.from.get())
-        && rule.to.is_none_or(|to| to == message.to.get())
+    applies_to_link(rule, now, message.from, message.to)
         && rule.kind.is_none_or(|kind| kind == message.kind)
         && rule.term.is_none_or(|term| term == message.term.0)
         && rule.with_entries.is_none_or(|with| with == (message.entries > 0))
+}
+
+fn applies_to_link(rule: &Rule, now: Time, from: NodeId, to: NodeId) -> bool {
+    let since_start = Span(now.0);
+    rule.from.is_none_or(|node| node == from.get())
+        && rule.to.is_none_or(|node| node == to.get())
         && rule.after.is_none_or(|after| after <= since_start)
         && rule.before.is_none_or(|before| since_start < before)
 }

@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 pub(super) struct Waits {
     /// The operations without an answer, the oldest first.
     unanswered: BTreeMap<OperationId, (ClientId, Time)>,
-    /// The first of them that has ended.
-    given_up: Option<OperationId>,
+    /// The first of them that has ended, and when.
+    given_up: Option<(OperationId, Time)>,
     leaderless_since: Option<Time>,
 }
 
@@ -28,8 +28,8 @@ impl Waits {
             HistoryEvent::Completed { operation, completion: Completion::Ok(_), .. } => {
                 self.unanswered.remove(operation);
             }
-            HistoryEvent::Completed { operation, .. } => {
-                self.given_up.get_or_insert(*operation);
+            HistoryEvent::Completed { operation, at, .. } => {
+                self.given_up.get_or_insert((*operation, *at));
             }
         }
     }
@@ -38,26 +38,29 @@ impl Waits {
         self.leaderless_since = (!exists).then(|| self.leaderless_since.unwrap_or(now));
     }
 
-    /// What was expected and what was found, if `predicate` is a time limit that is exceeded.
-    fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<String> {
+    /// If `predicate` is a time limit that is exceeded: since when, and what was expected and found.
+    fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, String)> {
         match *predicate {
             Predicate::AnsweredWithin(limit) => {
                 let late = self.unanswered.first_key_value().filter(|(_, (_, began))| limit < now - *began);
-                let operation = self.given_up.or(late.map(|(operation, _)| *operation))?;
+                let (operation, at) =
+                    self.given_up.or(late.map(|(operation, (_, began))| (*operation, *began + limit)))?;
                 let (client, began) = self.unanswered[&operation];
                 let outcome = if self.given_up.is_some() { "ended without one" } else { "has none yet" };
-                Some(format!(
-                    "expected each answer within {limit}; operation {} of client {} began at {} and {outcome}",
-                    operation.0,
-                    client.0,
-                    began - Time::ZERO
+                Some((
+                    at,
+                    format!(
+                        "expected each answer within {limit}; operation {} of client {} began at {} and {outcome}",
+                        operation.0,
+                        client.0,
+                        began - Time::ZERO
+                    ),
                 ))
             }
             Predicate::LeaderlessAtMost(limit) => {
-                let since = self.leaderless_since.filter(|since| limit < now - *since)? - Time::ZERO;
-                Some(format!(
-                    "expected at most {limit} without a leader; none has had a majority since {since}"
-                ))
+                let since = self.leaderless_since.filter(|since| limit < now - *since)?;
+                let found = format!("none has had a majority since {}", since - Time::ZERO);
+                Some((since + limit, format!("expected at most {limit} without a leader; {found}")))
             }
             _ => None,
         }
@@ -68,23 +71,26 @@ impl<R: Replica> World<'_, R> {
     /// Checks that nothing has been missing for too long. Nothing has happened between `since` and now.
     #[cold]
     pub(super) fn check_time_limits(&mut self, since: Time) -> Result<(), Stop> {
-        let has_leader = self.hosts.iter().any(|host| self.leads_majority(host));
+        let has_leader = self.hosts.iter().any(|host| self.leads_majority(host, since));
         let Some(waits) = &mut self.waits else { return Ok(()) };
         waits.on_leader(has_leader, since);
-        for (position, expectation) in self.scenario.expect.iter().enumerate() {
-            if !self.expectations_checked[position]
-                && let Some(what) = waits.exceeded(&expectation.that, self.observers.now)
-            {
-                self.observers.missed = Some(position);
-                return Err(Stop::Missed(what));
-            }
-        }
-        Ok(())
+        let open = self
+            .scenario
+            .expect
+            .iter()
+            .enumerate()
+            .filter(|(position, _)| !self.expectations_checked[*position]);
+        let exceeded = open.filter_map(|(position, expectation)| {
+            Some((waits.exceeded(&expectation.that, self.observers.now)?, position))
+        });
+        let Some(((at, what), position)) = exceeded.min() else { return Ok(()) };
+        // The run ends between two events.
+        (self.observers.now, self.observers.missed) = (at, Some(position));
+        Err(Stop::Missed(what))
     }
 
-    fn leads_majority(&self, leader: &Host<R>) -> bool {
-        let passes =
-            |from, to| from == to || !(self.network.is_cut(from, to) || self.network.is_clogged(from, to));
+    fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
+        let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);
         let follows = |host: &Host<R>| {
             host.replica.is_some()
                 && !host.paused
@@ -114,7 +120,7 @@ mod tests {
         );
         let report = run(&parse("a.json", &text).unwrap(), 0);
         assert_eq!(report.violation, None);
-        report.missed
+        report.missed.map(|what| format!("at {}: {what}", report.virtual_time))
     }
 
     #[test]
@@ -125,6 +131,10 @@ mod tests {
             assert_eq!(missed(fault, r#"{"that": {"leaderless_at_most": "2s"}}"#), None, "{fault}");
         }
         assert!(missed(r#"{"crash": [2, 3]}"#, short).is_some());
+        for fault in [r#"{"crash": "all"}"#, r#"{"loss": 1}"#] {
+            assert!(missed(fault, short).unwrap().starts_with("at 1.1s:"), "{fault}");
+        }
+        assert!(missed(r#""heal""#, &format!(r#"{short}, "cluster": {{"check_quorum": false}}, "rules": {{"after": "2s", "verdict": "drop"}}"#)).is_some());
         assert_eq!(missed(r#"{"isolate": 2}"#, short), None);
         assert!(
             missed(r#""heal""#, r#"{"that": {"leaderless_at_most": "1us"}}"#).unwrap().ends_with("since 0s")

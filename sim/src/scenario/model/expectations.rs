@@ -117,11 +117,11 @@ pub enum Predicate {
         with: String,
     },
     /// No operation so far has waited longer than this for its answer, or has ended without one. The run stops as soon as
-    /// one does.
+    /// one does. An operation that is still within its time when the run ends does not count.
     AnsweredWithin(Span),
     /// The cluster has so far never been without a leader for longer than this, the first election included. A leader
-    /// counts while it runs, and is connected to a majority of its voters that run and know no higher term. The run
-    /// stops as soon as the time is over.
+    /// counts while it runs, and is connected to a majority of its voters that run and know no higher term.
+    /// A link that loses only some messages is connected. The run stops as soon as the time is over.
     LeaderlessAtMost(Span),
     /// The run must violate this property. A run that does not is a failure.
     Violated(Property),
