@@ -42,6 +42,9 @@ fn a_misplaced_field_is_told_its_section() {
         (r#""pre_vote": false"#, "`pre_vote` belongs in `cluster`"),
         (r#""cluster": { "clients": 2 }"#, "`clients` belongs in `workload`"),
         (r#""cluster": { "duration": "1s" }"#, "`duration` belongs at the top level"),
+        (r#""timeline": { "do": { "crash": 1, "at": "1s" } }"#, "`at` belongs in `expect[]` or `timeline[]`"),
+        (r#""expect": "heal""#, "`heal` belongs in `timeline[].do`"),
+        (r#""network": { "latency": { "min": "1ms", "max": "2ms" } }"#, r#"as in `{ "uniform""#),
         (r#""crash": "leader""#, "`crash` belongs in `timeline[].do`"),
     ] {
         assert!(mistake(lines).contains(help), "{}", mistake(lines));

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `"heal"` | `{ "heal": {} }` |
 //! | `"converged"` | `{ "converged": true }` |
+//! | `"expect": [{ "leads": 1 }]` | `"expect": [{ "that": { "leads": 1 } }]` |
 //! | `"latency": "200ms"` | `"latency": { "constant": "200ms" }` |
 //! | `"crash": "leader"` | `"crash": ["leader"]` |
 //! | `"partition": [1, [2, 3]]` | `"partition": { "groups": [[1], [2, 3]] }` |
@@ -38,11 +39,22 @@ pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
         (Kind::Object(_), Value::Array(_)) if form.under("groups").is_some() => {
             object("groups", value.clone())
         }
-        (Kind::List(item), _) if is_element(value, item) => {
+        (Kind::Object(_), _) if is_statement(value, form) => object("that", value.clone()),
+        (Kind::List(item), _) if is_statement(value, item) || is_element(value, item) => {
             Value::Array(Array { range, elements: vec![value.clone()] })
         }
         _ => return,
     };
+}
+
+/// Whether `value` is a statement in the place of an expectation.
+fn is_statement(value: &Value<'_>, form: &SchemaNode) -> bool {
+    form.under("that").is_some_and(|that| match value {
+        Value::Object(object) => {
+            matches!(&object.properties[..], [only] if that.under(only.name.as_str()).is_some())
+        }
+        other => other.as_string_lit().is_some(),
+    })
 }
 
 fn is_element(value: &Value<'_>, item: &SchemaNode) -> bool {
@@ -80,7 +92,9 @@ fn add_below(node: &mut Json) {
         variants.extend(names);
     }
     let item = node.get("items").filter(|item| item.get("$ref").is_some() || item["type"] == "string");
-    if let Some(short) = item.or_else(|| node.pointer("/properties/groups")).cloned() {
+    if let Some(short) =
+        item.or_else(|| node.pointer("/properties/groups").or(node.pointer("/properties/that"))).cloned()
+    {
         let mut both = json!({});
         for key in ["description", "default", "deprecated", "deprecationMessage"] {
             if let Some(annotation) = node.as_object_mut().and_then(|fields| fields.remove(key)) {
@@ -127,6 +141,10 @@ mod tests {
         }
         for (short, long) in [
             (r#""expect": {"that": "converged"}"#, r#""expect": [{"that": {"converged": true}}]"#),
+            (
+                r#""expect": ["converged", {"leads": 1}]"#,
+                r#""expect": [{"that": "converged"}, {"that": {"leads": 1}}]"#,
+            ),
             (r#""planted": "votes_twice""#, r#""injected": ["votes_twice"]"#),
         ] {
             assert_eq!(read(short).unwrap(), read(long).unwrap());

@@ -152,7 +152,7 @@ impl Checker<'_> {
         };
         let name = property.name.as_str();
         match variants.iter().find(|variant| variant.name == name) {
-            None => self.unknown_variant(name, key(property), form, variants, path),
+            None => return self.unknown_variant(name, key(property), form, variants, path),
             Some(Variant { content: Some(content), .. }) => {
                 self.value(&property.value, content, None, &path.key(name));
             }
@@ -163,9 +163,21 @@ impl Checker<'_> {
             }
         }
         for surplus in object.properties.iter().skip(1) {
+            let name = surplus.name.as_str();
+            if variants.iter().all(|variant| variant.name != name) {
+                let help = right_section(name).unwrap_or_else(|| format!("{} has a single field", form.noun));
+                self.report(
+                    "E0105",
+                    &path.key(name),
+                    key(surplus),
+                    format!("unknown field {}", quoted(name)),
+                    help,
+                );
+                continue;
+            }
             let message = format!("an object holds {}, and this is a second one", form.noun);
-            let help = format!("write {} in an object of its own", quoted(surplus.name.as_str()));
-            self.report("E0108", &path.key(surplus.name.as_str()), key(surplus), message, help);
+            let help = format!("write {} in an object of its own", quoted(name));
+            self.report("E0108", &path.key(name), key(surplus), message, help);
         }
     }
 
@@ -197,9 +209,14 @@ impl Checker<'_> {
         path: &Path<'_>,
     ) {
         let names = || variants.iter().map(|variant| variant.name.as_str());
-        let help = match nearest(name, names()) {
-            Some(near) => format!("did you mean {}?", quoted(near)),
-            None => format!("{} is {}", form.noun, alternatives(names())),
+        let holder = variants
+            .iter()
+            .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
+        let help = match (nearest(name, names()), holder, right_section(name)) {
+            (Some(near), ..) => format!("did you mean {}?", quoted(near)),
+            (None, Some(variant), _) => format!("it is a field, as in `{}`", variant.example()),
+            (None, None, Some(section)) => format!("{section}; {} is {}", form.noun, alternatives(names())),
+            (None, None, None) => format!("{} is {}", form.noun, alternatives(names())),
         };
         self.report("E0106", path, span, format!("{} is not {}", quoted(name), form.noun), help);
     }
@@ -287,7 +304,7 @@ impl Checker<'_> {
             (Kind::List(item), Value::StringLit(_) | Value::NumberLit(_)) if scalar(item) => {
                 "put it in brackets: `[...]`".into()
             }
-            (Kind::Object(fields), _) if fields.iter().all(|field| !field.required) => {
+            (Kind::Object(fields), _) if !fields.is_empty() && fields.iter().all(|field| !field.required) => {
                 let names = alternatives(fields.iter().map(|field| field.name.as_str()));
                 format!("use an object in braces with the fields {}", names.replace(" or ", " and "))
             }

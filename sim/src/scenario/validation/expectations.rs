@@ -69,13 +69,19 @@ impl Validator<'_> {
             Predicate::Answered { client, .. } => {
                 self.answered(&that.key("answered").key("client"), expectation.at, *client);
             }
-            Predicate::AnsweredWithin(_) => self.answers(&that.key("answered_within"), expectation.at, 1),
+            Predicate::AnsweredWithin(_)
+                if self.scenario.workload.is_none() && self.invocations(expectation.at).next().is_none() =>
+            {
+                let help = "add `invoke` actions or a `workload`";
+                self.report("E0211", &that.key("answered_within"), "no operation is issued by then", help);
+            }
             Predicate::LeaderlessAtMost(_) if !self.system.capabilities.shows_raft_state() => {
                 let message = format!("{} does not show which node leads", self.system.name);
                 self.report("E0220", &that.key("leaderless_at_most"), message, "use `answered_within`");
             }
             Predicate::LeaderExists(_)
             | Predicate::LeaderlessAtMost(_)
+            | Predicate::AnsweredWithin(_)
             | Predicate::TermAtMost(_)
             | Predicate::TermAtLeast(_)
             | Predicate::ElectionsAtMost(_)
