@@ -147,6 +147,9 @@ to look at and to show: it passes as long as the bug exists. `seaworthy keep`
 writes a regression test. The result does not depend on --jobs. If --budget or
 Ctrl-C ends the command early, the smallest scenario so far is written.
 
+For a missed expectation, the result has the same cluster and still misses it.
+A link of the playground can stand for a saved failure.
+
 Examples:
   seaworthy shrink
   seaworthy shrink seaworthy.out/9c1f0a3e00c0ffee

@@ -126,7 +126,7 @@ impl Explanation {
                 "  The facts (*) and the steps that led to them, without {} others:",
                 self.left_out
             ));
-        } else if 0 < self.left_out {
+        } else if 0 < self.left_out && !self.steps.is_empty() {
             lines.push(format!("  The last steps that matter, without {} others:", self.left_out));
         }
         lines.extend(self.steps.iter().flat_map(ShownStep::text_lines));

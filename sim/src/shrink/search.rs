@@ -407,7 +407,9 @@ impl<'a> Search<'a> {
     }
 
     /// The result of the search.
-    pub(super) fn finish(self) -> ShrunkScenario {
+    pub(super) fn finish(mut self) -> ShrunkScenario {
+        // For a missed expectation latencies stay random, so that a few seeds say little about the others.
+        self.any_seed &= self.failure.property().is_some();
         let (report, _) = self.recorded();
         let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
         let best = match self.failure {
