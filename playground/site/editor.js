@@ -100,7 +100,10 @@ listen("cancel", "click", () => {
 });
 listen("random", "click", async () => {
   simulator.cancel();
+  // A text that was not run yet is not in the history.
+  history.pushState(null, "", await simulator.ask("write_link", currentRun()));
   const seed = String(Math.floor(Math.random() * 1e6));
   setRun({ scenario: await simulator.ask("swarm", { seed }), seed });
   await job(() => draw(currentRun()));
+  showStatus("The browser's Back button restores the previous text.");
 });

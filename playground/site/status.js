@@ -4,6 +4,8 @@ import { Cancelled } from "./simulator.js";
 
 export function showStatus(text, className = "") {
   Object.assign(byId("status"), { textContent: text, className });
+  // On a phone it may be below the screen.
+  if (className === "error") byId("status").scrollIntoView({ block: "nearest" });
 }
 
 export function showError(error) {
