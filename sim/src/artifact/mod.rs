@@ -228,7 +228,8 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
     }
     let program = program();
     let artifact = shell_quoted(&artifact.to_string_lossy());
-    let shrink = report.violation.is_some().then(|| ("Shrink:", format!("{program} shrink {artifact}")));
+    let fails = report.violation.is_some() || report.missed.is_some();
+    let shrink = fails.then(|| ("Shrink:", format!("{program} shrink {artifact}")));
     let others = [
         ("View:", format!("{program} replay {artifact} --html run.html")),
         ("Keep:", format!("{program} keep {artifact}")),
