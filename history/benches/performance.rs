@@ -36,7 +36,7 @@ fn main() {
     report("one register, 50 clients, 5 values, compare-and-set", few.len(), || {
         assert_verdict(&numbers, &few, true);
     });
-    let store = simulate(&numbers.0, (1_000, 50), 1_000_000, unique_command);
+    let mut store = simulate(&numbers.0, (1_000, 50), 1_000_000, unique_command);
     report("1,000 keys, 50 clients", store.len(), || assert_verdict(&numbers, &store, true));
     if let Some(bytes) = peak_memory(|| assert_verdict(&numbers, &store, true)) {
         println!(
@@ -46,6 +46,10 @@ fn main() {
             bytes / store.len()
         );
     }
+    for operation in &mut store {
+        operation.command.key = format!("key {}", operation.command.key).as_str().into();
+    }
+    report("  with texts as keys", store.len(), || assert_verdict(&numbers, &store, true));
 }
 
 /// Prints the median time of a check.

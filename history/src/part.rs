@@ -3,7 +3,7 @@
 use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::fields::Fields;
 use crate::model::{Effect, Model};
-use crate::operation::{Outcome, PREFETCH_DISTANCE};
+use crate::operation::{Operation, Outcome, PREFETCH_DISTANCE};
 use crate::selected_operations::{Role, Selection};
 use hashbrown::HashTable;
 use rustc_hash::FxHasher;
@@ -61,10 +61,7 @@ impl<S: Clone + Eq + Hash> Part<S> {
         (self.has_any, self.knows_any, self.has_vague_answers) = (false, true, false);
         self.number(start.clone());
         for (number, index) in indices.iter().enumerate() {
-            // The operations of a part are spread over the whole history, so most are not in the cache.
-            if let Some(later) = indices.get(number + PREFETCH_DISTANCE) {
-                history[*later as usize].prefetch();
-            }
+            prefetch_from(history, indices, number);
             let operation = &history[*index as usize];
             let role = role(*index);
             let outcome = match role {
@@ -159,19 +156,34 @@ impl<S: Clone + Eq + Hash> Part<S> {
         let (states, hash) = (&mut self.states, hash_of(&state));
         let next = states.len() as StateNumber;
         let known = |number: &StateNumber| &states[*number as usize];
-        let entry =
-            self.numbers.entry(hash, |number| *known(number) == state, |number| hash_of(known(number)));
-        let number = *entry.or_insert(next).get();
-        if number == next {
-            states.push(state);
+        if let Some(number) = self.numbers.find(hash, |number| *known(number) == state) {
+            return *number;
         }
-        number
+        self.numbers.insert_unique(hash, next, |number| hash_of(known(number)));
+        states.push(state);
+        next
     }
 
     /// Removes the states that were added after the first `count`.
     pub(crate) fn truncate_states(&mut self, count: usize) {
         self.states.truncate(count);
         self.numbers.retain(|number| (*number as usize) < count);
+    }
+}
+
+/// Prefetches operations that follow `indices[number]`. They are spread over the whole history, so most are not in the cache.
+#[inline(always)]
+fn prefetch_from<C, A>(history: &[Operation<C, A>], indices: &[u32], number: usize) {
+    // Each is on another page of memory, and even a prefetch waits until the processor has found its page. It looks for
+    // several pages at once only if no other work lies between the requests.
+    const PAGES_AT_ONCE: usize = 256;
+    if number.is_multiple_of(PAGES_AT_ONCE) {
+        for index in indices[number..].iter().take(PAGES_AT_ONCE + PREFETCH_DISTANCE) {
+            prefetch_index::prefetch_index(history, *index as usize);
+        }
+    }
+    if let Some(later) = indices.get(number + PREFETCH_DISTANCE) {
+        history[*later as usize].prefetch();
     }
 }
 

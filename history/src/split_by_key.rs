@@ -3,6 +3,7 @@
 use crate::model::{Key, Model, Name};
 use crate::operation::{Operation, Outcome, PREFETCH_DISTANCE};
 use rustc_hash::FxHashMap;
+use std::hash::Hash;
 use std::ops::Range;
 
 /// A history that cannot be checked.
@@ -37,7 +38,7 @@ impl Parts {
             return Err(InvalidHistory::TooLong(history.len()));
         }
         let mut by_key: FxHashMap<Key, u32> = FxHashMap::default();
-        // Most keys are numbers or texts. A map for each kind is faster than one that tells the kinds apart.
+        // Most keys are numbers or short texts. A map for each kind is faster than one that tells the kinds apart.
         let (mut by_number, mut by_bytes) = (FxHashMap::default(), FxHashMap::default());
         let mut ranges: Vec<Range<u32>> = Vec::new();
         let mut part_of = Vec::with_capacity(history.len());
@@ -52,10 +53,12 @@ impl Parts {
             is_sorted &= last_call <= operation.call;
             last_call = operation.call;
             let next = ranges.len() as u32;
-            let part = *match model.key(&operation.command) {
-                Key::Part(Name::Number(number)) => by_number.entry(number).or_insert(next),
-                Key::Part(Name::Bytes(bytes)) => by_bytes.entry(bytes).or_insert(next),
-                key => by_key.entry(key).or_insert(next),
+            let part = match model.key(&operation.command) {
+                Key::Part(Name::Number(number)) => get_or_insert(&mut by_number, number, next),
+                Key::Part(Name::Bytes(bytes)) if bytes.len() <= PACKED_MAX => {
+                    get_or_insert(&mut by_bytes, packed(bytes), next)
+                }
+                key => get_or_insert(&mut by_key, key, next),
             };
             if part == next {
                 ranges.push(0..0);
@@ -108,5 +111,41 @@ impl Parts {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &[u32]> {
         (0..self.len()).map(|part| self.get(part))
+    }
+}
+
+/// Faster than `entry` alone if most keys are known.
+#[inline(always)]
+fn get_or_insert<K: Eq + Hash>(parts: &mut FxHashMap<K, u32>, key: K, next: u32) -> u32 {
+    match parts.get(&key) {
+        Some(part) => *part,
+        None => *parts.entry(key).or_insert(next),
+    }
+}
+
+/// The most bytes that [`packed`] tells apart.
+const PACKED_MAX: usize = 16;
+
+/// A short key as numbers, which are faster to hash and compare: its first bytes, its last bytes, and its length.
+#[inline(always)]
+fn packed(bytes: &[u8]) -> (u64, u64, usize) {
+    let (first, last) = if let Some((first, last)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+        (u64::from_le_bytes(*first), u64::from_le_bytes(*last))
+    } else if let Some((first, last)) = bytes.first_chunk().zip(bytes.last_chunk()) {
+        (u32::from_le_bytes(*first).into(), u32::from_le_bytes(*last).into())
+    } else {
+        (bytes.iter().fold(0, |all, byte| all << 8 | u64::from(*byte)), 0)
+    };
+    (first, last, bytes.len())
+}
+
+#[test]
+fn short_keys_that_differ_in_one_byte_or_in_length_stay_different() {
+    let mut seen = std::collections::BTreeSet::new();
+    for length in 0..=PACKED_MAX {
+        for position in 0..=length {
+            let key: Vec<u8> = (0..length).map(|at| u8::from(at == position)).collect();
+            assert!(seen.insert(packed(&key)), "{key:?}");
+        }
     }
 }
