@@ -26,6 +26,7 @@
 #![forbid(unsafe_code)]
 
 mod operation;
+mod open_operations;
 mod model;
 pub mod models;
 mod value;

@@ -1,8 +1,7 @@
 //! What clients saw: operations, when they began and ended, and their answers.
 
 use crate::Model;
-use rustc_hash::FxHashMap;
-use std::collections::hash_map::Entry;
+use crate::open_operations::OpenOperations;
 
 /// One operation of a client.
 ///
@@ -95,8 +94,7 @@ impl<A> Outcome<A> {
 #[derive(Clone, Debug)]
 pub struct Recorder<C, A> {
     operations: Vec<Operation<C, A>>,
-    /// For each process its open operation.
-    open: FxHashMap<u64, usize>,
+    open: OpenOperations,
     events: u64,
 }
 
@@ -113,7 +111,7 @@ pub enum EventError {
 
 impl<C, A> Default for Recorder<C, A> {
     fn default() -> Self {
-        Self { operations: Vec::new(), open: FxHashMap::default(), events: 0 }
+        Self { operations: Vec::new(), open: OpenOperations::default(), events: 0 }
     }
 }
 
@@ -138,10 +136,10 @@ impl<C, A> Recorder<C, A> {
     #[inline(always)]
     pub fn call_at(&mut self, process: u64, command: C, time: Option<u64>) -> Result<usize, EventError> {
         let index = self.operations.len();
-        match self.open.entry(process) {
-            Entry::Occupied(_) => return Err(EventError::CallWhileOpen(process)),
-            Entry::Vacant(entry) => entry.insert(index),
-        };
+        if self.open.get(process).is_some() {
+            return Err(EventError::CallWhileOpen(process));
+        }
+        self.open.insert(process, index);
         let call = self.time(time);
         let outcome = Outcome::Unknown;
         self.operations.push(Operation { process, command, outcome, call, end: u64::MAX, position: None });
@@ -167,7 +165,7 @@ impl<C, A> Recorder<C, A> {
         outcome: Outcome<A>,
         time: Option<u64>,
     ) -> Result<&mut Operation<C, A>, EventError> {
-        let index = self.open.remove(&process).ok_or(EventError::EndWithoutCall(process))?;
+        let index = self.open.remove(process).ok_or(EventError::EndWithoutCall(process))?;
         let end = self.time(time);
         let operation = &mut self.operations[index];
         (operation.outcome, operation.end) = (outcome, end);
@@ -175,8 +173,9 @@ impl<C, A> Recorder<C, A> {
     }
 
     /// The open operation of a process, or `None` if it has none.
+    #[inline(always)]
     pub fn open(&self, process: u64) -> Option<&Operation<C, A>> {
-        self.open.get(&process).map(|index| &self.operations[*index])
+        self.open.get(process).map(|index| &self.operations[index])
     }
 
     /// The operations in the order of their calls. The outcome of those that have not ended is unknown.
@@ -193,11 +192,8 @@ impl<C, A> Recorder<C, A> {
     pub(crate) fn remove_ended(&mut self, until: u64) -> usize {
         let (mut before, mut after) = (0, 0);
         self.operations.retain(|operation| {
-            if operation.end == u64::MAX
-                && let Some(index) = self.open.get_mut(&operation.process)
-                && *index == before
-            {
-                *index = after;
+            if operation.end == u64::MAX && self.open.get(operation.process) == Some(before) {
+                self.open.insert(operation.process, after);
             }
             before += 1;
             after += usize::from(until < operation.end);

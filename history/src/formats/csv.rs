@@ -12,7 +12,7 @@ use memchr::memchr;
 use std::borrow::Cow;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Column {
+pub(super) enum Column {
     Process,
     Kind,
     Function,
@@ -26,7 +26,7 @@ enum Column {
 /// Reads the lines of a table.
 #[derive(Clone, Debug)]
 pub(super) struct TableReader {
-    columns: Vec<Column>,
+    pub(super) columns: Vec<Column>,
     pub(super) times: TimeUnit,
 }
 
@@ -220,7 +220,7 @@ fn cell_end(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
 }
 
 /// The two values of a compare-and-set, which may be one text: `1 2`.
-fn pair(value: Data<'_>) -> Data<'_> {
+pub(super) fn pair(value: Data<'_>) -> Data<'_> {
     match value {
         Data::Text(Cow::Borrowed(text)) => match text.split_once(' ') {
             Some((from, to)) => Data::List(vec![Data::of_word(from), Data::of_word(to)]),

@@ -12,7 +12,7 @@ use super::time::TimeUnit;
 /// Reads the events of a file.
 #[derive(Clone, Debug)]
 pub(super) struct DocumentReader {
-    is_json: bool,
+    pub(super) is_json: bool,
     /// Whether the events are in a list, which has not ended.
     is_in_list: bool,
     pub(super) times: TimeUnit,

@@ -28,6 +28,24 @@ pub struct Event<'a> {
     pub places: Places,
 }
 
+impl Event<'_> {
+    /// An event for a reader to fill in.
+    #[inline(always)]
+    pub(super) fn blank() -> Self {
+        Self {
+            process: Process::Number(0),
+            kind: EventKind::Invoke,
+            function: Function::Read,
+            key: None,
+            value: None,
+            is_nil_unknown: false,
+            time: None,
+            position: None,
+            places: Places::default(),
+        }
+    }
+}
+
 /// The positions of the parts of an event, in bytes from its start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[expect(missing_docs, reason = "they are the fields of an event")]
@@ -82,16 +100,23 @@ impl EventKind {
     /// Reads the type of an event at this position.
     #[inline(always)]
     pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
-        Ok(match name {
-            "invoke" => Self::Invoke,
-            "ok" => Self::Ok,
-            "fail" => Self::Fail,
-            "info" => Self::Info,
+        match Self::leading(name.as_bytes()) {
+            Some((kind, length)) if length == name.len() => Ok(kind),
             _ => {
                 let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)";
-                return Err(Mistake::new(at, "unknown type of an event", help));
+                Err(Mistake::new(at, "unknown type of an event", help))
             }
-        })
+        }
+    }
+
+    /// The type whose name these bytes start with, and the length of that.
+    #[inline(always)]
+    pub(super) fn leading(bytes: &[u8]) -> Option<(Self, usize)> {
+        let named = |name: &str, kind| bytes.starts_with(name.as_bytes()).then_some((kind, name.len()));
+        named("invoke", Self::Invoke)
+            .or_else(|| named("ok", Self::Ok))
+            .or_else(|| named("fail", Self::Fail))
+            .or_else(|| named("info", Self::Info))
     }
 }
 
@@ -106,6 +131,15 @@ macro_rules! functions {
         impl Function {
             /// All names, the usual one of each function first.
             pub const NAMES: &[&[&str]] = &[$(&[$($name),+]),+];
+
+            /// The function whose name is the first word of these bytes, and the length of that.
+            #[inline(always)]
+            pub(super) fn leading(bytes: &[u8]) -> Option<(Self, usize)> {
+                $($(if let Some([next, ..]) = bytes.strip_prefix($name.as_bytes()) && !next.is_ascii_lowercase() {
+                    return Some((Self::$function, $name.len()));
+                })+)+
+                None
+            }
 
             /// Reads the name of a function at this position.
             #[inline(always)]

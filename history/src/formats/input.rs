@@ -5,8 +5,11 @@ use memchr::{memchr, memchr_iter, memrchr};
 use std::io::{self, Read};
 use std::str::Utf8Error;
 
-/// The number of bytes that are read at once.
-const CHUNK: usize = 1 << 20;
+/// The number of bytes that are read first. The format and the model are recognised from them.
+const FIRST_CHUNK: usize = 1 << 20;
+
+/// The number of bytes that are read at once after that. They stay in the cache of the processor.
+const CHUNK: usize = 1 << 16;
 
 /// The longest event, in bytes. It bounds the memory if a bracket or a quote is not closed.
 const EVENT_MAX: usize = 16 << 20;
@@ -87,8 +90,9 @@ impl<R: Read> Input<R> {
         };
         self.buffer.copy_within(kept..self.end, 0);
         (self.start, self.end) = (self.start - kept, self.end - kept);
+        let chunk = if self.buffer.is_empty() { FIRST_CHUNK } else { CHUNK };
         // An event that is longer than a chunk is read again and again: twice as many bytes keep that linear.
-        let wanted = self.end + CHUNK.max(self.end - self.start);
+        let wanted = self.end + chunk.max(self.end - self.start);
         self.buffer.resize(wanted, 0);
         while self.end < wanted {
             match self.reader.read(&mut self.buffer[self.end..]) {

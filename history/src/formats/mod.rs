@@ -19,6 +19,7 @@ mod notation;
 mod document;
 mod jepsen_log;
 mod csv;
+mod usual_spelling;
 mod input;
 mod model_commands;
 mod operations_from_events;
@@ -205,7 +206,29 @@ impl Reader {
     }
 
     /// Reads up to one event, and returns the number of bytes that it has. Not every line has one.
+    #[inline(always)]
     fn next(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
+        let mut event = Event::blank();
+        let Some(length) = self.read_usual(text, &mut event) else { return self.read_any(text, ends, visit) };
+        visit(&mut event)?;
+        Ok(length)
+    }
+
+    /// Fills in a blank event and returns its length, if the text starts with one in its usual spelling.
+    #[inline(always)]
+    fn read_usual<'a>(&self, text: &'a str, event: &mut Event<'a>) -> Option<usize> {
+        match self {
+            Self::Document(reader) if reader.is_json => {
+                usual_spelling::map::<true>(text, reader.times, event)
+            }
+            Self::Document(reader) => usual_spelling::map::<false>(text, reader.times, event),
+            Self::JepsenLog => usual_spelling::log_line(text, event),
+            Self::Table(reader) => usual_spelling::row(text, reader, event),
+        }
+    }
+
+    /// Like [`next`](Self::next), for any spelling.
+    fn read_any(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
         if let Self::Document(reader) = self {
             return reader.next(text, ends, visit);
         }

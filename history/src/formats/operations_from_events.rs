@@ -109,6 +109,7 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
 }
 
 /// Ends the open operation of a process. After a mistake, the history is as before.
+#[inline(always)]
 fn end<M: Recorded>(
     recorder: &mut Recorder<M::Command, M::Answer>,
     process: u64,

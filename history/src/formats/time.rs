@@ -7,7 +7,7 @@ use super::parsed_value::Data;
 /// first events of a file decide.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct TimeUnit {
-    has_fractions: bool,
+    pub(super) has_fractions: bool,
 }
 
 /// A time with a fraction is counted in these parts.
@@ -26,7 +26,8 @@ impl TimeUnit {
         }
     }
 
-    fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
+    /// The same for a time as it is written.
+    pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
         if text.contains(['e', 'E']) {
             let number: f64 = text.parse().map_err(|_| not_a_time(at))?;
             return self.read_text(&format!("{number:.9}"), at);

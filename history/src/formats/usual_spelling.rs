@@ -1,0 +1,293 @@
+//! Reads events in their usual spelling, about twice as fast as the reader of each format.
+//!
+//! It compares the next bytes with those that it expects, instead of finding the end of each line and word first. Each
+//! function fills in an event and returns its length. For anything unusual or wrong it returns `None`, and the reader of the
+//! format starts again at the same place. So those readers define the formats, and report all mistakes.
+
+use super::csv::{Column, TableReader, pair};
+use super::event::{Event, EventKind, Function, Process};
+use super::find_byte::find_any;
+use super::notation::Notation;
+use super::parsed_value::Data;
+use super::time::TimeUnit;
+use crate::parse_integer::leading_number;
+
+/// Reads a map in JSON or EDN.
+pub(super) fn map<'a, const IS_JSON: bool>(
+    text: &'a str,
+    mut times: TimeUnit,
+    event: &mut Event<'a>,
+) -> Option<usize> {
+    let (before_name, after_name) = if IS_JSON { ("\"", "\"") } else { (":", "") };
+    let mut cursor = Cursor::new(text);
+    while cursor.skip("\n").or_else(|| cursor.skip(" ")).is_some() {}
+    cursor.skip("{")?;
+    event.is_nil_unknown = !IS_JSON;
+    let places = &mut event.places;
+    loop {
+        if let Some(at) = cursor.field("process", IS_JSON) {
+            (event.process, places.process) = (cursor.process()?, at);
+        } else if let Some(at) = cursor.field("type", IS_JSON) {
+            cursor.skip(before_name)?;
+            (event.kind, places.kind) = (cursor.kind()?, at);
+            cursor.skip(after_name)?;
+        } else if let Some(at) = cursor.field("f", IS_JSON) {
+            cursor.skip(before_name)?;
+            (event.function, places.function) = (cursor.function()?, at);
+            cursor.skip(after_name)?;
+        } else if let Some(at) = cursor.field("value", IS_JSON) {
+            (event.value, places.value) = (Some(cursor.value(IS_JSON)?), at);
+        } else if let Some(at) = cursor.field("key", IS_JSON) {
+            (event.key, places.key) = (Some(cursor.value(IS_JSON)?), at);
+        } else if IS_JSON && let Some(at) = cursor.field("time", IS_JSON) {
+            (event.time, places.time) = (Some(cursor.time(&mut times)?), at);
+        } else if cursor.field("time", IS_JSON).is_some() || cursor.field("index", IS_JSON).is_some() {
+            cursor.number()?;
+        } else {
+            cursor.field("revision", IS_JSON)?;
+            event.position = Some(cursor.number()? as u64);
+        }
+        if cursor.skip(", ").or_else(|| cursor.skip(if IS_JSON { "," } else { " " })).is_none() {
+            break;
+        }
+    }
+    cursor.skip("}")?;
+    (0 < places.process && 0 < places.kind && 0 < places.function).then_some(cursor.at() as usize)
+}
+
+/// Reads a line of a log of Jepsen.
+pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize> {
+    let (mut cursor, places) = (Cursor::new(text), &mut event.places);
+    cursor.skip("INFO  jepsen.util - ")?;
+    (places.process, event.process) = (cursor.at(), cursor.process()?);
+    cursor.skip("\t:")?;
+    (places.kind, event.kind) = (cursor.at() - 1, cursor.kind()?);
+    cursor.skip("\t:")?;
+    (places.function, event.function) = (cursor.at() - 1, cursor.function()?);
+    cursor.skip("\t")?;
+    places.value = cursor.at();
+    if cursor.skip("[").is_some() {
+        let first = cursor.number()?;
+        cursor.skip(" ")?;
+        event.value = Some(Data::List(vec![Data::Integer(first), cursor.number_or("nil")?]));
+        cursor.skip("]")?;
+    } else {
+        event.value = Some(cursor.number_or("nil")?);
+    }
+    // A compare-and-set that failed has a meaning of its own here.
+    cursor.line_end().filter(|_| event.kind != EventKind::Fail)
+}
+
+/// Reads a line of a table whose columns are in the usual order.
+pub(super) fn row<'a>(text: &'a str, table: &TableReader, event: &mut Event<'a>) -> Option<usize> {
+    let (mut cursor, mut times, places) = (Cursor::new(text), table.times, &mut event.places);
+    let mut columns = table.columns.strip_prefix(&[Column::Process, Column::Kind, Column::Function])?;
+    let mut has = |column| columns.strip_prefix(&[column]).map(|rest| columns = rest).is_some();
+    event.process = cursor.process()?;
+    (places.kind, event.kind) = (cursor.comma()?, cursor.kind()?);
+    (places.function, event.function) = (cursor.comma()?, cursor.function()?);
+    (places.key, places.value, places.time) = (u32::MAX, u32::MAX, u32::MAX);
+    if has(Column::Key) {
+        (places.key, event.key) = (cursor.comma()?, cursor.cell()?);
+    }
+    if has(Column::Value) {
+        (places.value, event.value) = (cursor.comma()?, cursor.cell()?);
+        if event.value.is_none() {
+            event.value = Some(Data::Nil);
+        }
+    }
+    if has(Column::Time) {
+        (places.time, event.time) = (cursor.comma()?, Some(cursor.time(&mut times)?));
+    }
+    if has(Column::Position) {
+        cursor.comma()?;
+        event.position = cursor.number().map(|number| number as u64);
+    }
+    // The place of a column that the table lacks is the end of the line.
+    for place in [&mut places.key, &mut places.value, &mut places.time] {
+        *place = cursor.at().min(*place);
+    }
+    if matches!(event.function, Function::CompareAndSet | Function::HashSet) {
+        event.value = event.value.take().map(pair);
+    }
+    cursor.line_end()
+}
+
+/// A place in a text. All methods are inlined, so that it stays in registers.
+///
+/// They do not check that a word or number ends: the caller does, by skipping the separator after it.
+struct Cursor<'a> {
+    text: &'a str,
+    rest: &'a [u8],
+}
+
+impl<'a> Cursor<'a> {
+    #[inline(always)]
+    fn new(text: &'a str) -> Self {
+        Self { text, rest: text.as_bytes() }
+    }
+
+    #[inline(always)]
+    fn at(&self) -> u32 {
+        self.text.len().wrapping_sub(self.rest.len()) as u32
+    }
+
+    #[inline(always)]
+    fn skip(&mut self, expected: &str) -> Option<()> {
+        self.rest = self.rest.strip_prefix(expected.as_bytes())?;
+        Some(())
+    }
+
+    /// Skips the name of a field, and returns the place of its value.
+    #[inline(always)]
+    fn field(&mut self, name: &str, is_json: bool) -> Option<u32> {
+        let (before, after): (&[u8], &[u8]) = if is_json { (b"\"", b"\":") } else { (b":", b" ") };
+        self.rest = self.rest.strip_prefix(before)?.strip_prefix(name.as_bytes())?.strip_prefix(after)?;
+        while is_json && self.skip(" ").is_some() {}
+        Some(self.at())
+    }
+
+    /// Moves behind something that was found here with this length.
+    #[inline(always)]
+    fn take<T>(&mut self, found: Option<(T, usize)>) -> Option<T> {
+        let (found, length) = found?;
+        self.rest = &self.rest[length..];
+        Some(found)
+    }
+
+    #[inline(always)]
+    fn take_text(&mut self, length: usize) -> Option<&'a str> {
+        let at = self.at() as usize;
+        self.take(Some((&self.text[at..at + length], length)))
+    }
+
+    /// The length of the line, if it ends here.
+    #[inline(always)]
+    fn line_end(&mut self) -> Option<usize> {
+        self.skip("\n").or_else(|| self.skip("\r\n"))?;
+        Some(self.at() as usize)
+    }
+
+    #[inline(always)]
+    fn number(&mut self) -> Option<i64> {
+        self.take(leading_number(self.rest))
+    }
+
+    #[inline(always)]
+    fn process(&mut self) -> Option<Process<'a>> {
+        Some(Process::Number(self.number()? as u64))
+    }
+
+    #[inline(always)]
+    fn kind(&mut self) -> Option<EventKind> {
+        self.take(EventKind::leading(self.rest))
+    }
+
+    #[inline(always)]
+    fn function(&mut self) -> Option<Function> {
+        self.take(Function::leading(self.rest))
+    }
+
+    /// A time, which may have a fraction, or more digits than other numbers.
+    #[inline(always)]
+    fn time(&mut self, times: &mut TimeUnit) -> Option<u64> {
+        let (number, length) = leading_number(self.rest)?;
+        match self.rest[length..].iter().position(|byte| !matches!(byte, b'0'..=b'9' | b'.'))? {
+            0 if !times.has_fractions => self.take(Some((number as u64, length))),
+            more => times.read_text(self.take_text(length + more)?, 0).ok(),
+        }
+    }
+
+    #[inline(always)]
+    fn number_or(&mut self, nil: &str) -> Option<Data<'a>> {
+        match self.number() {
+            Some(number) => Some(Data::Integer(number)),
+            None => self.skip(nil).map(|()| Data::Nil),
+        }
+    }
+
+    /// The value of a field of a map.
+    #[inline(always)]
+    fn value(&mut self, is_json: bool) -> Option<Data<'a>> {
+        if !matches!(self.rest, [b'"' | b'[', ..]) {
+            return self.number_or(if is_json { "null" } else { "nil" });
+        }
+        let mut notation = Notation::new(&self.text[self.at() as usize..], is_json, false);
+        let value = notation.value().ok()?;
+        self.take(Some((value, notation.at)))
+    }
+
+    /// Skips a comma, and returns the place of the cell after it.
+    #[inline(always)]
+    fn comma(&mut self) -> Option<u32> {
+        self.skip(",")?;
+        Some(self.at())
+    }
+
+    /// The value in a cell without quotes, brackets or spaces around it; `Some(None)` if it is empty.
+    #[inline(always)]
+    fn cell(&mut self) -> Option<Option<Data<'a>>> {
+        if let Some((number, length)) = leading_number(self.rest)
+            && self.rest.get(length) == Some(&b',')
+        {
+            return self.take(Some((Some(Data::Integer(number)), length)));
+        }
+        let cell = self.take_text(find_any(self.rest, *b",\r\n")?)?;
+        match cell.as_bytes() {
+            [] => Some(None),
+            [..=b' ' | b'"' | b'[', ..] | [.., ..=b' '] => None,
+            _ => Some(Some(Data::of_word(cell))),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Event, Events, Reader};
+
+    /// The first line of a file, and an event.
+    const SAMPLES: [(&str, &str); 9] = [
+        ("", r#"{:process 3, :type :invoke, :f :cas, :key "é", :value [1 2], :time 5, :index 7}"#),
+        ("", "{:type :info :f :r :value nil :process 0 :revision 12}"),
+        ("", r#"{"process":3,"type":"ok","f":"read","key":10,"value":null,"time":1700000000123456789}"#),
+        ("", r#"{"time": 0.25, "process": 3, "type": "fail", "f": "hgetall", "value": "a\"b"}"#),
+        ("", "INFO  jepsen.util - 3\t:invoke\t:cas\t[1 2]"),
+        ("3 :invoke :read\n", "INFO  jepsen.util - 3\t:ok\t:read\tnil"),
+        ("", "3,invoke,cas,1 2,1250"),
+        ("process,type,f,key,value,time,revision\n", "3,ok,release,a,10,1.5,4"),
+        ("process,type,f,key,value\n", "3,ok,delete,7,"),
+    ];
+
+    /// Returns whether the text has the usual spelling.
+    fn assert_same_event(reader: &Reader, text: &str) -> bool {
+        let (mut usual, mut events) = (Event::blank(), 0);
+        let Some(length) = reader.read_usual(text, &mut usual) else { return false };
+        let general = reader.clone().read_any(text, false, &mut |event| {
+            assert_eq!(*event, usual, "{text:?}");
+            events += 1;
+            Ok(())
+        });
+        assert_eq!((general.ok(), events), (Some(length), 1), "{text:?}");
+        true
+    }
+
+    #[test]
+    fn an_event_with_any_part_replaced_is_read_as_by_the_reader_of_its_format() {
+        let words = ["", "é", "fail", "nil", "#_", "\"\"", "123456789012345678"].map(String::from);
+        let replacements: Vec<String> = ('\t'..='~').map(String::from).chain(words).collect();
+        for (first, event) in SAMPLES {
+            let text = format!("{event}\n{event}\n");
+            let mut reader = Events::new([first, &text].concat().as_bytes(), None).unwrap().reader;
+            _ = reader.read_any(first, false, &mut |_| Ok(()));
+            assert!(assert_same_event(&reader, &text), "{event}");
+            for (start, _) in text[..=event.len()].char_indices() {
+                assert_same_event(&reader, &text[..start]);
+                for rest in (start..start + 13).filter_map(|end| text.get(end..)) {
+                    for replacement in &replacements {
+                        assert_same_event(&reader, &[&text[..start], replacement, rest].concat());
+                    }
+                }
+            }
+        }
+    }
+}
