@@ -30,7 +30,10 @@ fn assert_verdicts(model: StandardModel, files: &[(PathBuf, bool)]) {
         assert!(report.cut_off.is_none(), "{name} is complete");
         match report.verdict {
             ReportedVerdict::Linearizable => assert!(is_linearizable, "{name} is not linearizable"),
-            ReportedVerdict::NotLinearizable(_) => assert!(!is_linearizable, "{name} is linearizable"),
+            ReportedVerdict::NotLinearizable(counterexample) => {
+                assert!(!is_linearizable, "{name} is linearizable");
+                assert!(counterexample.involved().len() <= 6, "{name}: {}", counterexample.reason);
+            }
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => {
                 panic!("{name} is undecided")
             }

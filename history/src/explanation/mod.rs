@@ -2,6 +2,7 @@
 
 mod shortest_prefix;
 mod reduction;
+mod counting;
 mod failed_orders;
 
 pub use failed_orders::FailedOrder;
@@ -13,6 +14,7 @@ use crate::operation::{Operation, Outcome};
 use crate::part_checker::PartChecker;
 use crate::selected_operations::Selection;
 use crate::split_by_key::Parts;
+use counting::Shortage;
 use shortest_prefix::UnderWay;
 
 /// A few operations that show why a history is not linearizable. They are named by their indices in the history.
@@ -26,8 +28,11 @@ pub struct Explanation {
     /// outcome of another operation that was under way.
     pub last: usize,
     /// Operations that have no order, sorted by call. `last` is one of them. Each other operation of the history could be
-    /// added, or left out, and there would still be no order.
+    /// added, or left out, and there would still be no order, as long as those in `counted` stay.
     pub operations: Vec<usize>,
+    /// Empty unless the violation is a matter of counting, as for a lock that was taken a hundred times and freed less
+    /// often. Then these are the operations that contradict `last` together, and `operations` has only the latest.
+    pub counted: Vec<usize>,
     /// Some of the orders that come closest, each up to the answer that it does not give. Empty if the budget did not
     /// suffice to find one.
     pub orders: Vec<FailedOrder>,
@@ -35,6 +40,8 @@ pub struct Explanation {
     contradicting: Vec<usize>,
     /// The operations after which `last` would be possible otherwise, such as the write of the value that it read.
     origin: Vec<usize>,
+    /// The reason, if it is a matter of counting.
+    shortage: Option<Shortage>,
 }
 
 /// The most operations that a sentence lists.
@@ -88,7 +95,6 @@ impl Explanation {
         let names = |indices: &[usize]| match indices.split_last() {
             None => String::new(),
             Some((index, [])) => name(*index),
-            // Such as all operations that took a lock which was released less often.
             Some(_) if NAMES_MAX < indices.len() => {
                 format!("{} and {} other operations", name(indices[0]), indices.len() - 1)
             }
@@ -102,6 +108,9 @@ impl Explanation {
             operations.all(|one| !matches!(one.outcome, Outcome::Unknown) && one.end < history[later].call)
         };
         let answer = format!("{} is impossible", name(self.last));
+        if let Some(shortage) = &self.shortage {
+            return format!("{answer}: {}", shortage.reason(name));
+        }
         let Some(first) = self.contradicting.first() else {
             return format!("{answer}: no operation that began before its end leads to this answer");
         };

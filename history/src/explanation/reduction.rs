@@ -4,6 +4,7 @@
 //! but for a reason that the recorded one does not have.
 
 use super::Explanation;
+use super::counting::Tally;
 use super::failed_orders::{FailedOrder, failed_orders};
 use super::shortest_prefix::{End, Suspect, UnderWay};
 use crate::brute_force;
@@ -31,7 +32,7 @@ pub(super) fn reduce<M: Model>(
     budget: Budget,
 ) -> Explanation {
     let (selection, last) = (suspect.called_until(end.0), end.1 as usize);
-    let Selection { model, history, indices, start } = selection;
+    let Selection { history, indices, .. } = selection;
     let mut roles = vec![Role::Absent; history.len()];
     for index in indices {
         roles[*index as usize] = suspect.role(*index, end, UnderWay::AsRecorded);
@@ -51,6 +52,15 @@ pub(super) fn reduce<M: Model>(
         roles: roles.clone(),
     };
     let mut contradicting = reduction.contradicting(others, history[last].call);
+    let tally = Tally::new(&reduction.selection, &roles, last);
+    // The search may have used up its budget, or kept other operations than the fewest.
+    if SUPPORTED_MAX <= contradicting.len()
+        && let Some(shortage) = tally.as_ref().and_then(|tally| tally.shortage(history))
+    {
+        reduction.set(&contradicting, Role::Optional);
+        contradicting = shortage.blocking;
+        reduction.set(&contradicting, Role::Recorded);
+    }
     let mut origin = reduction.support(&[last], &contradicting, Role::Optional);
     if let Some(checkpoint) = suspect.checkpoint.map(|index| index as usize)
         && origin.is_empty()
@@ -72,6 +82,21 @@ pub(super) fn reduce<M: Model>(
             _ => support.clear(),
         }
     }
+    let shortage = tally
+        .filter(|_| SUPPORTED_MAX < operations.len())
+        .and_then(|tally| tally.shortage_of_certain(history));
+    let mut counted = Vec::new();
+    if let Some(shortage) = &shortage {
+        (operations, counted) = (with(&shortage.latest(), &[last]), contradicting.clone());
+    }
+    assert_no_order(&reduction.selection, &operations);
+    let orders = reduction.failed_orders(&roles, last);
+    Explanation { prefix_end, last, operations, counted, orders, contradicting, origin, shortage }
+}
+
+/// Checks by brute force that these operations alone have no order.
+fn assert_no_order<M: Model>(selection: &Selection<M>, operations: &[usize]) {
+    let Selection { model, history, start, .. } = *selection;
     let alone: Vec<_> = operations.iter().map(|index| history[*index].clone()).collect();
     let has_order = brute_force::has_order_from(model, &alone, start, BRUTE_FORCE_STEPS);
     assert_ne!(
@@ -79,8 +104,6 @@ pub(super) fn reduce<M: Model>(
         Some(true),
         "brute force finds an order, so a method of the model is wrong: {alone:?}"
     );
-    let orders = reduction.failed_orders(&roles, last);
-    Explanation { prefix_end, last, operations, orders, contradicting, origin }
 }
 
 /// A way to show that there is no order, from the cheapest to the most thorough.

@@ -7,13 +7,14 @@ use seaworthy_history::{Budget, Explanation, FailedOrder, Model, Verdict, brute_
 pub(crate) fn check_explanation<M: Model>(model: &M, history: &History<M>) {
     let verdict = check(model, history, Budget::default()).expect("a valid history");
     let Verdict::NotLinearizable(violation) = verdict else { panic!("{verdict:?}") };
-    let Explanation { prefix_end, last, operations, orders, .. } = violation.explain(model, history);
+    let Explanation { prefix_end, last, operations, counted, orders, .. } = violation.explain(model, history);
     assert!(operations.contains(&last) && history[last].end <= prefix_end);
     assert_is_shortest_prefix(model, history, prefix_end);
     orders.iter().for_each(|order| check_failed_order(model, history, order));
 
     // Whichever of the other operations are left out, there is no order.
-    let others: Vec<usize> = (0..history.len()).filter(|index| !operations.contains(index)).collect();
+    let others: Vec<usize> =
+        (0..history.len()).filter(|index| !operations.contains(index) && !counted.contains(index)).collect();
     for chosen in 0..1_u32 << others.len() {
         let is_left_out = |index: usize| {
             let position = others.iter().position(|other| *other == index);

@@ -69,6 +69,24 @@ fn queues() {
 }
 
 #[test]
+fn locks() {
+    // The operations with an unknown outcome would explain a few lost writes. They cannot explain a lock that stays free.
+    let mut history = record(&Lock, 5, false, |random, _| {
+        if random.one_in(2) { LockCommand::Acquire(Value::Nil) } else { LockCommand::Release(Value::Nil) }
+    });
+    for operation in &mut history[OPERATIONS / 2..] {
+        if matches!(operation.command, LockCommand::Acquire(_)) {
+            operation.outcome = Outcome::Ok(LockAnswer::Ok);
+        }
+    }
+    let verdict = check(&Lock, &history, Budget { steps: 20_000_000 }).unwrap();
+    let Verdict::NotLinearizable(violation) = verdict else { panic!("{verdict:?}") };
+    let explanation = violation.explain(&Lock, &history);
+    assert!(explanation.operations.len() <= 6 && 6 < explanation.counted.len(), "{explanation:?}");
+    assert!(explanation.reason(&history, |_| String::new()).contains("unknown outcome"));
+}
+
+#[test]
 fn sets() {
     assert_decided(&Set::default(), 10, |random, unique| match random.below(100) {
         0 => SetCommand::Read,

@@ -1,0 +1,202 @@
+//! Explains a violation by two numbers, such as those of the times that a lock was taken and freed.
+//!
+//! The last operation is possible in some states only: an acquire needs a free lock. *Blocking* operations leave these
+//! states, and *enabling* ones return to them. So each blocking operation needs an enabling one of its own, whatever the
+//! state was before them.
+//!
+//! Often there is no small set of operations that contradict each other. If clients wait in a queue for a lock, each acquire
+//! could use the release of another one, back to the start of the history. And a release with an unknown outcome can lie
+//! between any two later acquires, though only once.
+
+use crate::model::{Effect, Model};
+use crate::operation::{Operation, Outcome};
+use crate::selected_operations::{Role, Selection};
+use rustc_hash::FxHashSet;
+
+/// The operations of a prefix, by what they mean for its last one. All lists are sorted by call.
+#[derive(Default)]
+pub(super) struct Tally {
+    last: usize,
+    /// They certainly took effect. The last operation is not one of them.
+    blocking: Vec<usize>,
+    /// They change nothing, but show that the last operation was not possible, as a refused acquire does.
+    refusals: Vec<usize>,
+    /// They may have taken effect.
+    enabling: Vec<usize>,
+}
+
+/// The operations since some moment, of which more are blocking than enabling. Both lists are sorted by call.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Shortage {
+    /// The first one may be a refusal that ended before the others began.
+    pub(super) blocking: Vec<usize>,
+    enabling: Vec<usize>,
+    /// Whether enabling operations with an unknown outcome were left out.
+    ignores_unknown: bool,
+}
+
+impl Tally {
+    /// `None` unless each operation either replaces one state or is refused.
+    pub(super) fn new<M: Model>(selection: &Selection<M>, roles: &[Role], last: usize) -> Option<Self> {
+        let Selection { model, history, indices, start } = *selection;
+        let effect = |index: usize| model.effect(&history[index].command, history[index].outcome.answer());
+        let is_answered =
+            |index: usize| roles[index] == Role::Recorded && history[index].outcome.answer().is_some();
+        let (state, is_refused) = match effect(last) {
+            Effect::Replace(from, to) if from != to => (from, false),
+            Effect::ReadOther(state) => (state, true),
+            _ => return None,
+        };
+        let allows_last = |other: &M::State| (*other == state) != is_refused;
+        let mut allowing: FxHashSet<M::State> = [start.clone()].into_iter().filter(allows_last).collect();
+        let mut tally = Self { last, ..Self::default() };
+        for index in indices.iter().map(|index| *index as usize).filter(|index| *index != last) {
+            let is_earlier = history[index].end < history[last].call;
+            match effect(index) {
+                _ if history[index].outcome == Outcome::Failed => {}
+                Effect::Replace(from, to) if allows_last(&to) => {
+                    tally.enabling.extend((!allows_last(&from)).then_some(index));
+                    allowing.insert(to);
+                }
+                // Unless the last operation is refused, it is blocking too, and its place among the others does not matter.
+                Effect::Replace(from, _) if allows_last(&from) && (is_earlier || !is_refused) => {
+                    tally.blocking.push(index)
+                }
+                Effect::ReadOther(_) if is_earlier => tally.refusals.push(index),
+                Effect::Replace(..) | Effect::ReadOther(_) => {}
+                _ => return None,
+            }
+        }
+        tally.blocking.retain(|index| is_answered(*index));
+        tally.refusals.retain(|index| {
+            is_answered(*index)
+                && allowing.iter().all(|state| effect(*index) == Effect::ReadOther(state.clone()))
+        });
+        is_answered(last).then_some(tally)
+    }
+
+    /// The shortage with the fewest blocking operations. It proves that there is no order.
+    pub(super) fn shortage<C, A>(&self, history: &[Operation<C, A>]) -> Option<Shortage> {
+        let end =
+            |index: &usize| if history[*index].outcome.is_certain() { history[*index].end } else { u64::MAX };
+        let mut ends: Vec<u64> = self.enabling.iter().map(end).collect();
+        ends.sort_unstable();
+        let since = |first: usize| history[first].call.min(history[self.last].call);
+        let from_blocking = (1..).zip(&self.blocking).map(|(next, first)| (*first, &self.blocking[next..]));
+        let from_refusal = self.refusals.iter().map(|first| {
+            let next = self.blocking.partition_point(|index| history[*index].call <= history[*first].end);
+            (*first, &self.blocking[next..])
+        });
+        let (first, rest) = from_blocking
+            .chain(from_refusal)
+            .filter(|(first, rest)| {
+                ends.len() - ends.partition_point(|end| *end < since(*first)) <= rest.len()
+            })
+            .min_by_key(|(_, rest)| rest.len())?;
+        let enabling = self.enabling.iter().copied().filter(|index| since(first) <= end(index)).collect();
+        Some(Shortage { blocking: [&[first], rest].concat(), enabling, ignores_unknown: false })
+    }
+
+    /// The same without operations of an unknown outcome. That they do not help has to be shown by a search.
+    pub(super) fn shortage_of_certain<C, A>(mut self, history: &[Operation<C, A>]) -> Option<Shortage> {
+        let all = self.enabling.len();
+        self.enabling.retain(|index| history[*index].outcome.is_certain());
+        Some(Shortage { ignores_unknown: self.enabling.len() < all, ..self.shortage(history)? })
+    }
+}
+
+/// The most blocking operations that are shown. With one enabling operation less, and the last one, these are six.
+const BLOCKING_SHOWN_MAX: usize = 3;
+
+impl Shortage {
+    /// The operations that are left if the earliest cancel each other in pairs.
+    pub(super) fn latest(&self) -> Vec<usize> {
+        let enabling = self.enabling.iter().rev().take(BLOCKING_SHOWN_MAX - 1);
+        self.blocking.iter().rev().take(BLOCKING_SHOWN_MAX).chain(enabling).copied().collect()
+    }
+
+    /// Why the last operation is impossible.
+    pub(super) fn reason(&self, name: impl Fn(usize) -> String) -> String {
+        let (needed, available) = (self.blocking.len(), self.enabling.len());
+        let blocking = name(self.blocking[needed - 1]);
+        let mut reason = match self.enabling.last().map(|index| name(*index)) {
+            None => format!("it conflicts with {blocking}, and nothing between them makes it possible"),
+            Some(enabling) => format!(
+                "it needs an operation like {enabling} for each of {needed} like {blocking}, but at most \
+                 {available} can lie between them"
+            ),
+        };
+        if self.ignores_unknown {
+            reason += ", except operations with an unknown outcome, which do not suffice \
+                       for this and the earlier answers";
+        }
+        if BLOCKING_SHOWN_MAX < needed {
+            reason += " (only the latest are shown)";
+        }
+        reason
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::brute_force::is_linearizable;
+    use crate::models::{Lock, LockAnswer, LockCommand};
+    use rustc_hash::FxHasher;
+    use std::hash::Hasher;
+
+    /// Six operations with any answers, sorted by call.
+    fn random_history(seed: u64) -> Vec<Operation<LockCommand, LockAnswer>> {
+        let (mut hasher, mut call) = (FxHasher::default(), 0);
+        let mut below = |bound: u64| {
+            hasher.write_u64(seed);
+            hasher.finish() % bound
+        };
+        let operation = |process| {
+            let owner = i64::from(below(8) == 0).into();
+            let command =
+                if below(2) == 0 { LockCommand::Acquire(owner) } else { LockCommand::Release(owner) };
+            let outcome = match below(12) {
+                0 => Outcome::Unknown,
+                1 => Outcome::Done,
+                2 => Outcome::Failed,
+                3..6 => Outcome::Ok(LockAnswer::Refused),
+                _ => Outcome::Ok(LockAnswer::Ok),
+            };
+            call += below(4);
+            Operation { process, command, outcome, call, end: call + below(5), position: None }
+        };
+        (0..6).map(operation).collect()
+    }
+
+    #[test]
+    fn after_a_shortage_brute_force_finds_no_order_with_any_of_the_other_operations() {
+        let mut shortages = 0;
+        for seed in 0..20_000 {
+            let history = &random_history(seed);
+            let has_order = |is_kept: &dyn Fn(&usize) -> bool| {
+                let kept: Vec<_> = (0..6).filter(is_kept).map(|index| history[index].clone()).collect();
+                is_linearizable(&Lock, &kept)
+            };
+            let last = (0..6).max_by_key(|index| history[*index].end).unwrap();
+            let selection = Selection { model: &Lock, history, indices: &[0, 1, 2, 3, 4, 5], start: &None };
+            let Some(tally) = Tally::new(&selection, &[Role::Recorded; 6], last) else { continue };
+            if let Some(Shortage { blocking, .. }) = tally.shortage(history) {
+                shortages += 1;
+                for others in 0..1 << 6 {
+                    let is_kept = |index: &usize| {
+                        *index == last || blocking.contains(index) || others >> index & 1 == 1
+                    };
+                    assert!(!has_order(&is_kept), "{blocking:?}: {history:#?}");
+                }
+            }
+            if let Some(shown) = tally.shortage_of_certain(history).as_ref().map(Shortage::latest) {
+                assert!(
+                    !has_order(&|index| *index == last || shown.contains(index)),
+                    "{shown:?}: {history:#?}"
+                );
+            }
+        }
+        assert!(2_000 < shortages, "{shortages} are too few to compare");
+    }
+}
