@@ -28,9 +28,12 @@ impl TemporaryDirectory {
     pub fn new(parent: &Path) -> io::Result<Self> {
         loop {
             let directory = tempfile::Builder::new().prefix(PREFIX).tempdir_in(parent)?;
-            let lock = File::open(directory.path())?;
+            // Until it is locked, another thread or process can delete it as abandoned.
+            let lock = match File::open(directory.path()) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                opened => opened?,
+            };
             lock.lock()?;
-            // Before it was locked, another process could have deleted it as abandoned.
             if directory.path().exists() {
                 remove_abandoned(parent, lock.metadata()?.uid());
                 return Ok(Self { directory, _lock: lock });
@@ -86,5 +89,22 @@ mod tests {
         let dropped = newer.path().to_owned();
         drop(newer);
         assert!(!dropped.exists());
+    }
+
+    /// Each creation looks for abandoned directories, and so meets those that other threads have not locked yet.
+    #[test]
+    fn directories_can_be_created_at_the_same_time() {
+        let parent = tempfile::tempdir().expect("the directory can be created");
+        let create_many = || {
+            for _ in 0..500 {
+                let directory = TemporaryDirectory::new(parent.path()).expect("the directory can be created");
+                fs::write(directory.path().join("log"), "an entry").expect("the directory exists");
+            }
+        };
+        std::thread::scope(|scope| {
+            for _ in 0..8 {
+                scope.spawn(create_many);
+            }
+        });
     }
 }
