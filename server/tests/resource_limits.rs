@@ -143,22 +143,27 @@ async fn requests_that_never_end_take_a_limited_part_of_the_memory() {
         .expect("the server answers");
 }
 
+/// Writes this number of fields of 1 MiB to a HASH.
+async fn write_large_fields(writer: &mut Client<Endpoints>, key: &str, fields: usize) {
+    for field in 0..fields {
+        let pairs = vec![(Bytes::from(format!("{field}").as_str()), Bytes::from(vec![b'x'; 1 << 20]))];
+        writer.execute(kv::Command::HSet { key: Bytes::from(key), pairs }).await.expect("the write succeeds");
+    }
+}
+
+/// The gRPC message with a short command, which is field 3 of a request.
+fn request(command: &str) -> Vec<u8> {
+    [&[0, 0, 0, 0, 2 + command.len() as u8, 0x1a, command.len() as u8], command.as_bytes()].concat()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn answers_that_nobody_reads_make_room_for_others() {
     let (_root, server) = server();
-    let mut writer = client(&server);
-    for field in 0..3 {
-        let pairs = vec![(Bytes::from(format!("{field}").as_str()), Bytes::from(vec![b'x'; 1 << 20]))];
-        writer.execute(kv::Command::HSet { key: Bytes::from("a"), pairs }).await.expect("the write succeeds");
-    }
+    write_large_fields(&mut client(&server), "a", 3).await;
     let channel = connect(&server).await;
     let mut unread = JoinSet::new();
     for _ in 0..40 {
-        let command = b"HGETALL a";
-        // Field 3 of the request is the command.
-        let message =
-            [&[0, 0, 0, 0, 2 + command.len() as u8, 0x1a, command.len() as u8][..], command].concat();
-        unread.spawn(execute(channel.clone(), "Execute", [message], true));
+        unread.spawn(execute(channel.clone(), "Execute", [request("HGETALL a")], true));
     }
     // Keep the answers that have begun, without reading them. The others wait until the server closes the connection.
     let answers = unread.join_all().await;
@@ -169,6 +174,35 @@ async fn answers_that_nobody_reads_make_room_for_others() {
     assert!(peak_memory(&server.child) < 384 << 10, "{} KiB", peak_memory(&server.child));
 }
 
+/// Reads a HASH in pieces.
+async fn count_fields(client: &mut Client<Endpoints>, key: &str) -> usize {
+    let mut fields = 0;
+    let count = |piece| match piece {
+        kv::Answer::Pairs(pairs) => fields += pairs.len(),
+        other => panic!("{other}"),
+    };
+    let read = client.execute_in_pieces(kv::Command::HGetAll { key: Bytes::from(key) }, count).await;
+    read.expect("the server answers");
+    fields
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn pieces_that_are_not_read_make_room_for_other_readers() {
+    let (_root, server) = server();
+    write_large_fields(&mut client(&server), "a", 30).await;
+    let before = peak_memory(&server.child);
+    let (channel, mut unread) = (connect(&server).await, JoinSet::new());
+    for _ in 0..40 {
+        unread.spawn(execute(channel.clone(), "ExecuteInPieces", [request("HGETALL a")], true));
+    }
+    let answers = unread.join_all().await;
+    let begun = answers.iter().flatten().count();
+    assert!((1..40).contains(&begun), "{begun} answers");
+    assert_eq!(count_fields(&mut client(&server), "a").await, 30);
+    let more = peak_memory(&server.child) - before;
+    assert!(more < 128 << 10, "{more} KiB more than before");
+}
+
 /// Reads of whole collections delay the leader's heartbeats, and the others would elect a new leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn readers_of_a_large_hash_take_a_limited_part_of_the_memory_and_keep_the_leader() {
@@ -177,29 +211,20 @@ async fn readers_of_a_large_hash_take_a_limited_part_of_the_memory_and_keep_the_
     let servers = [1, 2, 3].map(|node| ServerProcess::start_member(root.path(), node, &addresses));
     let endpoints = Endpoints::new(addresses.to_vec(), None);
     let mut writer = Client::new(endpoints.clone(), SETTINGS);
-    for field in 0..33 {
-        let key = Bytes::from(if field < 3 { "large" } else { "too-large" });
-        let pairs = vec![(Bytes::from(format!("{field}").as_str()), Bytes::from(vec![b'x'; 1 << 20]))];
-        writer.execute(kv::Command::HSet { key, pairs }).await.expect("the write succeeds");
-    }
+    write_large_fields(&mut writer, "large", 3).await;
+    write_large_fields(&mut writer, "too-large", 30).await;
     let term = async || endpoints.status(&addresses[0]).await.expect("the server answers").0.term;
     let memory = || servers.iter().map(|server| peak_memory(&server.child)).max().expect("there are three");
     let before = (term().await, memory());
     let mut readers = JoinSet::new();
     for reader in 0..80 {
         let mut client = Client::new(Endpoints::new(addresses.to_vec(), None), SETTINGS);
-        let key = if reader % 2 == 0 { "large" } else { "too-large" };
-        readers.spawn(async move {
-            let answer = client.execute(kv::Command::HGetAll { key: Bytes::from(key) }).await;
-            (key, answer.expect("the server answers"))
-        });
+        let (key, fields) = if reader % 2 == 0 { ("large", 3) } else { ("too-large", 30) };
+        readers.spawn(async move { assert_eq!(count_fields(&mut client, key).await, fields) });
     }
-    while let Some(read) = readers.join_next().await {
-        match read.expect("no reader panics") {
-            ("large", kv::Answer::Pairs(pairs)) => assert_eq!(pairs.len(), 3),
-            (key, answer) => assert_eq!((key, answer), ("too-large", kv::Answer::TooLarge)),
-        }
-    }
+    readers.join_all().await;
+    let in_one_answer = writer.execute(kv::Command::HGetAll { key: Bytes::from("too-large") }).await;
+    assert_eq!(in_one_answer, Ok(kv::Answer::TooLarge));
     let after = (term().await, memory());
     assert!(after.1 - before.1 < 256 << 10, "{} KiB more than before", after.1 - before.1);
     assert_eq!(after.0, before.0, "the leader has changed");

@@ -51,7 +51,7 @@ pub enum Answer {
         holds: ValueType,
     },
     /// `(error) value too large`: the STRING would have grown beyond [`VALUE_MAX`](super::VALUE_MAX), or the elements of
-    /// the HASH or SET exceed [`ANSWER_MAX`](super::ANSWER_MAX) and must be read one by one.
+    /// the HASH or SET exceed [`ANSWER_MAX`](super::ANSWER_MAX) and must be read in pieces.
     TooLarge,
 }
 

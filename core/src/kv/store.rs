@@ -104,6 +104,11 @@ impl Store {
         self.values.iter()
     }
 
+    /// The value of `key`. A clone of it takes constant time, and later commands do not change the clone.
+    pub fn value(&self, key: &Bytes) -> Option<&Value> {
+        self.values.get(key)
+    }
+
     /// A hash of the contents, independent of the commands that led to them. It is updated incrementally, in proportion
     /// to each change.
     pub fn hash(&self) -> u64 {

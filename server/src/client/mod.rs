@@ -201,6 +201,11 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
         &self.transport
     }
 
+    /// The timeouts of this client.
+    pub fn settings(&self) -> Settings {
+        self.settings
+    }
+
     /// Runs a command. All commands are linearizable.
     ///
     /// # Errors
@@ -317,7 +322,8 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
         }
     }
 
-    fn target(&self) -> String {
+    /// The server for the next attempt: the one that has answered last, if it has not failed since.
+    pub(crate) fn target(&self) -> String {
         if let Some(believed_leader) = &self.believed_leader {
             return believed_leader.clone();
         }

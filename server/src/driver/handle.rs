@@ -151,11 +151,16 @@ impl<A: Application> ServerHandle<A> {
         Ok(Status { differs_from: self.counters.state_hashes.different(), ..status })
     }
 
-    /// The state after all entries that the server has applied.
+    /// A state that is at least as recent as the outcome of `barrier`.
     ///
     /// # Errors
-    /// The server is overloaded, or has stopped.
-    pub(crate) async fn freeze(&self) -> Result<FrozenState<A>, RequestError> {
+    /// The server refuses, or has stopped.
+    pub(crate) async fn freeze_after(
+        &self,
+        barrier: Request<A::Command>,
+        mode: ReadMode,
+    ) -> Result<FrozenState<A>, RequestError> {
+        self.request(barrier, mode).await?;
         let (reply_sender, answer) = oneshot::channel();
         self.send(Call::Freeze(reply_sender))?;
         answer.await.map_err(|_| RequestError::Stopped)

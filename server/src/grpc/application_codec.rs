@@ -1,5 +1,6 @@
 //! Converts the commands and answers of an application to protobuf and back.
 
+use super::answer_pieces::{self, Pieces};
 use super::client_codec;
 use super::proto::{self, ExecuteRequest, answer, refusal::Reason};
 use crate::application_name::ApplicationName;
@@ -23,9 +24,13 @@ pub(super) struct Codec<A: Application> {
     pub(super) answer_size: fn(&A::Answer) -> usize,
     /// Whether the command is a read that may take milliseconds.
     pub(super) is_long_read: fn(&A::Command) -> bool,
+    /// Answers a read in pieces; `None` if the application cannot do that.
+    pub(super) read_in_pieces: Option<ReadInPieces<A>>,
     /// A harmless operation whose outcome shows that the server has applied all acknowledged writes.
-    pub(super) barrier: fn() -> Operation<A::Command>,
+    barrier: fn() -> Operation<A::Command>,
 }
+
+type ReadInPieces<A> = fn(&A, &<A as Application>::Command) -> Pieces<<A as Application>::Answer>;
 
 const STORE: Codec<Store> = Codec {
     encode_command: |command, request| request.command = Some(command.to_string()),
@@ -39,6 +44,7 @@ const STORE: Codec<Store> = Codec {
     is_long_read: |command| {
         matches!(command, Command::HGetAll { .. } | Command::SMembers { .. } | Command::Keys { .. })
     },
+    read_in_pieces: Some(answer_pieces::of_store),
     barrier: || Operation::Command(Command::Exists { key: Bytes::default() }),
 };
 
@@ -61,12 +67,18 @@ impl<A: Application> Codec<A> {
         },
         answer_size: |answer| answer.to_bytes().len(),
         is_long_read: A::is_read,
+        read_in_pieces: None,
         // No command is known to be harmless. Only the leader can open a session.
         barrier: || Operation::Register,
     };
 
     pub(super) fn new() -> Self {
         <dyn Any>::downcast_ref::<Self>(&STORE).cloned().unwrap_or(Self::ENCODED)
+    }
+
+    /// The request for [`barrier`](Self::barrier).
+    pub(super) fn barrier_request(&self) -> Request<A::Command> {
+        Request { session: SessionId::ZERO, sequence: 0, operation: (self.barrier)() }
     }
 
     pub(super) fn encode_request(

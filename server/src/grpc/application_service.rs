@@ -1,5 +1,6 @@
 //! The part of the services that depends on the application: it runs the requests of clients, within their limits.
 
+use super::answer_pieces::Pieces;
 use super::application_codec::Codec;
 use super::listen::Caller;
 use super::reply_stream::LimitedReply;
@@ -14,10 +15,10 @@ use seaworthy_core::Application;
 use seaworthy_core::message::Message;
 use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
-use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use std::{fmt, iter};
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::spawn_blocking;
 use tokio::time;
@@ -50,6 +51,11 @@ pub(super) trait ApplicationService: fmt::Debug + Send + Sync {
         request: proto::ExecuteRequest,
         caller: Option<Arc<Caller>>,
     ) -> BoxFuture<LimitedReply, Status>;
+    /// Answers a read of a client that has the permission, in at least one reply.
+    fn reply_in_pieces(
+        self: Arc<Self>,
+        request: proto::ExecuteRequest,
+    ) -> BoxFuture<Pieces<proto::ExecuteReply>, Status>;
     fn inbox(&self) -> &mpsc::Sender<Message>;
     fn counters(&self) -> &Counters;
     fn status(&self) -> PendingCall<'_, driver::Status>;
@@ -120,6 +126,39 @@ impl<A: Application> TypedService<A> {
         Ok((reply, Some(UntilDelivered::new(permit, caller.map(|caller| caller.connection.clone())))))
     }
 
+    async fn execute_in_pieces(
+        &self,
+        request: proto::ExecuteRequest,
+    ) -> Result<Pieces<proto::ExecuteReply>, Status> {
+        let refused = |refusal| -> Pieces<_> { Box::new(iter::once(refuse(refusal))) };
+        let (request, mode) = match self.codec.decode_request(self.peers.application(), request) {
+            Ok(request) => request,
+            Err(refusal) => return Ok(refused(refusal)),
+        };
+        let (read_in_pieces, command) = match (self.codec.read_in_pieces, request.operation) {
+            (Some(read_in_pieces), Operation::Command(command)) if A::is_read(&command) => {
+                (read_in_pieces, command)
+            }
+            _ => {
+                let text = "only reads of the key-value store are answered in pieces: use Execute";
+                return Ok(refused(client_codec::invalid(text.to_owned())));
+            }
+        };
+        match answer(self.handle.freeze_after(self.codec.barrier_request(), mode)).await? {
+            Ok(frozen) => {
+                let encode_answer = self.codec.encode_answer;
+                let reply = move |piece| {
+                    client_codec::encode_reply(Ok(Outcome::Answer(piece)), encode_answer, |_| None)
+                };
+                Ok(Box::new(read_in_pieces(frozen.state.application(), &command).map(reply)))
+            }
+            Err(RequestError::Refused(refusal)) => {
+                Ok(refused(client_codec::encode_refusal(refusal, |node| self.peers.address(node))))
+            }
+            Err(RequestError::Stopped) => Err(stopped()),
+        }
+    }
+
     /// Runs a request of a client, once there is room for it.
     async fn request(
         &self,
@@ -147,6 +186,13 @@ impl<A: Application> ApplicationService for TypedService<A> {
         caller: Option<Arc<Caller>>,
     ) -> BoxFuture<LimitedReply, Status> {
         Box::pin(async move { self.execute(request, caller.as_deref()).await })
+    }
+
+    fn reply_in_pieces(
+        self: Arc<Self>,
+        request: proto::ExecuteRequest,
+    ) -> BoxFuture<Pieces<proto::ExecuteReply>, Status> {
+        Box::pin(async move { self.execute_in_pieces(request).await })
     }
 
     fn inbox(&self) -> &mpsc::Sender<Message> {

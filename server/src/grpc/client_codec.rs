@@ -49,16 +49,17 @@ pub(super) fn encode_reply<R>(
     proto::ExecuteReply { reply: Some(reply) }
 }
 
+/// The approximate memory that a field, value or member of an answer needs besides its bytes.
+pub(super) const ELEMENT_SIZE: usize = 64;
+
 /// The approximate number of bytes that an answer of the store has in memory while it is encoded and sent.
 pub(super) fn answer_size(answer: &Answer) -> usize {
-    /// What each element needs besides its bytes.
-    const ELEMENT: usize = 64;
     match answer {
         Answer::Value(value) => value.len(),
         Answer::Pairs(pairs) => {
-            pairs.iter().map(|(field, value)| field.len() + value.len() + 2 * ELEMENT).sum()
+            pairs.iter().map(|(field, value)| field.len() + value.len() + 2 * ELEMENT_SIZE).sum()
         }
-        Answer::Members(members) => members.iter().map(|member| member.len() + ELEMENT).sum(),
+        Answer::Members(members) => members.iter().map(|member| member.len() + ELEMENT_SIZE).sum(),
         _ => 0,
     }
 }

@@ -3,25 +3,27 @@
 use super::application_codec::Codec;
 use super::client_stream_pool::RequestStreams;
 use super::peer_connections::{describe, endpoint, tls_mismatch};
-use super::proto::{self, admin_client};
+use super::proto::{self, admin_client, store_client};
 use super::{REPLY_MAX, Tls, client_codec};
 use crate::application_name::ApplicationName;
 use crate::backup::{Backup, BackupError, BackupFile};
-use crate::client::{Failure, Transport};
+use crate::client::{Client, ClientError, Failure, Transport};
 use crate::driver::Status;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::Application;
 use seaworthy_core::kv::{Answer, Command, Store};
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::state_machine::{Outcome, Request};
-use seaworthy_core::types::NodeId;
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::types::{NodeId, SessionId};
 use std::collections::BTreeMap;
 use std::error::Error as _;
 use std::marker::PhantomData;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::time;
 use tonic::Code;
 use tonic::transport::Channel;
 
@@ -117,6 +119,36 @@ impl Endpoints {
         file.finish()
     }
 
+    /// Reads with `ExecuteInPieces`. The server has `timeout` for each piece.
+    async fn read_in_pieces(
+        &self,
+        server: &str,
+        command: Command,
+        timeout: Duration,
+        mut on_piece: impl FnMut(Answer),
+    ) -> Result<(), Failure> {
+        let unknown = |reason| Failure::Unknown { reason, leader: None };
+        let late = |_| unknown(format!("{server} did not answer in time"));
+        let failed = |status| self.failure(server, &status);
+        let codec = Codec::<Store>::new();
+        let request =
+            Request { session: SessionId::ZERO, sequence: 0, operation: Operation::Command(command) };
+        let request = codec.encode_request(ApplicationName::STORE, &request, ReadMode::Follower);
+        let mut client = store_client::StoreClient::new(self.channel(server).await?.channel())
+            .max_decoding_message_size(REPLY_MAX);
+        let replies = time::timeout(timeout, client.execute_in_pieces(request)).await;
+        let mut replies = replies.map_err(late)?.map_err(failed)?.into_inner();
+        while let Some(reply) =
+            time::timeout(timeout, replies.message()).await.map_err(late)?.map_err(failed)?
+        {
+            match client_codec::decode_reply(reply, codec.decode_answer)? {
+                Outcome::Answer(piece) => on_piece(piece),
+                other => return Err(unknown(format!("unexpected answer {other:?}"))),
+            }
+        }
+        Ok(())
+    }
+
     async fn send(
         &self,
         server: &str,
@@ -187,6 +219,28 @@ impl Endpoints {
                 }
             }
         }
+    }
+}
+
+impl Client<Endpoints> {
+    /// As [`execute`](Self::execute), but a HASH or SET is never too large to be read: `on_piece` gets its elements in
+    /// several answers, in order and as of one moment. For all other answers it is called once.
+    ///
+    /// # Errors
+    /// See [`ClientError`]. The pieces so far are then only a part of the answer.
+    pub async fn execute_in_pieces(
+        &mut self,
+        command: Command,
+        mut on_piece: impl FnMut(Answer),
+    ) -> Result<(), ClientError> {
+        let answer = self.execute(command.clone()).await?;
+        if answer != Answer::TooLarge || !command.is_read() {
+            on_piece(answer);
+            return Ok(());
+        }
+        let (server, timeout) = (self.target(), self.settings().operation_timeout);
+        let read = self.transport().read_in_pieces(&server, command, timeout, on_piece).await;
+        read.map_err(|failure| ClientError::Unavailable { reason: failure.to_string() })
     }
 }
 

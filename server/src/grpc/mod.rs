@@ -5,7 +5,8 @@
 //! `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
 //! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
-//! `take_backup` takes backups. `client_stream_pool` and `reply_stream` are the two sides of a client's streams.
+//! `take_backup` takes backups. `answer_pieces` divides large answers.
+//! `client_stream_pool` and `reply_stream` are the two sides of a client's streams.
 //!
 //! `application_codec` and `application_service` know the types of the application. The gRPC stack around them does not,
 //! so that it is compiled only once.
@@ -22,6 +23,7 @@ mod request_limits;
 mod access;
 mod founding;
 mod take_backup;
+mod answer_pieces;
 mod reply_stream;
 mod application_service;
 mod service;

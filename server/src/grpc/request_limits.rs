@@ -39,12 +39,31 @@ pub(super) struct UntilDelivered(#[expect(dead_code, reason = "it is only droppe
 #[derive(Debug)]
 struct Undelivered {
     _permit: OwnedSemaphorePermit,
-    timeout: AbortHandle,
+    _timeout: DeliveryTimeout,
 }
 
-impl Drop for Undelivered {
+/// Closes the connection of a caller after [`DELIVERY_TIMEOUT`], unless it is dropped before.
+#[derive(Debug)]
+pub(super) struct DeliveryTimeout(AbortHandle);
+
+impl DeliveryTimeout {
+    pub(super) fn start(connection: Option<Connection>) -> Self {
+        let timeout = tokio::spawn(async move {
+            time::sleep(DELIVERY_TIMEOUT).await;
+            connection.iter().for_each(Connection::close);
+        });
+        Self(timeout.abort_handle())
+    }
+
+    /// Starts the time again.
+    pub(super) fn restart(&mut self, connection: Option<Connection>) {
+        *self = Self::start(connection);
+    }
+}
+
+impl Drop for DeliveryTimeout {
     fn drop(&mut self) {
-        self.timeout.abort();
+        self.0.abort();
     }
 }
 
@@ -75,11 +94,7 @@ impl ReceivedBytes {
 impl UntilDelivered {
     /// Closes the connection of the caller if the answer is not delivered in time.
     pub(super) fn new(permit: OwnedSemaphorePermit, connection: Option<Connection>) -> Self {
-        let timeout = tokio::spawn(async move {
-            time::sleep(DELIVERY_TIMEOUT).await;
-            connection.iter().for_each(Connection::close);
-        });
-        Self(Arc::new(Undelivered { _permit: permit, timeout: timeout.abort_handle() }))
+        Self(Arc::new(Undelivered { _permit: permit, _timeout: DeliveryTimeout::start(connection) }))
     }
 }
 

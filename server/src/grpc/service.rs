@@ -7,13 +7,14 @@ use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
 use super::proto::{self, admin_server, founding_server, item, peer_server, store_server};
 use super::reply_stream::ReplyStream;
-use super::request_limits::{ReceivedBytes, limit_request};
+use super::request_limits::{DeliveryTimeout, ReceivedBytes, limit_request};
 use super::take_backup;
 use super::tls::{CertificateRole, Tls, TlsError};
 use super::{PEER_MESSAGE_MAX, Peers, REQUEST_MAX, client_codec, peer_codec};
 use crate::client::refusal_text;
 use crate::driver::state_hashes::StateHash;
 use crate::driver::{RequestError, ServerHandle};
+use prost::Message as _;
 use seaworthy_core::Application;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::{LogIndex, NodeId};
@@ -36,6 +37,10 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The most bytes of client requests that are in progress. Further requests are refused.
 const IN_PROGRESS_MAX: usize = 64 << 20;
+
+/// The most answers that are sent in pieces at the same time. Further ones wait. Each keeps its value in memory, also if
+/// the store has changed it meanwhile.
+const ANSWERS_IN_PIECES_MAX: usize = 8;
 
 /// A ping is sent on connections without traffic at this interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
@@ -63,6 +68,8 @@ pub struct Service {
     in_progress: Arc<Semaphore>,
     /// One permit: a backup holds the whole encoded state.
     backups: Arc<Semaphore>,
+    /// One permit per answer, see [`ANSWERS_IN_PIECES_MAX`].
+    answers_in_pieces: Arc<Semaphore>,
 }
 
 /// Serves until `shutdown` completes. The services for health and reflection need no permission.
@@ -193,7 +200,8 @@ impl Service {
         let in_progress = Arc::new(Semaphore::new(IN_PROGRESS_MAX));
         let server = Arc::new(TypedService::new(handle, peers.clone(), Arc::clone(&in_progress)));
         let backups = Arc::new(Semaphore::new(1));
-        Self { server, peers, access, founders: Arc::default(), in_progress, backups }
+        let answers_in_pieces = Arc::new(Semaphore::new(ANSWERS_IN_PIECES_MAX));
+        Self { server, peers, access, founders: Arc::default(), in_progress, backups, answers_in_pieces }
     }
 
     /// Sets the data directories with which this server has founded its cluster, see
@@ -292,6 +300,32 @@ impl store_server::Store for Service {
             stopped()
         };
         Ok(Response::new(Box::pin(ReplyStream::new(request.into_inner(), Box::new(execute), stopped))))
+    }
+
+    type ExecuteInPiecesStream = BoxStream<proto::ExecuteReply>;
+
+    async fn execute_in_pieces(
+        &self,
+        request: Request<proto::ExecuteRequest>,
+    ) -> Result<Response<Self::ExecuteInPiecesStream>, Status> {
+        self.access.check(&request, CertificateRole::Client)?;
+        let connection = request.extensions().get::<Caller>().map(|caller| caller.connection.clone());
+        let request = request.into_inner();
+        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
+        let Ok(_in_progress) = self.in_progress.try_acquire_many(size) else {
+            return Err(Status::resource_exhausted("the server is overloaded"));
+        };
+        let permit = answer(Arc::clone(&self.answers_in_pieces).acquire_owned()).await?;
+        let permit = permit.expect("the semaphore is never closed");
+        let replies = Arc::clone(&self.server).reply_in_pieces(request).await?;
+        let mut timeout = DeliveryTimeout::start(connection.clone());
+        // HTTP/2 asks for the next reply only when the client has made room for it.
+        let replies = replies.map(move |reply| {
+            let _until_the_end = &permit;
+            timeout.restart(connection.clone());
+            Ok(reply)
+        });
+        Ok(Response::new(Box::pin(tokio_stream::iter(replies))))
     }
 }
 

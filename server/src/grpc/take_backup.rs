@@ -8,8 +8,6 @@ use crate::driver::background_work::HalfPace;
 use crate::driver::{FrozenState, RequestError, ServerHandle};
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::state_machine::Request;
-use seaworthy_core::types::SessionId;
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::spawn_blocking;
@@ -21,10 +19,8 @@ pub(super) async fn take<A: Application>(
     application: ApplicationName,
     cluster: u64,
 ) -> Result<Backup, RequestError> {
-    let operation = (Codec::<A>::new().barrier)();
-    let barrier = Request { session: SessionId::ZERO, sequence: 0, operation };
-    handle.request(barrier, ReadMode::Follower).await?;
-    let FrozenState { last, state } = handle.freeze().await?;
+    let barrier = Codec::<A>::new().barrier_request();
+    let FrozenState { last, state } = handle.freeze_after(barrier, ReadMode::Follower).await?;
     // The thread notices by its weak reference that the caller has gone.
     let caller = Arc::new(());
     let waiting = Arc::downgrade(&caller);

@@ -5,7 +5,7 @@ use super::super::Result;
 use super::super::arguments::{Start, StorageKind};
 use super::super::cluster_status::{ServerStatus, leader, no_server};
 use super::super::prompt_commands::{Fault, Target};
-use crate::client::{Client, ClientError, Failure, Settings};
+use crate::client::{Client, Failure, Settings};
 use crate::driver::{RequestError, Server};
 use crate::faulty_network::{FaultyNetwork, NetworkFaults};
 use crate::grpc::{self, Endpoints, Peers, Service};
@@ -14,7 +14,7 @@ use crate::temporary_directory::TemporaryDirectory;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::journal::Identity;
-use seaworthy_core::kv::{Answer, Command, Limits, Store};
+use seaworthy_core::kv::{Limits, Store};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{Instruction, founding_disk};
 use seaworthy_core::types::NodeId;
@@ -90,11 +90,8 @@ impl InProcessCluster {
         Ok(cluster)
     }
 
-    pub(in super::super) async fn execute(
-        &mut self,
-        command: Command,
-    ) -> std::result::Result<Answer, ClientError> {
-        self.client.execute(command).await
+    pub(in super::super) fn client(&mut self) -> &mut Client<Endpoints> {
+        &mut self.client
     }
 
     pub(in super::super) async fn statuses(&self) -> Vec<ServerStatus> {

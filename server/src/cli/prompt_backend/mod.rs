@@ -14,8 +14,9 @@ use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
 use simulated_cluster::SimulatedCluster;
 
-use crate::client::{ClientError, Failure};
+use crate::client::{Client, ClientError, Failure};
 use crate::driver::Status;
+use crate::grpc::Endpoints;
 use seaworthy_sim::scenario::model::Action;
 use seaworthy_sim::scenario::scalar::Target;
 
@@ -42,8 +43,8 @@ impl Backend {
     pub(super) async fn execute(&mut self, command: Command) -> Result<Answer, ClientError> {
         match self {
             Self::Simulated(cluster) => cluster.execute(command).await,
-            Self::Local(cluster) => cluster.execute(command).await,
-            Self::Remote(remote) => remote.execute(command).await,
+            Self::Local(cluster) => whole_answer(cluster.client(), command).await,
+            Self::Remote(remote) => whole_answer(remote.client(), command).await,
         }
     }
 
@@ -190,6 +191,18 @@ impl Backend {
             Self::Remote(remote) => remote.statuses().await,
         }
     }
+}
+
+/// Runs a command, and joins the pieces of a large answer.
+async fn whole_answer(client: &mut Client<Endpoints>, command: Command) -> Result<Answer, ClientError> {
+    let mut whole = Answer::Nil;
+    let join = |piece| match (&mut whole, piece) {
+        (Answer::Pairs(pairs), Answer::Pairs(more)) => pairs.extend(more),
+        (Answer::Members(members), Answer::Members(more)) => members.extend(more),
+        (_, first) => whole = first,
+    };
+    client.execute_in_pieces(command, join).await?;
+    Ok(whole)
 }
 
 /// Repeats an instruction in the simulated cluster until the leader's status shows its effect.

@@ -1,9 +1,8 @@
 //! A cluster of server processes that were started elsewhere, reached over gRPC.
 
 use super::super::cluster_status::ServerStatus;
-use crate::client::{Client, ClientError, Failure, Settings};
+use crate::client::{Client, Failure, Settings};
 use crate::grpc::{Endpoints, Tls};
-use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,8 +26,8 @@ impl RemoteCluster {
         Self { client: Client::new(endpoints.clone(), Settings::default()), known, endpoints }
     }
 
-    pub(in super::super) async fn execute(&mut self, command: Command) -> Result<Answer, ClientError> {
-        self.client.execute(command).await
+    pub(in super::super) fn client(&mut self) -> &mut Client<Endpoints> {
+        &mut self.client
     }
 
     /// The status of every server that can be found from the known addresses.
