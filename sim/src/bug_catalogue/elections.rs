@@ -178,7 +178,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::OlderLeaderUnanswered],
         "a node does not answer a leader of an older term, which therefore never learns of the higher term",
         "etcd raft, a comment in Step; hashicorp/raft#606",
-        &[P::Liveness, P::Availability],
+        &[P::Liveness, P::Availability, P::LeaderStability],
         3,
     ),
     bug(
