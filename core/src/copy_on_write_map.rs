@@ -43,6 +43,16 @@ enum Node<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
+    /// A map of entries whose keys ascend. Much faster than inserting them, because nothing is searched.
+    pub(crate) fn from_ascending<E>(entries: impl Iterator<Item = Result<(K, V), E>>) -> Result<Self, E> {
+        let mut len = 0;
+        let mut level = fill_nodes(entries.inspect(|_| len += 1), Node::Leaf)?;
+        while 1 < level.len() {
+            level = fill_nodes(level.into_iter().map(Ok), Node::Branch)?;
+        }
+        Ok(Self { root: level.pop().map(|(_, root)| root), len })
+    }
+
     /// The number of entries.
     pub fn len(&self) -> usize {
         self.len
@@ -162,6 +172,23 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
     }
 }
 
+/// Puts ascending items into nodes, all but the last of which are full.
+fn fill_nodes<K: Clone, T, V, E>(
+    items: impl Iterator<Item = Result<(K, T), E>>,
+    node: fn(Vec<(K, T)>) -> Node<K, V>,
+) -> Result<Vec<Child<K, V>>, E> {
+    let (mut items, mut nodes) = (items.fuse(), Vec::new());
+    while let Some(first) = items.next().transpose()? {
+        let (key, mut held) = (first.0.clone(), Vec::with_capacity(NODE_MAX));
+        held.push(first);
+        for item in items.by_ref().take(NODE_MAX - 1) {
+            held.push(item?);
+        }
+        nodes.push((key, Arc::new(node(held))));
+    }
+    Ok(nodes)
+}
+
 /// The position of the child that holds `key`, if any does.
 fn child_position<K: Ord, T>(children: &[(K, T)], key: &K) -> usize {
     let after = children[1..].iter().position(|(first, _)| key < first);
@@ -191,7 +218,7 @@ fn insert_item<K, T>(items: &mut Vec<(K, T)>, position: usize, item: (K, T)) -> 
         return None;
     }
     if position == NODE_MAX {
-        // Keys often arrive in ascending order, as from a snapshot. Then all nodes become full.
+        // Keys often arrive in ascending order. Then all nodes become full.
         return Some(vec![item]);
     }
     let mut rest = items.split_off(NODE_MAX / 2);
@@ -383,6 +410,7 @@ mod tests {
         RemoveRun(u16, u16),
         Change(u16, u32),
         Clone,
+        Rebuild,
     }
 
     fn step() -> impl Strategy<Value = Step> {
@@ -394,6 +422,7 @@ mod tests {
             1 => (key.clone(), 1..200u16).prop_map(|(first, count)| Step::RemoveRun(first, count)),
             3 => (key, any::<u32>()).prop_map(|(key, value)| Step::Change(key, value)),
             1 => Just(Step::Clone),
+            1 => Just(Step::Rebuild),
         ]
     }
 
@@ -442,6 +471,10 @@ mod tests {
                         held.into_iter().chain(expected).for_each(|held| *held = value);
                     }
                     Step::Clone => clones.push(now.clone()),
+                    Step::Rebuild => {
+                        let entries = model.clone().into_iter().map(Ok::<_, ()>);
+                        *map = CopyOnWriteMap::from_ascending(entries).expect("no entry is an error");
+                    }
                 }
             }
             clones.push(now);

@@ -66,18 +66,17 @@ impl StateEncoding for Store {
     }
 
     fn restore(pieces: &mut PieceReader<'_>) -> Result<Self, DecodeError> {
-        let mut store = Self::default();
         let mut before: Option<Bytes> = None;
-        for _ in 0..pieces.item(|reader| reader.varint())? {
+        let count = pieces.item(|reader| reader.varint())?;
+        Self::from_ascending((0..count).map(|_| {
             let (key, value) = pieces.item(|reader| {
                 let disorder = reader.problem(Problem::OutOfOrder);
                 let (key, value) = (reader.bytes()?, Value::decode(reader)?);
                 if before.as_ref() < Some(&key) { Ok((key, value)) } else { Err(disorder) }
             })?;
             before = Some(key.clone());
-            store.bind(key, value);
-        }
-        Ok(store)
+            Ok((key, value))
+        }))
     }
 }
 

@@ -99,6 +99,19 @@ impl Application for Store {
 }
 
 impl Store {
+    /// A store of values whose keys ascend.
+    pub(super) fn from_ascending<E>(
+        values: impl Iterator<Item = Result<(Bytes, Value), E>>,
+    ) -> Result<Self, E> {
+        let mut digest = Digest::default();
+        let values = values.inspect(|entry| {
+            if let Ok((key, value)) = entry {
+                value.for_each_item(key, |item| digest.add(item));
+            }
+        });
+        Ok(Self { values: CopyOnWriteMap::from_ascending(values)?, digest })
+    }
+
     /// The keys with their values, in order of key.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Bytes, &Value)> {
         self.values.iter()
@@ -208,7 +221,7 @@ impl Store {
     }
 
     /// Sets a `key` of any type to `value`.
-    pub(super) fn bind(&mut self, key: Bytes, value: Value) {
+    fn bind(&mut self, key: Bytes, value: Value) {
         value.for_each_item(&key, |item| self.digest.add(item));
         if let Some(before) = self.values.insert(key.clone(), value) {
             before.for_each_item(&key, |item| self.digest.remove(item));
