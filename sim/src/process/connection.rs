@@ -53,6 +53,8 @@ impl Drop for Pool {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Placement {
     OneProcess,
+    /// One process that has served no other run, and serves none afterwards.
+    NewProcess,
     ProcessPerNode,
 }
 
@@ -111,6 +113,9 @@ impl Connection {
         let key = (self.placement == Placement::ProcessPerNode).then_some(node);
         let child = match self.children.entry(key) {
             Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) if self.placement == Placement::NewProcess => {
+                entry.insert(self.pool.start_child()?)
+            }
             Entry::Vacant(entry) => entry.insert(self.pool.take()?),
         };
         let line = child.exchange(input);
@@ -134,8 +139,12 @@ impl Connection {
     /// Ends the run, and gives its processes back.
     pub(super) fn finish(&mut self) -> Result<(), Violation> {
         for mut child in mem::take(&mut self.children).into_values() {
-            child.reset()?;
-            self.pool.idle().push(child);
+            child.reset().map_err(|violation| child.with_stderr(violation))?;
+            if self.placement == Placement::NewProcess {
+                child.pipes.wait_for_exit();
+            } else {
+                self.pool.idle().push(child);
+            }
         }
         Ok(())
     }

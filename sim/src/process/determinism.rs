@@ -56,10 +56,12 @@ impl ProcessSystem {
             let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
             return Ok(Some(describe(cause, transcript, position, output)));
         }
-        // Every run ends with `reset`, and reports its failure as a violation.
-        if child.reset().is_ok()
-            && let Some((position, output)) = replay(&mut child, transcript, |_| true)
-        {
+        // Every run ends with `reset`, and reports its failure as a violation. After a surplus line, the outputs of the
+        // transcript would not belong to its inputs.
+        if child.reset().is_err() {
+            return Ok(None);
+        }
+        if let Some((position, output)) = replay(&mut child, transcript, |_| true) {
             return Ok(Some(describe(SURVIVES_RESET, transcript, position, output)));
         }
         let mut differences = Vec::new();

@@ -90,7 +90,10 @@ impl ProcessSystem {
     pub fn simulator(&self) -> Simulator {
         let system = self.clone();
         let simulator = Simulator::new(self.description.clone(), move |scenario, random, options| {
-            let connection = system.connect(scenario, Placement::OneProcess);
+            // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
+            let is_for_user = options.record && options.details;
+            let placement = if is_for_user { Placement::NewProcess } else { Placement::OneProcess };
+            let connection = system.connect(scenario, placement);
             let (report, recording, _) = system.run(connection, scenario, random, options);
             (report, recording)
         });

@@ -211,13 +211,30 @@ fn a_wrong_output_is_a_violation_that_names_the_mistake() {
 fn a_surplus_line_is_not_taken_for_a_bug_of_the_raft() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = broken("if proposed: import json; print(json.dumps(output))");
-    seaworthy.expect(&system, "run calm.json", 1, &["VIOLATION process_protocol", "more than one line"]);
+    for command in ["run calm.json", "sweep calm.json --seeds 1"] {
+        seaworthy.expect(&system, command, 1, &["process_protocol", "more than one line"]);
+    }
+}
+
+#[test]
+fn a_process_that_ends_at_the_end_of_a_run_is_a_violation_with_its_stderr() {
+    let step = r#"echo '{"role":"follower","term":0,"commit":0}'"#;
+    let until_reset = format!("until case $line in *reset*) ;; *) false;; esac; do {step}; read line; done");
+    let seaworthy = Seaworthy::new();
+    let idle = r#"{"name": "idle", "claim": "It holds.", "duration": "1ms", "liveness": {"check": false}}"#;
+    std::fs::write(seaworthy.0.path().join("idle.json"), idle).unwrap();
+    let system = after_start(&format!("{until_reset}; echo no reset >&2; exit 3"));
+    seaworthy.expect(&system, "replay idle.json --seed 0", 1, &["VIOLATION no_panic", "no reset"]);
 }
 
 #[test]
 fn nodes_that_answer_each_other_endlessly_are_named() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let system = broken("if node.id > 1: output['sends'] = 2 * [dict(to=5 - node.id, type='Ping', term=0)]");
+    // A write that changes nothing is no progress.
+    let system = broken(
+        "if node.id > 1: output['sends'] = 2 * [dict(to=5 - node.id, type='Ping', term=0)]; \
+         output['writes'].append(dict(type='term', term=node.term, vote=node.vote))",
+    );
     seaworthy.expect(
         &system,
         "replay calm.json --seed 0",
@@ -253,6 +270,18 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
     );
     let parts = ["NOT DETERMINISTIC", "a second process", r#""type":"campaign""#];
     seaworthy.expect(&system, "run elections/split-vote --verify-determinism", 5, &parts);
+}
+
+/// Otherwise `replay` would call it fixed. The sample run is too short to show that the state survives.
+#[test]
+fn a_failure_that_needs_the_state_of_earlier_runs_is_not_saved() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let system = broken(
+        "shared[0] = shared.get(0, 0) + (event['type'] == 'start'); \
+         [message.update(early=True) for message in output['sends'] if shared[0] > 30]",
+    );
+    let parts = ["NOT DETERMINISTIC", "Does some state survive `reset`?"];
+    seaworthy.expect(&system, "sweep calm.json --seeds 12 --jobs 1 --max-failures 1", 5, &parts);
 }
 
 #[test]

@@ -9,13 +9,13 @@ use crate::property::{Property, Violation};
 use crate::replica::Effects;
 use crate::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use crate::replica::kv_service::Consensus;
-use seaworthy_core::types::{Bytes, EntryId, LogIndex, Term};
+use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
 use std::cell::Cell;
 use std::mem;
 use std::rc::Rc;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The most messages that may follow from one cause without a write, besides [`MESSAGES_PER_ENTRY`] for each entry and
+/// The most messages that may follow from one cause without a change of a disk, besides [`MESSAGES_PER_ENTRY`] for each entry and
 /// for each byte of a snapshot: a leader may go back one entry, or send one byte, per round trip.
 const CHAIN_LENGTH_MAX: u64 = 20_000;
 const MESSAGES_PER_ENTRY: u64 = 20;
@@ -27,7 +27,9 @@ impl ProcessReplica {
         effects: &mut Effects<Self>,
     ) -> Result<(), Violation> {
         let outputs = mem::replace(&mut self.node.outputs, Ok(Vec::new()))?;
-        let is_only_reply = outputs.iter().all(|output| output.writes.is_empty() && output.reads.is_empty());
+        let is_only_reply = outputs.iter().all(|output| {
+            output.reads.is_empty() && output.writes.iter().all(|record| self.repeats_term_and_vote(record))
+        });
         let chain_length = match received {
             Some(message) if is_only_reply => self.extend_chain(message)?,
             _ => Rc::default(),
@@ -41,6 +43,13 @@ impl ProcessReplica {
         Ok(())
     }
 
+    /// Whether a record writes the term and the vote that the disk holds already. Some nodes do that in every step.
+    fn repeats_term_and_vote(&self, record: &Record) -> bool {
+        let held = self.node.disk.hard_state();
+        matches!(record, Record::Term { term, vote, .. }
+            if term.0 == held.term.0 && vote.map(|vote| vote.0) == held.vote.map(NodeId::get))
+    }
+
     /// Counts a message that has caused nothing but further messages.
     fn extend_chain(&self, received: &Message) -> Result<Rc<Cell<u64>>, Violation> {
         let Message { facts, chain_length, .. } = received;
@@ -50,7 +59,7 @@ impl ProcessReplica {
             return Ok(Rc::clone(chain_length));
         }
         let detail = format!(
-            "{} and {} answer each other endlessly: one step has led to {} messages and no write; the last is {received:?}",
+            "{} and {} answer each other endlessly: one step has led to {} messages and no change of a disk; the last is {received:?}",
             facts.from,
             facts.to,
             chain_length.get()
