@@ -99,6 +99,9 @@ impl Selection<'_> {
                 self.subjects.nodes.iter().skip(1).take(1).for_each(|peer| self.exchange(node, *peer));
                 self.last(Cause, 4, |step| step.changes(|view| (view.role, view.term)));
                 self.last(Cause, 4, |step| step.is_at(node) && step.received().is_some());
+                if property == Property::LeaderStability {
+                    self.missed_heartbeats(node);
+                }
             }
             _ => {
                 self.entries(Context);
@@ -195,6 +198,28 @@ impl Selection<'_> {
         self.last(Cause, 1, |step| step.is_at(node) && step.changes(next));
         self.exchange(node, peer);
         self.entries(Context);
+    }
+
+    /// Why a follower has left a leader: the last message that it had from it, and what the leader's timer sent before and
+    /// after that. The cause is often a message that is missing there.
+    fn missed_heartbeats(&mut self, leader: NodeId) {
+        let steps = &self.run.steps;
+        let is_elected = |step: &Step| step.is_at(leader) && step.becomes(Role::Leader).is_some();
+        let elected = steps.iter().rposition(is_elected).unwrap_or(0);
+        let gives_up = |step: &Step| {
+            matches!(step.input, Input::Timeout)
+                && step.before.is_some_and(|view| view.role == Role::Follower)
+                && step.changes(|view| view.role)
+        };
+        let Some(left) = self.last_in(elected..steps.len(), Cause, 1, gives_up).pop() else { return };
+        let is_contact = |step: &Step| {
+            step.node == steps[left].node && step.received().is_some_and(|message| message.from == leader)
+        };
+        let heard = self.last_in(elected..left, Cause, 1, is_contact).pop().unwrap_or(elected);
+        let is_heartbeat =
+            |step: &Step| step.is_at(leader) && matches!(step.input, Input::Timeout) && step.sends(|_| true);
+        self.last_in(elected..heard, Cause, 1, is_heartbeat);
+        self.last_in(heard..left, Cause, 2, is_heartbeat);
     }
 
     /// The last messages between two nodes.
