@@ -28,6 +28,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # Playwright needs Node.js 20 or later, and Debian 12 has 18.
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
       - name: Install tools
         run: |
           git config --global --add safe.directory "$PWD"
