@@ -195,6 +195,7 @@ function filtersChanged() {
     byId("lanes").children[i].setAttribute("aria-pressed", String(state.lanes.has(lane))),
   );
   refilter();
+  if (state.selected !== null) scrollToLine(state.selected);
 }
 
 function showPanel(id, isShown) {
