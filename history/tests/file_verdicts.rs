@@ -34,6 +34,13 @@ fn assert_verdicts(start: &str, histories: &[&str]) {
     }
 }
 
+fn assert_mistakes(message: &str, histories: &[&str]) {
+    for history in histories {
+        let verdict = verdict(history, usize::MAX);
+        assert!(verdict.starts_with("mistake") && verdict.contains(message), "{history}\n{verdict}");
+    }
+}
+
 #[test]
 fn no_way_to_write_an_answer_hides_a_violation() {
     assert_verdicts(
@@ -81,6 +88,30 @@ fn a_mistake_is_never_passed_over() {
             "process,type,operation,revision\n1,invoke,read\n1,ok,read,r7\n",
             "1,invoke,read,,18446744073.9\n",
             "1,invoke,contains,1\n1,ok,contains,0\n",
+        ],
+    );
+}
+
+#[test]
+fn a_read_that_ends_with_ok_has_an_answer() {
+    assert_mistakes(
+        "the answer is missing",
+        &[
+            "process,type,operation,val,time\n1,invoke,read,,1\n1,ok,read,9,2\n",
+            r#"{"process":1,"type":"invoke","f":"read"}{"process":1,"type":"ok","f":"read","result":9}"#,
+            "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :result 9}",
+            "1,invoke,contains,1\n1,ok,contains\n",
+            "1,invoke,hget,f\n1,ok,hget\n",
+            "1,invoke,dequeue\n1,ok,dequeue\n",
+            "1,invoke,txn,[[r x nil]]\n1,ok,txn\n",
+        ],
+    );
+    assert_verdicts(
+        "Linearizable",
+        &[
+            "1,invoke,read\n1,ok,read,\n",
+            &json(&[["read", "null", "null"]]),
+            "1,invoke,txn,[[w x 1]]\n1,ok,txn\n",
         ],
     );
 }

@@ -122,7 +122,7 @@ fn variants_of_each_format_are_read() {
         ("named columns", "time,client,process,type,f,key,value,revision\n17,x,a,invoke,put,k1,\"say \"\"hi\"\", twice\",\n19,x,a,ok,put,k1,,44"),
         ("times with fractions", "p,invoke,read,,1734460000.25\np,ok,read,5,1734460000.5"),
         ("keys and times", r#"{"process":"c1","type":"invoke","f":"get","key":"k","time":12}{"process":"c1","type":"ok","f":"get","key":"k","value":null,"time":90}"#),
-        ("a repeated header", "process,type,operation\n1,invoke,read\nprocess,type,operation\n1,ok,read"),
+        ("a repeated header", "process,type,operation\n1,invoke,read\nprocess,type,operation\n1,info,read"),
         ("an event is cut off", "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :o"),
         ("a line is cut off", "1,invoke,read\n1,o"),
         ("the last line ends before it starts", "1,invoke,read,,12\n1,ok,read,5,1"),
@@ -170,7 +170,7 @@ fn variants_of_each_format_are_read() {
         c1: "k": read nil (ok 12..90)
 
         # a repeated header
-        1: read (done 0..1)
+        1: read (unknown 0..1)
 
         # an event is cut off
         0: read (unknown 0..)

@@ -56,7 +56,7 @@ impl Recorded for Register {
     #[inline(always)]
     fn answer(command: &RegisterCommand, event: &Event<'_>) -> Result<Option<RegisterAnswer>, Mistake> {
         match (command, event.function, &event.value) {
-            (RegisterCommand::Read, Function::Read, None) => Ok(None),
+            (RegisterCommand::Read, Function::Read, None) => Err(missing_answer(event)),
             (RegisterCommand::Read, Function::Read, Some(Data::Nil)) if event.is_nil_unknown => Ok(None),
             (RegisterCommand::Read, Function::Read, Some(_)) => {
                 Ok(Some(RegisterAnswer::Value(value(event)?)))
@@ -119,7 +119,9 @@ impl Recorded for Set {
                 let wrong = || Mistake::new(event.places.value, "a list cannot be the member of a set", help);
                 Ok(Some(SetAnswer::Values(members.ok_or_else(wrong)?)))
             }
-            (SetCommand::Read, Function::Read, None | Some(Data::Nil)) => Ok(None),
+            (SetCommand::Read, Function::Read, None)
+            | (SetCommand::Contains(_), Function::Contains, None) => Err(missing_answer(event)),
+            (SetCommand::Read, Function::Read, Some(Data::Nil)) => Ok(None),
             (SetCommand::Read, Function::Read, Some(_)) => {
                 Err(Mistake::new(event.places.value, "this is not a set", "write all members in a list"))
             }
@@ -166,7 +168,7 @@ impl Recorded for Hash {
         match (command, event.function, &event.value) {
             (HashCommand::Set(..), Function::HashSet | Function::HashDelete, _) => Ok(Some(HashAnswer::Ok)),
             (HashCommand::Get(_), Function::HashGet, None)
-            | (HashCommand::GetAll, Function::HashGetAll, None) => Ok(None),
+            | (HashCommand::GetAll, Function::HashGetAll, None) => Err(missing_answer(event)),
             (HashCommand::Get(_), Function::HashGet, Some(_)) => Ok(Some(HashAnswer::Value(value(event)?))),
             (HashCommand::GetAll, Function::HashGetAll, Some(answer)) => {
                 let fields = match answer {
@@ -194,7 +196,7 @@ impl Recorded for Queue {
     fn answer(command: &QueueCommand, event: &Event<'_>) -> Result<Option<QueueAnswer>, Mistake> {
         match (command, event.function, &event.value) {
             (QueueCommand::Enqueue(_), Function::Enqueue, _) => Ok(Some(QueueAnswer::Ok)),
-            (QueueCommand::Dequeue, Function::Dequeue, None) => Ok(None),
+            (QueueCommand::Dequeue, Function::Dequeue, None) => Err(missing_answer(event)),
             (QueueCommand::Dequeue, Function::Dequeue, Some(Data::Nil)) => Ok(Some(QueueAnswer::Empty)),
             (QueueCommand::Dequeue, Function::Dequeue, Some(_)) => {
                 Ok(Some(QueueAnswer::Value(value(event)?)))
@@ -220,7 +222,8 @@ impl Recorded for Transactions {
 
     fn answer(command: &Transaction, event: &Event<'_>) -> Result<Option<TransactionAnswer>, Mistake> {
         if event.value.is_none() {
-            return Ok(None);
+            let has_reads = command.iter().any(|access| matches!(access, Access::Read(_)));
+            return if has_reads { Err(missing_answer(event)) } else { Ok(None) };
         }
         let accesses = accesses(event)?;
         if accesses.len() != command.len() {
@@ -288,6 +291,12 @@ fn value(event: &Event<'_>) -> Result<Value, Mistake> {
     value.to_value().ok_or_else(|| {
         Mistake::new(event.places.value, "a list cannot be a value here", "write a number or a text")
     })
+}
+
+/// A read without an answer fits every state, so a field with a wrong name would hide all violations.
+fn missing_answer(event: &Event<'_>) -> Mistake {
+    let help = "write it in the field or column `value`, or end the operation with `info` if it is not known";
+    Mistake::new(event.places.function, "the answer is missing", help)
 }
 
 fn other_model(event: &Event<'_>, help: &str) -> Mistake {
