@@ -116,6 +116,15 @@ fn a_read_that_ends_with_ok_has_an_answer() {
     );
 }
 
+#[test]
+fn a_number_as_the_answer_of_a_set_is_not_ignored() {
+    assert_mistakes(
+        "is not the member",
+        &["1,invoke,add,7\n1,ok,add,1\n", "1,invoke,remove,a\n1,ok,remove,0\n"],
+    );
+    assert_verdicts("Linearizable", &["1,invoke,add,1\n1,ok,add,1\n1,invoke,add,1\n1,ok,add,1\n"]);
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

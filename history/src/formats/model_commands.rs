@@ -132,6 +132,16 @@ impl Recorded for Set {
             ) => {
                 Err(Mistake::new(event.places.value, "`contains` has no such answer", "write true or false"))
             }
+            // Redis answers with 1 or 0. That cannot be told from a repeated member if the member is 1 or 0.
+            (SetCommand::Add(member), Function::Add, Some(answer))
+            | (SetCommand::Remove(member), Function::Remove, Some(answer))
+                if answer
+                    .to_value()
+                    .is_some_and(|answer| matches!(answer, Value::Integer(_)) && answer != *member) =>
+            {
+                let help = "write true or false for whether the set changed, or repeat the member";
+                Err(Mistake::new(event.places.value, "this number is not the member", help))
+            }
             (SetCommand::Add(_), Function::Add, answer)
             | (SetCommand::Remove(_), Function::Remove, answer)
             | (SetCommand::Contains(_), Function::Contains, answer) => Ok(match answer {
