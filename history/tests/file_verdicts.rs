@@ -125,6 +125,38 @@ fn a_number_as_the_answer_of_a_set_is_not_ignored() {
     assert_verdicts("Linearizable", &["1,invoke,add,1\n1,ok,add,1\n1,invoke,add,1\n1,ok,add,1\n"]);
 }
 
+#[test]
+fn a_wrong_last_line_without_a_newline_is_not_taken_for_one_that_is_cut_off() {
+    assert_verdicts(
+        "mistake",
+        &[
+            "2,invoke,read,,3\n2,ok,read,9",
+            "2,invoke,read,,3\n2,ok,read,9,2",
+            "2,invoke,read,,3\n2,ok,read,9,noon",
+            "2,invoke,read\n2,ok,raed",
+            "2,invoke,cas,1 2\n2,ok,cas,maybe",
+            "2 :invoke :read nil\n2 :o :read 9",
+            "2 :invoke :read nil\n3 :ok :read 9",
+        ],
+    );
+}
+
+#[test]
+fn a_last_line_that_is_cut_off_is_left_out() {
+    let files = [
+        ("1,invoke,read,,1000\n", "2,invoke,cas,[1 2],1001"),
+        ("1,invoke,read,,1000\n", "1,ok,read"),
+        ("1 :invoke :read nil\n", "INFO  jepsen.util - 2\t:invoke\t:cas\t[1 2]"),
+        ("1 :invoke :read nil\n", "INFO  jepsen.util - 1\t:ok\t:read\t"),
+    ];
+    for (first, last) in files {
+        for length in 0..=last.len() {
+            assert_verdicts("Linearizable", &[&[first, &last[..length]].concat()]);
+        }
+    }
+    assert_verdicts("Linearizable", &["1,invoke,read,,1000\n1,ok,read,9,100"]);
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

@@ -102,10 +102,7 @@ impl EventKind {
     pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
         match Self::leading(name.as_bytes()) {
             Some((kind, length)) if length == name.len() => Ok(kind),
-            _ => {
-                let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)";
-                Err(Mistake::new(at, "unknown type of an event", help))
-            }
+            _ => Err(unknown_kind(name, at)),
         }
     }
 
@@ -146,7 +143,7 @@ macro_rules! functions {
             pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
                 match name {
                     $($($name)|+ => Ok(Self::$function),)+
-                    _ => Err(unknown_function(at)),
+                    _ => Err(unknown_function(name, at)),
                 }
             }
         }
@@ -192,10 +189,19 @@ functions! {
     Command = "command";
 }
 
-fn unknown_function(at: u32) -> Mistake {
+#[cold]
+fn unknown_kind(name: &str, at: u32) -> Mistake {
+    let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)";
+    let is_prefix = ["invoke", "ok", "fail", "info"].iter().any(|known| known.starts_with(name));
+    Mistake::new(at, "unknown type of an event", help).cut_if(is_prefix)
+}
+
+#[cold]
+fn unknown_function(name: &str, at: u32) -> Mistake {
+    let is_prefix = Function::NAMES.iter().copied().flatten().any(|known| known.starts_with(name));
     let own = "command";
     let names: Vec<&str> = Function::NAMES.iter().map(|names| names[0]).filter(|name| *name != own).collect();
-    Mistake::new(at, "unknown operation", format!("these are known: {}", names.join(", ")))
+    Mistake::new(at, "unknown operation", format!("these are known: {}", names.join(", "))).cut_if(is_prefix)
 }
 
 /// Reads the position of an operation, which stands at `at`.

@@ -115,7 +115,7 @@ impl<R: Read> Input<R> {
 
     /// The error for a mistake in the event that starts with the next bytes.
     pub(super) fn error(&self, mistake: Mistake) -> FormatError {
-        let Mistake { at, message, help } = mistake;
+        let Mistake { at, message, help, .. } = mistake;
         let at = (self.start + at as usize).min(self.end);
         let before = &self.buffer[..at];
         let line_start = memrchr(b'\n', before).map(|newline| newline + 1);

@@ -28,7 +28,9 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
     let Some(kind) = kind.strip_prefix(':') else {
         // Other lines of the log have a level and a source, too.
         let is_other = start != 0 || process.is_empty();
-        return if is_other { Ok(()) } else { Err(not_an_operation(process_at).into()) };
+        // The line may end before its process.
+        let can_be_cut = kind.is_empty() || integer(process).is_none();
+        return if is_other { Ok(()) } else { Err(not_an_operation(process_at).cut_if(can_be_cut).into()) };
     };
     let process = match integer(process).map(u64::try_from) {
         Some(Ok(process)) => Process::Number(process),
@@ -36,9 +38,10 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
         _ if process.starts_with(':') => return Ok(()),
         _ => return Err(not_an_operation(process_at).into()),
     };
-    let mut kind = EventKind::parse(kind, kind_at)?;
+    let mut kind = EventKind::parse(kind, kind_at).map_err(|mistake| columns.in_last_word(mistake))?;
     let (function, function_at) = columns.next();
-    let function = Function::parse(function.strip_prefix(':').unwrap_or(function), function_at)?;
+    let function = Function::parse(function.strip_prefix(':').unwrap_or(function), function_at)
+        .map_err(|mistake| columns.in_last_word(mistake))?;
     let mut notation = Notation::new(line, false, true);
     notation.at = columns.at;
     let has_value = notation.peek().is_ok();
@@ -94,5 +97,11 @@ impl<'a> Columns<'a> {
         let at = self.at + start;
         self.at = at + length;
         (&self.line[at..self.at], at as u32)
+    }
+
+    /// A mistake in the word that was read last. It comes from a cut only if the line ends with that word.
+    fn in_last_word(&self, mistake: Mistake) -> Mistake {
+        let can_be_cut = mistake.can_be_cut && self.at == self.line.len();
+        mistake.cut_if(can_be_cut)
     }
 }

@@ -12,13 +12,21 @@ pub struct Mistake {
     pub message: String,
     /// What would be right.
     pub help: String,
+    /// Whether a correct line of a table or log can have this mistake after its end was cut off.
+    pub(super) can_be_cut: bool,
 }
 
 impl Mistake {
     /// A mistake at this position.
     #[cold]
     pub fn new(at: u32, message: impl Into<String>, help: impl Into<String>) -> Self {
-        Self { at, message: message.into(), help: help.into() }
+        Self { at, message: message.into(), help: help.into(), can_be_cut: false }
+    }
+
+    /// The same mistake, which is forgiven at the end of a file if `can_be_cut`.
+    #[cold]
+    pub(super) fn cut_if(self, can_be_cut: bool) -> Self {
+        Self { can_be_cut, ..self }
     }
 }
 

@@ -148,7 +148,11 @@ impl<R: Read> Events<R> {
             let rest = self.input.rest().trim_ascii_start();
             // A mistake comes from the end of the file only if it is in the last field.
             let reaches_end = match (&stop, self.input.invalid()) {
-                (Stop::Mistake(mistake), _) => self.input.is_in_last_field(mistake.at as usize),
+                (Stop::Mistake(mistake), _) => {
+                    // A map without its closing bracket is never complete, but a line without a newline can be.
+                    let can_be_cut = mistake.can_be_cut || matches!(self.reader, Reader::Document(_));
+                    can_be_cut && self.input.is_in_last_field(mistake.at as usize)
+                }
                 (Stop::Incomplete, invalid) => invalid.is_none_or(|at| self.input.is_in_last_field(at)),
             };
             let mistake = match (stop, self.input.invalid()) {

@@ -306,7 +306,7 @@ fn value(event: &Event<'_>) -> Result<Value, Mistake> {
 /// A read without an answer fits every state, so a field with a wrong name would hide all violations.
 fn missing_answer(event: &Event<'_>) -> Mistake {
     let help = "write it in the field or column `value`, or end the operation with `info` if it is not known";
-    Mistake::new(event.places.function, "the answer is missing", help)
+    Mistake::new(event.places.function, "the answer is missing", help).cut_if(true)
 }
 
 fn other_model(event: &Event<'_>, help: &str) -> Mistake {

@@ -353,6 +353,7 @@ pub(super) fn on_one_line(stop: Stop, line: &str) -> Stop {
     match stop {
         Stop::Incomplete => {
             Mistake::new(line.len() as u32, "the line ends within a value", "close its bracket or quote")
+                .cut_if(true)
                 .into()
         }
         mistake => mistake,

@@ -75,7 +75,10 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
     events.read(&mut |event| {
         if event.time.is_some() != *has_times.get_or_insert(event.time.is_some()) {
             let help = "write the time of all events, or of none: then the order of the lines counts";
-            return Err(Mistake::new(event.places.time, "only some events have a time", help));
+            // Leaving out a line with an answer could hide a violation.
+            let has_answer = event.kind == EventKind::Ok && event.value.is_some();
+            let mistake = Mistake::new(event.places.time, "only some events have a time", help);
+            return Err(mistake.cut_if(event.time.is_none() && !has_answer));
         }
         event.split_key(M::READS_LISTS);
         let process = match &event.process {
@@ -88,7 +91,10 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
         if event.kind != EventKind::Invoke {
             return end::<M>(&mut recorder, process, event);
         }
-        let command = M::command(event)?;
+        let command = M::command(event).map_err(|mistake| {
+            let is_in_argument = event.value.is_none() || mistake.at == event.places.value;
+            mistake.cut_if(is_in_argument)
+        })?;
         if let Some(open) = recorder.open(process) {
             abandoned += 1;
             let time = event.time.map(|time| time.max(open.call));
@@ -123,9 +129,13 @@ fn end<M: Recorded>(
         let help = "write an `invoke` of this process before it; it can do only one operation at a time";
         return Err(Mistake::new(event.places.process, "this process has no open operation", help));
     };
-    if event.time.is_some_and(|time| time < operation.call) {
+    if let Some(time) = event.time
+        && time < operation.call
+    {
         let help = "take all times from one clock that never goes back";
-        return Err(Mistake::new(event.places.time, "the operation ends before it starts", help));
+        let lacks_digits = time.checked_ilog10() < operation.call.checked_ilog10();
+        let mistake = Mistake::new(event.places.time, "the operation ends before it starts", help);
+        return Err(mistake.cut_if(lacks_digits));
     }
     let outcome = match event.kind {
         EventKind::Ok => M::answer(&operation.command, event)?.map_or(Outcome::Done, Outcome::Ok),
