@@ -157,6 +157,17 @@ fn a_last_line_that_is_cut_off_is_left_out() {
     assert_verdicts("Linearizable", &["1,invoke,read,,1000\n1,ok,read,9,100"]);
 }
 
+#[test]
+fn a_broken_event_in_a_log_is_not_taken_for_another_line() {
+    let log = |line: &str| format!("INFO  jepsen.util - 0 :invoke :read nil\nINFO  {line}\n");
+    for line in ["jepsen.util - 0 ok :read 5", "jepsen.util - :ok :read 5", "my.test - 0 ok :read 5"] {
+        assert_mistakes("not an operation", &[&log(line)]);
+    }
+    for line in ["jepsen.core - 5 nodes are up", "jepsen.util - Waiting for n1"] {
+        assert_verdicts("Linearizable", &[&log(line)]);
+    }
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

@@ -27,7 +27,8 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
     let (kind, kind_at) = columns.next();
     let Some(kind) = kind.strip_prefix(':') else {
         // Other lines of the log have a level and a source, too.
-        let is_other = start != 0 || process.is_empty();
+        let is_event = || line[..process_at as usize].contains("jepsen.util") || is_kind(kind);
+        let is_other = process.is_empty() || (start != 0 && !(integer(process).is_some() && is_event()));
         // The line may end before its process.
         let can_be_cut = kind.is_empty() || integer(process).is_none();
         return if is_other { Ok(()) } else { Err(not_an_operation(process_at).cut_if(can_be_cut).into()) };
@@ -35,7 +36,7 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
     let process = match integer(process).map(u64::try_from) {
         Some(Ok(process)) => Process::Number(process),
         // `:nemesis`
-        _ if process.starts_with(':') => return Ok(()),
+        _ if process.strip_prefix(':').is_some_and(|name| !is_kind(name)) => return Ok(()),
         _ => return Err(not_an_operation(process_at).into()),
     };
     let mut kind = EventKind::parse(kind, kind_at).map_err(|mistake| columns.in_last_word(mistake))?;
@@ -74,6 +75,10 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
         places,
     };
     Ok(visit(&mut event)?)
+}
+
+fn is_kind(name: &str) -> bool {
+    EventKind::parse(name, 0).is_ok()
 }
 
 fn not_an_operation(at: u32) -> Mistake {
