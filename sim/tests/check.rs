@@ -96,6 +96,21 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
 }
 
 #[test]
+fn a_skipped_file_with_the_extension_of_a_history_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in [("a.csv", "1,invoke,read\n"), ("b.csv", "client,event\n"), ("c.md", "Notes\n")] {
+        fs::write(folder.path().join(name), text).unwrap();
+    }
+    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    insta::assert_snapshot!(text, @r#"
+        exit 0
+        ok ./a.csv: 1 operation (register)
+        ok: 1 history: 1 ok; 2 other files skipped
+        warning: ./b.csv is not a history in a known format and was skipped
+    "#);
+}
+
+#[test]
 fn too_few_steps_are_no_pass() {
     let folder = tempfile::tempdir().unwrap();
     let mut history = String::new();

@@ -45,7 +45,10 @@ pub(super) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<E
                 }
                 write_page(arguments, &history)?;
             }
-            Ok(None) => tally.others += 1,
+            Ok(None) => {
+                tally.others += 1;
+                warn_if_named_like_history(&file.name());
+            }
             Err(error) => {
                 tally.unreadable += 1;
                 report_error(&file.name(), error);
@@ -115,6 +118,19 @@ impl From<&Tally> for Exit {
             (tally.undecided > 0, Self::Undecided),
             (tally.ok == 0, Self::NothingRan),
         ])
+    }
+}
+
+/// Names a skipped file that may be meant as a history. It is no error: a folder can also have other tables.
+fn warn_if_named_like_history(name: &str) {
+    let lower_case = name.to_ascii_lowercase();
+    let uncompressed = lower_case.trim_end_matches(".gz").trim_end_matches(".zst");
+    if [".csv", ".edn", ".jsonl"].iter().any(|extension| uncompressed.ends_with(extension)) {
+        anstream::eprintln!(
+            "{}warning:{:#} {name} is not a history in a known format and was skipped",
+            output::UNSURE,
+            output::UNSURE
+        );
     }
 }
 
