@@ -168,6 +168,22 @@ fn a_broken_event_in_a_log_is_not_taken_for_another_line() {
     }
 }
 
+const WITH_REVISIONS: &str = "process,type,operation,value,revision\n";
+
+#[test]
+fn revisions_order_all_members_of_a_set_and_all_transactions() {
+    for (function, first, second) in [("add", "1", "2"), ("txn", "[[w x 1]]", "[[w y 1]]")] {
+        let history = |revision: u64| {
+            format!(
+                "{WITH_REVISIONS}1,invoke,{function},{first}\n1,ok,{function},{first},2\n\
+                 2,invoke,{function},{second}\n2,ok,{function},{second},{revision}\n"
+            )
+        };
+        assert_verdicts("violation", &[&history(1)]);
+        assert_verdicts("Linearizable", &[&history(3)]);
+    }
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

@@ -44,10 +44,13 @@ impl SetCommand {
 }
 
 impl Set {
-    /// The model for this history. Without [`SetCommand::Read`] in it, each value is checked on its own, which is much
-    /// faster.
+    /// The model for this history. Each value is checked on its own, which is much faster, unless a
+    /// [`SetCommand::Read`] or a [position](Operation::position) ties the values together.
     pub fn of(history: &[Operation<SetCommand, SetAnswer>]) -> Self {
-        Self { is_split: !history.iter().any(|operation| operation.command == SetCommand::Read) }
+        let ties_values = |operation: &Operation<_, _>| {
+            operation.command == SetCommand::Read || operation.position.is_some()
+        };
+        Self { is_split: !history.iter().any(ties_values) }
     }
 }
 

@@ -34,8 +34,11 @@ impl Transactions {
     }
 
     /// The model for this history, in which each register has this value at the start. Registers that no transaction ties
-    /// together are checked apart, which is much faster.
+    /// together are checked apart, which is much faster. [Positions](Operation::position) tie all of them together.
     pub fn of(initial: Value, history: &[Operation<Transaction, TransactionAnswer>]) -> Self {
+        if history.iter().any(|operation| operation.position.is_some()) {
+            return Self::new(initial);
+        }
         let mut groups = BTreeMap::new();
         for operation in history {
             for access in &operation.command {
