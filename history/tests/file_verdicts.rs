@@ -184,6 +184,18 @@ fn revisions_order_all_members_of_a_set_and_all_transactions() {
     }
 }
 
+#[test]
+fn each_key_of_transactions_has_its_own_registers() {
+    let history = |key: &str| {
+        format!(
+            "process,type,operation,key,value\n1,invoke,txn,a,[[w x 1]]\n1,ok,txn,a,[[w x 1]]\n\
+             1,invoke,txn,{key},[[r x nil]]\n1,ok,txn,{key},[[r x nil]]\n"
+        )
+    };
+    assert_verdicts("violation", &[&history("a")]);
+    assert_verdicts("Linearizable", &[&history("b")]);
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

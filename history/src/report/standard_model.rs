@@ -101,9 +101,9 @@ pub fn check_events<R: Read>(
             Ok(history) => report(&Set::of(&history.operations), &history, budget)?,
             Err(history) => report(&Keyed(Set::default()), &history, budget)?,
         },
-        StandardModel::Transactions => {
-            let history = read_history::<Transactions, R>(events)?;
-            report(&Transactions::of(initial, &history.operations), &history, budget)?
-        }
+        StandardModel::Transactions => match read_history::<Keyed<Transactions>, R>(events)?.without_keys() {
+            Ok(history) => report(&Transactions::of(initial, &history.operations), &history, budget)?,
+            Err(history) => report(&Keyed(Transactions::new(initial)), &history, budget)?,
+        },
     })
 }
