@@ -196,6 +196,16 @@ fn each_key_of_transactions_has_its_own_registers() {
     assert_verdicts("Linearizable", &[&history("b")]);
 }
 
+#[test]
+fn an_operation_ends_with_the_key_of_its_start_or_with_none() {
+    let table =
+        |key: &str| format!("process,type,operation,key,value\n1,invoke,write,a,1\n1,ok,write,{key},1\n");
+    let only_at_end =
+        "{:process 0 :type :invoke :f :read :value nil} {:process 0 :type :ok :f :read :value [:a 1]}";
+    assert_mistakes("did not start with this key", &[&table("b"), only_at_end]);
+    assert_verdicts("Linearizable", &[&table("a"), &table(""), &json(&[["write", "[7,1]", r#"["7",1]"#]])]);
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

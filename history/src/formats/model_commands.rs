@@ -284,6 +284,9 @@ impl<M: Recorded> Recorded for Keyed<M> {
 
     #[inline(always)]
     fn answer(command: &Self::Command, event: &Event<'_>) -> Result<Option<M::Answer>, Mistake> {
+        if event.key.as_ref().is_some_and(|key| !key.is(&command.key) && *key != Data::Nil) {
+            return Err(other_key(event));
+        }
         M::answer(&command.command, event)
     }
 }
@@ -311,6 +314,13 @@ fn missing_answer(event: &Event<'_>) -> Mistake {
 
 fn other_model(event: &Event<'_>, help: &str) -> Mistake {
     Mistake::new(event.places.function, "this operation does not belong to the model", help)
+}
+
+#[cold]
+fn other_key(event: &Event<'_>) -> Mistake {
+    let help = "write the key at the start of an operation, and the same key or none at its end";
+    Mistake::new(event.places.key, "the operation did not start with this key", help)
+        .cut_if(event.value.is_none())
 }
 
 fn other_command(event: &Event<'_>) -> Mistake {

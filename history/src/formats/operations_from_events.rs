@@ -164,5 +164,6 @@ impl Event<'_> {
             return;
         }
         (self.value, self.key) = (items.pop(), items.pop());
+        self.places.key = self.places.value;
     }
 }

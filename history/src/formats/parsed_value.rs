@@ -35,6 +35,16 @@ impl Data<'_> {
         })
     }
 
+    /// Whether [`to_value`](Self::to_value) returns this value. It copies no text if they are equal.
+    #[inline(always)]
+    pub(super) fn is(&self, value: &Value) -> bool {
+        match (self, value) {
+            (Self::Integer(number), Value::Integer(other)) => number == other,
+            (Self::Text(text), Value::Text(other)) => text.as_bytes() == other.as_bytes(),
+            _ => self.to_value().as_ref() == Some(value),
+        }
+    }
+
     /// The same value without a reference to the file.
     pub(super) fn into_owned(self) -> Data<'static> {
         match self {
