@@ -110,6 +110,18 @@ fn a_skipped_file_with_the_extension_of_a_history_is_named() {
     "#);
 }
 
+#[cfg(unix)]
+#[test]
+fn a_folder_with_links_to_itself_is_read_once() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("history.csv"), "1,invoke,read\n").unwrap();
+    for name in ["a", "b"] {
+        std::os::unix::fs::symlink(".", folder.path().join(name)).unwrap();
+    }
+    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    assert_eq!(text, "exit 0\nok ./history.csv: 1 operation (register)\n");
+}
+
 #[test]
 fn too_few_steps_are_no_pass() {
     let folder = tempfile::tempdir().unwrap();

@@ -2,6 +2,7 @@
 
 use super::Error;
 use flate2::read::MultiGzDecoder;
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -23,7 +24,8 @@ pub(super) fn find_files(arguments: &[String]) -> Result<Vec<InputFile>, Error> 
             found.push(InputFile { path: None, is_in_folder: false });
         } else if path.is_dir() {
             let before = found.len();
-            add_folder(path, &mut found).map_err(|error| Error::Input(format!("{argument}: {error}")))?;
+            add_folder(path, &mut BTreeSet::new(), &mut found)
+                .map_err(|error| Error::Input(format!("{argument}: {error}")))?;
             if found.len() == before {
                 return Err(Error::Input(format!("the folder {argument:?} is empty")));
             }
@@ -34,12 +36,16 @@ pub(super) fn find_files(arguments: &[String]) -> Result<Vec<InputFile>, Error> 
     Ok(found)
 }
 
-fn add_folder(folder: &Path, found: &mut Vec<InputFile>) -> io::Result<()> {
+/// Adds the files of a folder unless it is in `visited`: symbolic links can lead to it again.
+fn add_folder(folder: &Path, visited: &mut BTreeSet<PathBuf>, found: &mut Vec<InputFile>) -> io::Result<()> {
+    if !visited.insert(fs::canonicalize(folder)?) {
+        return Ok(());
+    }
     let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     paths.sort();
     for path in paths {
         if path.is_dir() {
-            add_folder(&path, found)?;
+            add_folder(&path, visited, found)?;
         } else {
             found.push(InputFile { path: Some(path), is_in_folder: true });
         }
