@@ -206,6 +206,25 @@ fn an_operation_ends_with_the_key_of_its_start_or_with_none() {
     assert_verdicts("Linearizable", &[&table("a"), &table(""), &json(&[["write", "[7,1]", r#"["7",1]"#]])]);
 }
 
+#[test]
+fn a_violation_of_the_order_of_revisions_is_explained_with_them() {
+    let explained = |lines: &str| verdict(&[WITH_REVISIONS, lines].concat(), usize::MAX);
+    assert_eq!(
+        explained("1,invoke,write,1\n1,ok,write,,2\n2,invoke,write,2\n2,ok,write,,1\n"),
+        "violation after 2 of 2: write 2 (revision 1) of process 2 is impossible: write 1 (revision 2) of \
+         process 1 ended before it began, but has a higher revision"
+    );
+    assert_eq!(
+        explained(
+            "1,invoke,write,1\n2,invoke,write,2\n1,ok,write,,2\n2,ok,write,,1\n1,invoke,read\n1,ok,read,2\n"
+        ),
+        "violation after 3 of 3: read 2 of process 1 is impossible: no order that follows the revisions gives \
+         this answer and those of write 1 (revision 2) of process 1 and write 2 (revision 1) of process 2"
+    );
+    let stale_read = explained("1,invoke,write,1\n1,ok,write,,1\n1,invoke,read\n1,ok,read,,2\n");
+    assert!(stale_read.starts_with("violation") && !stale_read.contains("revision"), "{stale_read}");
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

@@ -115,6 +115,15 @@ impl Explanation {
             return format!("{answer}: no operation that began before its end leads to this answer");
         };
         let others = names(&self.contradicting);
+        if self.depends_on_positions(history) {
+            let is_higher = history[self.last].position < history[*first].position;
+            if self.contradicting.len() == 1 && is_higher && ends_before(&self.contradicting, self.last) {
+                return format!("{answer}: {others} ended before it began, but has a higher revision");
+            }
+            return format!(
+                "{answer}: no order that follows the revisions gives this answer and those of {others}"
+            );
+        }
         if !ends_before(&self.contradicting, self.last) {
             return format!("{answer}: no order of the operations gives this answer and those of {others}");
         }
@@ -124,5 +133,15 @@ impl Explanation {
             format!("{others} ended before it began")
         };
         format!("{answer}: {events}, and nothing since then leads to this answer")
+    }
+
+    /// Whether the [positions](Operation::position) of the operations that contradict each other demand an order that their
+    /// times do not. Otherwise the violation is also one without positions.
+    pub(crate) fn depends_on_positions<C, A>(&self, history: &[Operation<C, A>]) -> bool {
+        let operations = self.contradicting.iter().chain([&self.last]).map(|index| &history[*index]);
+        let positioned: Vec<_> = operations.filter(|operation| operation.position.is_some()).collect();
+        positioned.iter().any(|earlier| {
+            positioned.iter().any(|later| earlier.position < later.position && later.call <= earlier.end)
+        })
     }
 }

@@ -66,7 +66,7 @@ const TEXT_MAX: usize = 100;
 pub struct ShownOperation {
     /// The number or name of the client.
     pub process: String,
-    /// The command with its answer.
+    /// The command with its answer, and with its revision if the violation depends on revisions.
     pub text: String,
     /// When it started, in the unit of the file. If the file has no times: the number of events before it.
     pub start: u64,
@@ -140,9 +140,17 @@ fn counterexample<M: Model>(
     explanation: &Explanation,
     started: usize,
 ) -> Counterexample {
+    let shows_revisions = explanation.depends_on_positions(operations);
+    let describe = |operation: &Operation<_, _>| {
+        let text = model.describe(&operation.command, operation.outcome.answer());
+        match operation.position.filter(|_| shows_revisions) {
+            Some(position) => format!("{text} (revision {position})"),
+            None => text,
+        }
+    };
     let shown = |operation: &Operation<_, _>, is_involved| ShownOperation {
         process: history.process_name(operation.process),
-        text: model.describe(&operation.command, operation.outcome.answer()),
+        text: describe(operation),
         start: operation.call,
         end: (operation.outcome != Outcome::Unknown).then_some(operation.end),
         is_involved,
