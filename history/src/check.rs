@@ -6,6 +6,7 @@ use crate::operation::Operation;
 use crate::part_checker::PartChecker;
 use crate::search::Found;
 use crate::selected_operations::{Role, Selection};
+use crate::sequential_order::sequential_order;
 use crate::split_by_key::{InvalidHistory, Parts};
 use std::collections::VecDeque;
 
@@ -78,7 +79,18 @@ pub fn check<M: Model>(
     while let Some((part, attempt)) = attempts.pop_front() {
         let indices = parts.get(part);
         let steps = budget.attempt(attempt, indices.len());
-        match checker.decide(&Selection { model, history, indices, start }, |_| Role::Recorded, steps) {
+        let selection = Selection { model, history, indices, start };
+        let found = checker.decide(&selection, |_| Role::Recorded, steps);
+        // Only after a short search, so that histories which that decides take no longer.
+        if found == Found::Undecided
+            && attempt == 0
+            && indices.len() as u64 <= steps
+            && let Some(order) = sequential_order(&selection)
+        {
+            parts.set_order(part, order.into_iter());
+            continue;
+        }
+        match found {
             Found::Order => parts.set_order(part, checker.order()),
             Found::NoOrder => return Ok(Verdict::NotLinearizable(Violation { part, budget })),
             Found::Undecided if steps < budget.steps => attempts.push_back((part, attempt + 1)),

@@ -37,6 +37,7 @@ mod online;
 mod explanation;
 mod linearization;
 mod part_checker;
+mod sequential_order;
 mod split_by_key;
 mod selected_operations;
 mod compact_operation;

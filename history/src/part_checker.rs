@@ -1,6 +1,6 @@
 //! Decides one part of the system: by an algorithm for special histories if one applies, and otherwise by the search.
 //!
-//! Every verdict of this crate comes from here, for a recorded history as for a running system.
+//! Every violation that this crate finds comes from here, for a recorded history as for a running system.
 
 use crate::compact_operation::NumberedEffect;
 use crate::fields::Fields;

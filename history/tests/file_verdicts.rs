@@ -225,6 +225,13 @@ fn a_violation_of_the_order_of_revisions_is_explained_with_them() {
     assert!(stale_read.starts_with("violation") && !stale_read.contains("revision"), "{stale_read}");
 }
 
+#[test]
+fn a_long_queue_of_one_client_with_repeated_values_is_decided() {
+    let enqueues = (0..8_000).map(|number| format!("0,invoke,enqueue,{}\n0,ok,enqueue\n", number % 3));
+    let dequeues = (0..8_000).map(|number| format!("0,invoke,dequeue\n0,ok,dequeue,{}\n", number % 3));
+    assert_eq!(verdict(&enqueues.chain(dequeues).collect::<String>(), usize::MAX), "Linearizable: 16000");
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {
