@@ -232,6 +232,18 @@ fn a_long_queue_of_one_client_with_repeated_values_is_decided() {
     assert_eq!(verdict(&enqueues.chain(dequeues).collect::<String>(), usize::MAX), "Linearizable: 16000");
 }
 
+#[test]
+fn tables_are_read_as_spreadsheets_save_them() {
+    assert_verdicts(
+        "violation",
+        &[
+            "process;type;operation;value\n1;invoke;write;a,b\n1;ok;write\n1;invoke;read\n1;ok;read;a,c\n;;;\n",
+            "\"process\";\"type\";\"f\";\"value\"\n1;\"invoke\";\"read\";\n1;\"ok\";\"read\";\"a;b\"\n",
+            "1,invoke,read,\n,,,\n1,ok,read,a;b\n,,,\n",
+        ],
+    );
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

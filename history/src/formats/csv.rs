@@ -1,7 +1,8 @@
 //! Histories as tables: `process,type,operation,value,time`.
 //!
 //! A first line with names of columns may change their order, leave some out, and add `key` and `position`. A text with a
-//! comma or a quote is written in double quotes, as usual. A compare-and-set has two values: `1 2`.
+//! comma or a quote is written in double quotes, as usual. A compare-and-set has two values: `1 2`. If the names of
+//! the columns have semicolons between them, as some spreadsheets write, so have the cells.
 
 use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
 use super::mistake::Mistake;
@@ -27,13 +28,15 @@ pub(super) enum Column {
 #[derive(Clone, Debug)]
 pub(super) struct TableReader {
     pub(super) columns: Vec<Column>,
+    /// The byte between two cells: a comma or a semicolon.
+    separator: u8,
     pub(super) times: TimeUnit,
 }
 
 impl TableReader {
     pub(super) fn new() -> Self {
         let columns = [Column::Process, Column::Kind, Column::Function, Column::Value, Column::Time];
-        Self { columns: columns.to_vec(), times: TimeUnit::default() }
+        Self { columns: columns.to_vec(), separator: b',', times: TimeUnit::default() }
     }
 
     /// Reads a line. It may also have the names of the columns.
@@ -47,7 +50,7 @@ impl TableReader {
             if line.len() < at {
                 break;
             }
-            let end = cell_end(line, at, *column)?;
+            let end = cell_end(line, at, *column, self.separator)?;
             spans[*column as usize] = (at as u32, end as u32);
             at = end + 1;
         }
@@ -68,13 +71,17 @@ impl TableReader {
             return Ok(());
         }
         if matches!(&process, Process::Name(name) if name.is_empty()) {
+            // Spreadsheets write empty rows so.
+            if line.bytes().all(|byte| byte == self.separator) {
+                return Ok(());
+            }
             let help = "write the number or name of the client";
             return Err(Mistake::new(places.process, "the process is missing", help).into());
         }
         let kind = match EventKind::parse(kind.word(), places.kind) {
             Ok(kind) => kind,
             Err(mistake) => {
-                self.columns = header(line).ok_or(mistake)?;
+                (self.columns, self.separator) = header(line).ok_or(mistake)?;
                 return Ok(());
             }
         };
@@ -109,8 +116,8 @@ pub(super) fn is_header(line: &str) -> bool {
     header(line).is_some()
 }
 
-/// The columns, if this line names them.
-fn header(line: &str) -> Option<Vec<Column>> {
+/// The columns and their separator, if this line names them.
+fn header(line: &str) -> Option<(Vec<Column>, u8)> {
     let column = |name: &str| match &*name.trim_matches([' ', '"']).to_ascii_lowercase() {
         "process" => Column::Process,
         "type" => Column::Kind,
@@ -121,9 +128,11 @@ fn header(line: &str) -> Option<Vec<Column>> {
         "position" | "revision" => Column::Position,
         _ => Column::Other,
     };
-    let columns: Vec<Column> = line.split(',').map(column).collect();
     let required = [Column::Process, Column::Kind, Column::Function];
-    required.iter().all(|column| columns.contains(column)).then_some(columns)
+    b",;".iter().find_map(|separator| {
+        let columns: Vec<Column> = line.split(char::from(*separator)).map(column).collect();
+        required.iter().all(|column| columns.contains(column)).then_some((columns, *separator))
+    })
 }
 
 /// The position of a cell that a line lacks.
@@ -189,7 +198,7 @@ fn list(text: &str) -> Option<Data<'_>> {
 
 /// The end of the cell that starts at `at`. Commas in quotes, and in the list of a value, do not end it.
 #[inline]
-fn cell_end(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
+fn cell_end(line: &str, at: usize, column: Column, separator: u8) -> Result<usize, Stop> {
     let bytes = line.as_bytes();
     let mut end = at;
     match bytes.get(at) {
@@ -199,7 +208,8 @@ fn cell_end(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
                 end +=
                     2 + memchr(b'"', &bytes[end + 1..]).ok_or_else(|| on_one_line(Stop::Incomplete, line))?;
             }
-            if !matches!(bytes.get(end), None | Some(b',')) {
+            // The names in the first line decide the separator, so it is not known there yet.
+            if bytes.get(end).is_some_and(|byte| *byte != separator) && !is_header(line) {
                 return Err(Mistake::new(
                     end as u32,
                     "a comma is missing here",
@@ -216,7 +226,7 @@ fn cell_end(line: &str, at: usize, column: Column) -> Result<usize, Stop> {
         }
         _ => {}
     }
-    Ok(end + bytes[end..].iter().position(|byte| *byte == b',').unwrap_or(bytes.len() - end))
+    Ok(end + bytes[end..].iter().position(|byte| *byte == separator).unwrap_or(bytes.len() - end))
 }
 
 /// The two values of a compare-and-set, which may be one text: `1 2`.

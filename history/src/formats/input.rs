@@ -69,7 +69,7 @@ impl<R: Read> Input<R> {
 
     /// Whether neither a field nor an event ends after this position in the next bytes.
     pub(super) fn is_in_last_field(&self, at: usize) -> bool {
-        self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b'}'))
+        self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b';' | b'}'))
     }
 
     /// Uses the next bytes.

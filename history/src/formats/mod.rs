@@ -49,7 +49,7 @@ pub enum Format {
     Json,
     /// Lines of a log of Jepsen. A compare-and-set that failed found another value.
     JepsenLog,
-    /// A table with commas.
+    /// A table with commas or semicolons.
     Csv,
 }
 
