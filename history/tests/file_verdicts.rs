@@ -86,7 +86,7 @@ fn a_mistake_is_never_passed_over() {
             &json(&[["write", "7", "null"], ["raed", "null", "8"], ["read", "null", "9"]]),
             "1,invoke,read\n1,okay,read,5",
             "process,type,operation,revision\n1,invoke,read\n1,ok,read,r7\n",
-            "1,invoke,read,,18446744073.9\n",
+            "1,invoke,read,,0.5\n1,ok,read,,18446744073.9\n",
             "1,invoke,contains,1\n1,ok,contains,0\n",
         ],
     );
@@ -242,6 +242,18 @@ fn tables_are_read_as_spreadsheets_save_them() {
             "1,invoke,read,\n,,,\n1,ok,read,a;b\n,,,\n",
         ],
     );
+}
+
+#[test]
+fn milliseconds_since_1970_may_have_a_fraction() {
+    let history = |start: &str| {
+        format!(
+            "1,invoke,write,1,1700000000000\n1,ok,write,,1700000000000.25\n\
+             2,invoke,read,,1700000000000.{start}\n2,ok,read,,1700000000001\n"
+        )
+    };
+    assert_verdicts("violation", &[&history("251")]);
+    assert_verdicts("Linearizable", &[&history("249")]);
 }
 
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.

@@ -7,19 +7,26 @@ use super::parsed_value::Data;
 /// first events of a file decide.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct TimeUnit {
-    pub(super) has_fractions: bool,
+    /// The number of digits after the point that count; 0 if the times are whole numbers.
+    fraction_digits: u8,
 }
 
-/// A time with a fraction is counted in these parts.
-const PARTS: u64 = 1_000_000_000;
+/// The most digits after the point that count. Fewer do if the first time with a fraction leaves no room for them.
+const FRACTION_DIGITS_MAX: u32 = 9;
 
 impl TimeUnit {
+    /// Whether the times are not all whole numbers.
+    #[inline(always)]
+    pub(super) fn has_fractions(self) -> bool {
+        self.fraction_digits != 0
+    }
+
     /// Reads the time at this position. The first fraction is a mistake, since earlier times were read in another unit. The
     /// unit is then the right one for reading the file again.
     #[inline]
     pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<u64, Mistake> {
         match time {
-            Data::Integer(number @ 0..) if !self.has_fractions => Ok(*number as u64),
+            Data::Integer(number @ 0..) if !self.has_fractions() => Ok(*number as u64),
             Data::Integer(number) => self.read_text(&number.to_string(), at),
             Data::Text(text) => self.read_text(text, at),
             _ => Err(not_a_time(at)),
@@ -36,18 +43,27 @@ impl TimeUnit {
         let whole =
             whole.parse::<u64>().ok().filter(|_| fraction.bytes().all(|digit| digit.is_ascii_digit()));
         let whole = whole.ok_or_else(|| not_a_time(at))?;
-        if !self.has_fractions && fraction.is_empty() {
+        if !self.has_fractions() && fraction.is_empty() {
             return Ok(whole);
         }
-        if !std::mem::replace(&mut self.has_fractions, true) {
+        if !self.has_fractions() {
+            let room = u64::MAX.ilog10().saturating_sub(whole.max(1).ilog10() + 1);
+            self.fraction_digits = room.clamp(1, FRACTION_DIGITS_MAX) as u8;
             let help = "write a fraction from the first event on, or only whole numbers";
             return Err(Mistake::new(at, "the times before this one have no fraction", help));
         }
-        let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(PARTS.ilog10() as usize);
+        let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(self.fraction_digits.into());
         let parts = digits.fold(0, |parts, digit| 10 * parts + u64::from(digit - b'0'));
-        whole.checked_mul(PARTS).and_then(|time| time.checked_add(parts)).ok_or_else(|| {
-            Mistake::new(at, "this time is too large", "write seconds with a fraction, or only whole numbers")
-        })
+        whole
+            .checked_mul(10_u64.pow(self.fraction_digits.into()))
+            .and_then(|time| time.checked_add(parts))
+            .ok_or_else(|| {
+                Mistake::new(
+                    at,
+                    "this time is too large",
+                    "write seconds with a fraction, or only whole numbers",
+                )
+            })
     }
 }
 

@@ -193,7 +193,7 @@ impl<'a> Cursor<'a> {
     fn time(&mut self, times: &mut TimeUnit) -> Option<u64> {
         let (number, length) = leading_number(self.rest)?;
         match self.rest[length..].iter().position(|byte| !matches!(byte, b'0'..=b'9' | b'.'))? {
-            0 if !times.has_fractions => self.take(Some((number as u64, length))),
+            0 if !times.has_fractions() => self.take(Some((number as u64, length))),
             more => times.read_text(self.take_text(length + more)?, 0).ok(),
         }
     }
