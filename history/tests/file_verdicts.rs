@@ -256,6 +256,14 @@ fn milliseconds_since_1970_may_have_a_fraction() {
     assert_verdicts("Linearizable", &[&history("249")]);
 }
 
+#[test]
+fn the_layout_of_the_log_file_of_jepsen_is_read() {
+    let messages = ["core: Running test", "util: 0\t:invoke\t:read\tnil", "util: 0\t:ok\t:read\t5\ta - b"];
+    let lines = messages
+        .map(|message| format!("2020-01-01 10:00:00,123{{GMT}}\tINFO\t[worker 0] jepsen.{message}\n"));
+    assert_verdicts("violation", &[&lines.concat()]);
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

@@ -10,14 +10,15 @@ use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
 use super::parsed_value::Data;
 use crate::parse_integer::integer;
-use memchr::memchr_iter;
+use memchr::{memchr, memchr_iter};
 
 /// Reads a line. It may describe something else than an operation of a client.
 pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
     let bytes = line.as_bytes();
     let mut dashes = memchr_iter(b'-', bytes);
     let separator = dashes.find(|at| 0 < *at && bytes[at - 1] == b' ' && bytes.get(at + 1) == Some(&b' '));
-    let start = separator.map_or(0, |at| at + 2);
+    let start =
+        behind_source(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2)).unwrap_or(0);
     let mut columns = Columns { line, at: start };
     let (mut process, mut process_at) = columns.next();
     if start != 0 && process.starts_with("jepsen.") {
@@ -75,6 +76,16 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
         places,
     };
     Ok(visit(&mut event)?)
+}
+
+/// Where the message starts in the layout of the file `jepsen.log`: `INFO [jepsen worker 3] jepsen.util: 3 :ok :read 7`.
+fn behind_source(line: &str) -> Option<usize> {
+    let thread_end = memchr(b']', line.as_bytes())?;
+    let mut columns = Columns { line, at: thread_end + 1 };
+    let (source, _) = columns.next();
+    // In an event, the bracket ends a value, and an error follows.
+    let is_event = || line[..thread_end].contains("\t:") || line[..thread_end].contains(" :");
+    (source.ends_with(':') && !is_event()).then_some(columns.at)
 }
 
 fn is_kind(name: &str) -> bool {
