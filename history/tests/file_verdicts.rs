@@ -264,6 +264,13 @@ fn the_layout_of_the_log_file_of_jepsen_is_read() {
     assert_verdicts("violation", &[&lines.concat()]);
 }
 
+#[test]
+fn a_regular_expression_in_edn_is_a_value() {
+    let history =
+        r#"{:process 0 :type :invoke :f :read :match #"é\d\"}"} {:process 0 :type :ok :f :read :value 5}"#;
+    assert_verdicts("violation", &[history]);
+}
+
 /// The two lines of each of 3,000 operations on three keys. They overlap, so the lines are only roughly in the order of time.
 fn long_history() -> Vec<String> {
     let operation = |number: u64| {

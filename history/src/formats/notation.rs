@@ -100,7 +100,10 @@ impl<'a> Notation<'a> {
     #[inline(always)]
     pub(super) fn peek_behind_tag(&mut self) -> Result<u8, Stop> {
         let mut byte = self.peek()?;
-        while byte == b'#' && !self.is_json && self.text.as_bytes().get(self.at + 1) != Some(&b'{') {
+        while byte == b'#'
+            && !self.is_json
+            && !matches!(self.text.as_bytes().get(self.at + 1), Some(b'{' | b'"'))
+        {
             self.at += 1;
             self.word()?;
             byte = self.peek()?;
@@ -143,6 +146,7 @@ impl<'a> Notation<'a> {
             b'"' => self.quoted().map(Data::Text),
             b'[' => self.list(b']'),
             b'(' if !self.is_json => self.list(b')'),
+            b'#' if !self.is_json && self.text.as_bytes().get(self.at + 1) == Some(&b'"') => self.regex(),
             b'#' if !self.is_json => {
                 self.at += 1;
                 self.list(b'}')
@@ -153,6 +157,17 @@ impl<'a> Notation<'a> {
             }
             _ => self.plain_value(),
         }
+    }
+
+    /// A regular expression of Clojure, such as `#"a\d"`, as a text. Its backslashes stay.
+    fn regex(&mut self) -> Result<Data<'a>, Stop> {
+        let (bytes, start) = (self.text.as_bytes(), self.at + 2);
+        let mut end = start;
+        while *bytes.get(end).ok_or(Stop::Incomplete)? != b'"' {
+            end += if bytes[end] == b'\\' { 2 } else { 1 };
+        }
+        self.at = end + 1;
+        Ok(Data::Text(Cow::Borrowed(&self.text[start..end])))
     }
 
     /// A value without quotes or brackets.
