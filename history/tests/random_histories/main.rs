@@ -123,6 +123,15 @@ fn texts_with_appends_that_are_mostly_unique() {
 }
 
 #[test]
+fn texts_with_unique_appends_and_repeated_writes() {
+    agree(&Register::default(), &|random, _, operation| match random.below(10) {
+        0..4 => RegisterCommand::Read,
+        4 | 5 => RegisterCommand::Write(random.pick(&[Value::Nil, Value::Nil, "a".into()]).clone()),
+        _ => RegisterCommand::Append(format!("{operation};").into()),
+    });
+}
+
+#[test]
 fn stores_with_several_keys() {
     agree(&Keyed(Register::new(0.into())), &|random, _, _| KeyedCommand {
         key: if random.one_in(4) { "b".into() } else { "a".into() },

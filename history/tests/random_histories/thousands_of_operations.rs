@@ -62,6 +62,15 @@ fn texts_with_appends() {
 }
 
 #[test]
+fn texts_with_appends_and_deletes() {
+    assert_decided(&Register::default(), 10, |random, unique| match random.below(10) {
+        0 => RegisterCommand::Write(Value::Nil),
+        1..6 => RegisterCommand::Append(format!("{unique};").into()),
+        _ => RegisterCommand::Read,
+    });
+}
+
+#[test]
 fn queues() {
     assert_decided(&Queue, 30, |random, unique| {
         if random.one_in(2) { QueueCommand::Enqueue(unique) } else { QueueCommand::Dequeue }
