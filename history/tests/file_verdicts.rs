@@ -136,6 +136,7 @@ fn a_wrong_last_line_without_a_newline_is_not_taken_for_one_that_is_cut_off() {
             "2,invoke,read\n2,ok,raed",
             "2,invoke,cas,1 2\n2,ok,cas,maybe",
             "2 :invoke :read nil\n2 :o :read 9",
+            "2 :invoke :read nil\nx ok :read 9",
             "2 :invoke :read nil\n3 :ok :read 9",
         ],
     );

@@ -31,7 +31,7 @@ pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
         let is_event = || line[..process_at as usize].contains("jepsen.util") || is_kind(kind);
         let is_other = process.is_empty() || (start != 0 && !(integer(process).is_some() && is_event()));
         // The line may end before its process.
-        let can_be_cut = kind.is_empty() || integer(process).is_none();
+        let can_be_cut = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
         return if is_other { Ok(()) } else { Err(not_an_operation(process_at).cut_if(can_be_cut).into()) };
     };
     let process = match integer(process).map(u64::try_from) {
@@ -84,8 +84,12 @@ fn behind_source(line: &str) -> Option<usize> {
     let mut columns = Columns { line, at: thread_end + 1 };
     let (source, _) = columns.next();
     // In an event, the bracket ends a value, and an error follows.
-    let is_event = || line[..thread_end].contains("\t:") || line[..thread_end].contains(" :");
-    (source.ends_with(':') && !is_event()).then_some(columns.at)
+    (source.ends_with(':') && !has_keyword(&line[..thread_end])).then_some(columns.at)
+}
+
+/// Whether a word starts with a colon, as the type and the operation of an event do.
+fn has_keyword(text: &str) -> bool {
+    text.split([' ', '\t']).any(|word| word.starts_with(':'))
 }
 
 fn is_kind(name: &str) -> bool {
