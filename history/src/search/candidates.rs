@@ -10,7 +10,13 @@ use std::cmp::Reverse;
 
 impl Search {
     /// Removes the candidates from `start` on that need not be tried, and sorts the others: the last one is tried first.
-    pub(super) fn choose<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>, start: usize) {
+    pub(super) fn choose<M: Model>(
+        &mut self,
+        selection: &Selection<M>,
+        part: &Part<M::State>,
+        start: usize,
+        steps_max: u64,
+    ) {
         if self.candidates.len() - start < 2 {
             return;
         }
@@ -42,6 +48,8 @@ impl Search {
             Reverse((!item.is_required, !is_replacement, !is_needed, item.end, *candidate))
         });
         for (position, candidate) in candidates.iter().enumerate() {
+            // Comparing all pairs of thousands of candidates takes far more than the budget. Keeping one is always safe.
+            let is_over_budget = steps_max < self.steps;
             // See `first_limit`.
             let latest_call = self.first_limit.max(items[*candidate as usize].call);
             let is_like = |other: &u32| {
@@ -49,7 +57,7 @@ impl Search {
                 items[*other as usize].call <= latest_call
                     && are_interchangeable(selection.history, part, *candidate, *other)
             };
-            if !candidates[position + 1..].iter().any(is_like) {
+            if is_over_budget || !candidates[position + 1..].iter().any(is_like) {
                 self.candidates.push(*candidate);
             }
         }
@@ -95,4 +103,54 @@ fn are_interchangeable<C: Eq, A: Eq, S>(
     matches!(left_item.effect, NumberedEffect::Write(_) | NumberedEffect::Replace(..))
         || (operation(left).command == operation(right).command
             && operation(left).outcome == operation(right).outcome)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Budget, Model, Operation, Outcome, check};
+    use std::cell::Cell;
+
+    thread_local!(static COMPARISONS: Cell<u64> = const { Cell::new(0) });
+
+    /// A command that counts how often it is compared.
+    #[derive(Clone, Debug, Eq)]
+    struct Add(u64);
+
+    impl PartialEq for Add {
+        fn eq(&self, other: &Self) -> bool {
+            COMPARISONS.set(COMPARISONS.get() + 1);
+            self.0 == other.0
+        }
+    }
+
+    struct Sum;
+
+    impl Model for Sum {
+        type State = u64;
+        type Command = Add;
+        type Answer = ();
+
+        fn initial(&self) -> u64 {
+            0
+        }
+
+        fn step(&self, sum: &u64, command: &Add) -> ((), Option<u64>) {
+            ((), Some(sum + command.0))
+        }
+    }
+
+    #[test]
+    fn comparing_thousands_of_candidates_stays_within_the_budget() {
+        let add = |process| Operation {
+            process,
+            command: Add(process),
+            outcome: Outcome::Ok(()),
+            call: 0,
+            end: 1,
+            position: None,
+        };
+        let history: Vec<_> = (0..2_000).map(add).collect();
+        check(&Sum, &history, Budget { steps: 20_000 }).unwrap();
+        assert!(COMPARISONS.get() < 40_000, "{} comparisons", COMPARISONS.get());
+    }
 }

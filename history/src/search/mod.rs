@@ -144,7 +144,7 @@ impl Search {
             let is_new = self.candidates.len() - candidates < 2
                 || self.visited.insert(self.point(), self.used, &mut self.steps);
             if is_new {
-                self.choose(selection, part, candidates);
+                self.choose(selection, part, candidates, limits.steps);
             } else {
                 self.candidates.truncate(candidates);
             }
