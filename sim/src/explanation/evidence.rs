@@ -27,7 +27,8 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
         // It names the nodes that work, not the one that is stuck.
         Some(Property::Availability) => selection.lack_of_progress(None),
         None | Some(Property::Liveness) => {
-            selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2))
+            selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2));
+            subjects.operations.iter().take(1).for_each(|operation| selection.unanswered(*operation));
         }
         Some(property) => {
             let is_violating = |last: &usize| {
@@ -342,6 +343,14 @@ impl Selection<'_> {
         if let Some((_, since)) = super::summary::cut_off(run, node, run.steps[replied].at) {
             self.first(Cause, |step| step.lines.contains(&since.line));
         }
+    }
+
+    /// The beginning of an operation that waits too long, and the last of its requests that reached a node.
+    fn unanswered(&mut self, operation: OperationId) {
+        self.add(Cause, self.run.operations.get(&operation).map(|steps| steps.began));
+        self.last(Cause, 4, |step| {
+            matches!(step.input, Input::Request(Some((caller, _))) if caller.operation == Some(operation))
+        });
     }
 
     /// No step is wrong by itself. Shows the last progress, and what the nodes have been repeating since then.

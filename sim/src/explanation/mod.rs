@@ -84,7 +84,12 @@ pub struct ShownStep {
 impl Explanation {
     /// Explains the violation or the missed expectation of a run.
     pub fn new(report: &RunReport, recording: &Recording) -> Self {
-        let statement = report.violated().map(statement).or_else(|| summary::missed(report, recording));
+        // Without the label, the definition would seem to contradict the verdict above it.
+        let labeled = |property| match property {
+            Property::Custom(_) => statement(property),
+            _ => format!("Property: {}", statement(property)),
+        };
+        let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {

@@ -54,6 +54,27 @@ fn a_stuck_follower_is_explained_by_the_messages_that_repeat() {
 }
 
 #[test]
+fn a_late_answer_is_explained_by_the_requests_of_its_operation() {
+    let text = r#"{"name": "late", "claim": "It holds.", "duration": "3s", "workload": {},
+        "expect": [{"that": {"answered_within": "20ms"}}]}"#;
+    let (report, recording) = run_recorded(&parse("late.json", text).expect("it is valid"), 0);
+    let operation = Subjects::of(&report, &recording).operations[0].0;
+    let text = explain(&report, &recording).join("\n");
+    assert!(
+        text.contains(&format!("#{operation} asks")) && text.contains(&format!("#{operation} (NotLeader")),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_deposed_leader_is_explained_by_the_heartbeats_that_a_follower_missed() {
+    let mut scenario = crate::swarm::random_message_order::generate(516);
+    scenario.injected = vec!["heartbeats_end_at_snapshot".into()];
+    let (report, recording) = run_recorded(&scenario, 516);
+    insta::assert_snapshot!(explain(&report, &recording).join("\n"));
+}
+
+#[test]
 fn every_injected_bug_has_a_short_explanation_in_the_notation() {
     for entry in bundled().iter().filter(|entry| entry.path.starts_with("injected/")) {
         let (report, recording) = recorded(entry.path);
