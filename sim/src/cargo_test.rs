@@ -24,7 +24,7 @@ use crate::program::test_command;
 use crate::property::Property;
 use crate::report::{FoundViolation, RunReport, Verdict, headline, property_name, run_identity};
 use crate::run::Simulator;
-use crate::scenario::{Scenario, place_of_expectation};
+use crate::scenario::Scenario;
 use crate::sweep::{
     Batch, Options, Outcome, Seeds, Source, bundled_sources, difference, find_sources, runs, sweep,
 };
@@ -251,11 +251,8 @@ fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), Str
         }
         Capture::Same { recording, artifact: Ok(dir) } => {
             let batch = batches.iter().find(|batch| batch.source.name() == scenario.name);
-            if let Some((file, missed)) =
-                batch.and_then(|batch| batch.source.file()).zip(recording.missed.as_ref())
-            {
-                lines.push(format!("  {}:", place_of_expectation(file, missed)));
-            }
+            let place = recording.missed.as_ref().and_then(|missed| batch?.source.place_of(missed));
+            lines.extend(place.map(|place| format!("  {place}:")));
             let dir = dir.canonicalize().unwrap_or(dir);
             let shrunk =
                 (!is_built_in(&report)).then(|| save_shrunk(simulator, &scenario, report.seed, &dir));
@@ -343,7 +340,7 @@ mod tests {
         insta::assert_snapshot!(shown, @r#"
             VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
             seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.0
-              At most one leader is ever elected in a term (Raft §5.2).
+              Property: At most one leader is ever elected in a term (Raft §5.2).
                0.011000s      11  n2@3 ⇨ leader
                0.012000s      12  n1@3 ⇨ leader
             Replay:  seaworthy replay OUT/00c0ffee00000005

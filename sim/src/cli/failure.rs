@@ -6,7 +6,6 @@ use crate::artifact::{Capture, capture, compare_traces, next_commands};
 use crate::explanation::explain;
 use crate::report::{RunReport, run_identity};
 use crate::run::Simulator;
-use crate::scenario::place_of_expectation;
 use crate::sweep::{
     Failure, Outcome, Panic, Source, Summary, catch_panic, difference, replay_command, verify_command,
 };
@@ -88,10 +87,10 @@ fn differed(first: &RunReport, second: Box<RunReport>) -> Box<Outcome> {
     Box::new(Outcome::Differed { first: Box::new(first.clone()), second })
 }
 
-/// Prints the explanation of a failing run between two empty lines. `file` is that of its scenario.
+/// Prints the explanation of a failing run between two empty lines.
 pub(super) fn print_explanation(
     output: &mut Output,
-    file: Option<&str>,
+    source: Option<&Source>,
     report: &RunReport,
     recording: &Recording,
 ) -> io::Result<()> {
@@ -99,8 +98,8 @@ pub(super) fn print_explanation(
         return Ok(());
     }
     output.line("")?;
-    if let Some((file, missed)) = file.zip(recording.missed.as_ref()) {
-        output.line(format_args!("  {}:", place_of_expectation(file, missed)))?;
+    if let Some(place) = recording.missed.as_ref().and_then(|missed| source?.place_of(missed)) {
+        output.line(format_args!("  {place}:"))?;
     }
     for line in explain(report, recording) {
         output.line(if line.starts_with('*') { format!("{BAD}{line}{BAD:#}") } else { line })?;

@@ -13,13 +13,13 @@ pub(super) fn open(simulator: &Simulator, argument: &str) -> Result<Option<(Sour
         return Ok(None);
     }
     let link = Link::parse(argument).map_err(|error| Error::Input(error.to_string()))?;
-    let (scenario, _) = simulator.system().parse("link", &link.scenario).map_err(SourceError::from)?;
+    let parsed = simulator.system().parse("link", &link.scenario).map_err(SourceError::from)?;
     if let Some(shared) = link.fingerprint
-        && shared.0 != simulator.run(&scenario, link.seed).fingerprint
+        && shared.0 != simulator.run(&parsed.0, link.seed).fingerprint
     {
         anstream::eprintln!(
             "{UNSURE}warning:{UNSURE:#} the shared run had the fingerprint {shared}: it was made by another version or system"
         );
     }
-    Ok(Some((Source::fixed(&link.fragment(), scenario), link.seed)))
+    Ok(Some((Source::parsed(&link.fragment(), None, parsed), link.seed)))
 }

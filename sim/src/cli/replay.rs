@@ -70,8 +70,9 @@ fn by_seed(
         print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
     }
     human_output::run(output, &report)?;
-    if matches!(report.verdict, Verdict::Violation | Verdict::Expectation) && !arguments.trace.trace {
-        failure::print_explanation(output, source.file(), &report, &recording)?;
+    // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
+    if (report.violation.is_some() || report.verdict == Verdict::Expectation) && !arguments.trace.trace {
+        failure::print_explanation(output, Some(source), &report, &recording)?;
     }
     write_page(&arguments.trace, &source.scenario(seed), &report, &recording)?;
     Ok(report.verdict.into())
@@ -102,7 +103,8 @@ fn by_artifact(
     }
     human_output::run(output, &report)?;
     if report.verdict != Verdict::Ok && !arguments.trace.trace {
-        failure::print_explanation(output, dir.join("scenario.json").to_str(), &report, &recording)?;
+        let source = Source::find(&dir.join("scenario.json").to_string_lossy(), simulator.system()).ok();
+        failure::print_explanation(output, source.as_ref(), &report, &recording)?;
     }
     if let Some(difference) = &comparison.difference {
         human_output::difference(output, difference)?;

@@ -136,7 +136,7 @@ fn print_outcome(
         if let Some(recording) = processed.recording.as_ref().filter(|_| !arguments.trace.trace)
             && processed.failure.is_some()
         {
-            failure::print_explanation(output, source.file(), report, recording)?;
+            failure::print_explanation(output, Some(source), report, recording)?;
         }
     }
     if processed.failure.is_some() {

@@ -227,7 +227,7 @@ fn print(
         if let Outcome::Finished(report) = &processed.outcome {
             human_output::verdict_and_identity(output, report)?;
             if let Some(recording) = &processed.recording {
-                failure::print_explanation(output, batches[*position].source.file(), report, recording)?;
+                failure::print_explanation(output, Some(&batches[*position].source), report, recording)?;
             }
         }
         failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;

@@ -78,6 +78,11 @@ impl Diagnostics {
         Self { problems: Vec::new(), omitted: 0, warnings: Vec::new(), name: name.into(), text: text.into() }
     }
 
+    /// The name and the content of the file.
+    pub(crate) fn file(&self) -> (&str, &str) {
+        (&self.name, &self.text)
+    }
+
     /// The error for a file that could not be read.
     pub(super) fn unread(name: &str, code: &'static str, message: String, help: &str) -> Self {
         let diagnostic = Diagnostic {

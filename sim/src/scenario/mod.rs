@@ -38,7 +38,7 @@ pub(crate) mod message_wording;
 
 pub use bundle::{Bundled, bundled, index};
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
-pub(crate) use expectation_place::place_of_expectation;
+pub(crate) use expectation_place::line_of_expectation;
 pub use model::Scenario;
 pub use schema::schema;
 pub(crate) use system_description::OwnCommands;

@@ -3,7 +3,9 @@
 use crate::artifact::{RESULT, shell_quoted};
 use crate::program::program;
 use crate::scenario::model::Expectation;
-use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled, parse};
+use crate::scenario::{
+    Bundled, Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation, parse,
+};
 use crate::swarm::{self, RandomScenarios};
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -28,8 +30,8 @@ pub enum Source {
         file: Option<String>,
         /// The scenario.
         scenario: Box<Scenario>,
-        /// What should be changed in the file although it still works.
-        warnings: Option<Diagnostics>,
+        /// The text that it was read from, with its warnings; `None` for a scenario made in code.
+        diagnostics: Option<Diagnostics>,
     },
     /// Generated from the seed.
     Generated {
@@ -124,15 +126,14 @@ impl Source {
             return Ok(Self::random(random).for_system(system));
         }
         let path = Path::new(argument);
-        let ((scenario, diagnostics), file) = if argument == "-" {
+        let (parsed, file) = if argument == "-" {
             (system.read("standard input", std::io::stdin())?, None)
         } else if path.exists() && !path.is_dir() {
             (system.load(path)?, Some(argument.to_owned()))
         } else {
             return Self::bundled(argument, system);
         };
-        let warnings = Some(diagnostics).filter(|found| !found.warnings.is_empty());
-        Ok(Self::Fixed { argument: argument.to_owned(), file, scenario: Box::new(scenario), warnings })
+        Ok(Self::parsed(argument, file, parsed))
     }
 
     /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
@@ -161,9 +162,8 @@ impl Source {
         }
         match found.as_slice() {
             [(name, entry)] => {
-                let (argument, file) = ((*name).to_owned(), Some(format!("scenarios/{}", entry.path)));
-                let scenario = Box::new(system.parse(entry.path, entry.text)?.0);
-                Ok(Self::Fixed { argument, file, scenario, warnings: None })
+                let file = Some(format!("scenarios/{}", entry.path));
+                Ok(Self::parsed(name, file, system.parse(entry.path, entry.text)?))
             }
             [] => {
                 if let Some(right) = folder(argument, system) {
@@ -193,17 +193,34 @@ impl Source {
     /// A scenario that `argument` selects.
     pub fn fixed(argument: &str, scenario: Scenario) -> Self {
         let (argument, scenario) = (argument.to_owned(), Box::new(scenario));
-        Self::Fixed { argument, file: None, scenario, warnings: None }
+        Self::Fixed { argument, file: None, scenario, diagnostics: None }
+    }
+
+    /// A scenario that was read from text.
+    pub(crate) fn parsed(
+        argument: &str,
+        file: Option<String>,
+        (scenario, diagnostics): (Scenario, Diagnostics),
+    ) -> Self {
+        Self::Fixed {
+            argument: argument.to_owned(),
+            file,
+            scenario: Box::new(scenario),
+            diagnostics: Some(diagnostics),
+        }
     }
 
     /// The same scenario without its injected bugs; `None` if it has none.
     pub fn without_bugs(&self) -> Option<Self> {
         match self {
-            Self::Fixed { argument, file, scenario, .. } if !scenario.injected.is_empty() => {
+            Self::Fixed { argument, file, scenario, diagnostics } if !scenario.injected.is_empty() => {
                 let mut scenario = Box::new(scenario.without_bugs());
                 scenario.name.push_str("-without-bugs");
                 let argument = format!("{argument}{WITHOUT_BUGS}");
-                Some(Self::Fixed { argument, file: file.clone(), scenario, warnings: None })
+                // The scenario with its bugs has shown the warnings.
+                let mut diagnostics = diagnostics.clone();
+                diagnostics.iter_mut().for_each(|found| found.warnings.clear());
+                Some(Self::Fixed { argument, file: file.clone(), scenario, diagnostics })
             }
             Self::Fixed { .. } | Self::Generated { .. } => None,
         }
@@ -241,9 +258,18 @@ impl Source {
     /// What should be changed in the file although it still works, if anything.
     pub fn warnings(&self) -> Option<&Diagnostics> {
         match self {
-            Self::Fixed { warnings, .. } => warnings.as_ref(),
+            Self::Fixed { diagnostics, .. } => {
+                diagnostics.as_ref().filter(|found| !found.warnings.is_empty())
+            }
             Self::Generated { .. } => None,
         }
+    }
+
+    /// `file:line` of one of its expectations; `None` if it was not read from text.
+    pub(crate) fn place_of(&self, expectation: &Expectation) -> Option<String> {
+        let Self::Fixed { file, diagnostics: Some(diagnostics), .. } = self else { return None };
+        let (name, text) = diagnostics.file();
+        Some(format!("{}:{}", file.as_deref().unwrap_or(name), line_of_expectation(text, expectation)?))
     }
 
     /// The seeds at which the scenario is known to have failed.

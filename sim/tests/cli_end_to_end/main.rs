@@ -302,6 +302,14 @@ fn a_missed_expectation_is_named_with_its_file_line_and_instant() {
     let stdout = directory.run("run x.json").stdout;
     let place = "  x.json:3:\n  The expectation {\"term_at_least\":7} does not hold at 200ms (step ";
     assert!(stdout.contains(place), "{stdout}");
+    let stdout = directory.shell("seaworthy run - < x.json").stdout;
+    assert!(stdout.contains("  standard input:3:\n"), "{stdout}");
+}
+
+#[test]
+fn a_replay_explains_a_violation_that_the_scenario_expects() {
+    let replayed = TestDirectory::new().run("replay injected/votes-twice --seed 0");
+    replayed.expect(0, "The facts (*) and the steps that led to them");
 }
 
 #[test]
@@ -601,7 +609,7 @@ fn a_failure_is_shrunk_to_a_scenario_with_the_same_violation() {
     let artifact = directory.artifact().display().to_string();
     assert!(result.stdout.contains(&format!("Shrink:  seaworthy shrink {artifact}\n")), "{}", result.stdout);
     assert!(
-        result.stdout.contains("  A node grants at most one vote in a term (Raft §5.2).\n"),
+        result.stdout.contains("  Property: A node grants at most one vote in a term (Raft §5.2).\n"),
         "{}",
         result.stdout
     );
