@@ -91,7 +91,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::RemovedLeaderStays],
         "a leader that has removed itself from the cluster stays leader",
         "the predecessor of this project",
-        &[P::MembershipSafety, P::LeaderQuorum],
+        &[P::MembershipSafety, P::LeaderQuorum, P::Liveness],
         2,
     ),
     bug(
