@@ -69,6 +69,11 @@ impl<S: Simulated> Sweep<S> {
         Self::of(Scenarios::Random(Source::MESSAGE_ORDERS))
     }
 
+    /// A sweep of small random scenarios, with faults while a node catches up or the leader changes.
+    pub fn transitions() -> Self {
+        Self::of(Scenarios::Random(Source::TRANSITIONS))
+    }
+
     /// A sweep of a scenario that was built in code.
     pub fn scenario(scenario: Scenario) -> Self {
         Self::of(Scenarios::InCode(Box::new(scenario)))

@@ -20,6 +20,7 @@ mod rare_conditions;
 mod lasting_faults;
 mod description;
 pub mod random_message_order;
+pub mod transitions;
 pub mod fault_classes;
 
 #[cfg(test)]
@@ -61,9 +62,16 @@ impl RandomScenarios {
         applies_to: |_| true,
     };
 
+    pub(crate) const TRANSITIONS: Self = Self {
+        argument: "transitions",
+        description: "Small random scenarios, with faults while a node catches up or the leader changes.",
+        generate: transitions::generate,
+        applies_to: |_| true,
+    };
+
     /// All kinds.
     pub fn all() -> impl Iterator<Item = Self> {
-        [Self::SWARM, Self::MESSAGE_ORDERS].into_iter().chain(fault_classes::FAULT_CLASSES)
+        [Self::SWARM, Self::MESSAGE_ORDERS, Self::TRANSITIONS].into_iter().chain(fault_classes::FAULT_CLASSES)
     }
 
     /// The kind that `argument` selects.

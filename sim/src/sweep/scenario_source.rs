@@ -104,6 +104,9 @@ impl Source {
     /// A small random scenario for each seed, in which messages arrive in any order.
     pub const MESSAGE_ORDERS: Self = Self::random(RandomScenarios::MESSAGE_ORDERS);
 
+    /// A small random scenario for each seed, with faults while a node catches up or the leader changes.
+    pub const TRANSITIONS: Self = Self::random(RandomScenarios::TRANSITIONS);
+
     const fn random(RandomScenarios { argument, generate, .. }: RandomScenarios) -> Self {
         Self::Generated { argument, generate, system: None }
     }
@@ -231,7 +234,7 @@ impl Source {
         matches!(self, Self::Fixed { scenario, .. } if scenario.expect.iter().any(Expectation::is_violation))
     }
 
-    /// Name of the scenario, or `"swarm"` or `"message-orders"`.
+    /// Name of the scenario, or of the kind of random scenarios, such as `"swarm"`.
     pub fn name(&self) -> &str {
         match self {
             Self::Fixed { scenario, .. } => &scenario.name,

@@ -4,7 +4,7 @@
 //! being elected. Events at independent times hardly ever meet there. So here a leader loses its links one after the
 //! other, a rival campaigns again and again, and operations and faults are drawn close to that moment.
 
-use super::{Generator, copies};
+use super::{Actions, Generator, copies};
 use crate::scenario::model::{Action, Cluster, Distribution, ReadModeName, Rule, TimelineEvent};
 use crate::scenario::scalar::Target;
 use crate::time::Span;
@@ -20,9 +20,6 @@ const CHANGE: u64 = 600;
 const LEADER: Target = Target::Node(1);
 const LAST_FOLLOWER: Target = Target::Node(2);
 const FIRST_CUT_OFF: Target = Target::Node(3);
-
-/// Actions with their times in milliseconds.
-type Actions = Vec<(u64, Action)>;
 
 impl Generator {
     /// The events, by their time, and whether a node loses its disk.

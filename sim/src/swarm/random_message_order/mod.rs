@@ -19,7 +19,7 @@ use super::description::describe;
 use crate::replica::MessageKind;
 use crate::scenario::Scenario;
 use crate::scenario::model::{
-    Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Verdict, Workload,
+    Action, Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Verdict, Workload,
 };
 use crate::scenario::scalar::Ppm;
 use crate::time::Span;
@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. With five, they take
-/// about a third of the steps. More would find bugs in orders even sooner, but all others later.
+/// about a quarter of the steps. More would find bugs in orders even sooner, but all others later.
 pub const PER_SWARM_SEED: u64 = 5;
 
 /// The number of clients in the few scenarios in which many operations overlap.
@@ -39,9 +39,12 @@ pub fn seeds(of_swarm: &Range<u64>) -> Range<u64> {
     first(of_swarm.start)..first(of_swarm.end)
 }
 
+/// Actions with their times in milliseconds.
+pub(super) type Actions = Vec<(u64, Action)>;
+
 /// When leaders change.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Elections {
+pub(super) enum Elections {
     /// When the timeline says so. Election timeouts are longer than the run.
     Scheduled,
     /// Also when election timeouts pass.
@@ -61,49 +64,13 @@ pub fn generate(seed: u64) -> Scenario {
         (Elections::UnderLastingFault, 2),
         (Elections::Contested, 4),
     ]);
-    let mut cluster = generator.small_cluster(elections);
-    let duration = if elections == Elections::UnderLastingFault {
-        Span(24 * cluster.election_timeout_max.0)
-    } else if elections == Elections::Contested {
-        leader_change::DURATION
-    } else {
-        Span::millis(generator.between(200, 1_000))
-    };
-    if 1 < cluster.nodes && generator.one_in(3) {
-        cluster.initial = generator.diverged_logs(&cluster);
-    }
-    let workload = generator.few_operations(&mut cluster, duration, elections);
-    let (timeline, loses_disk) = generator.small_timeline(&cluster, duration, elections);
-    let rules = if elections == Elections::Contested {
-        generator.late_copies()
-    } else if workload.clients == BUSY_CLIENTS && !generator.one_in(4) {
-        vec![copies(duration, Span::millis(generator.between(20, 200)))]
-    } else if elections != Elections::UnderLastingFault && generator.one_in(2) {
-        vec![generator.exceptional_message(&cluster, duration)]
-    } else {
-        Vec::new()
-    };
-    let within = Span(40 * cluster.election_timeout_max.0 + 4 * workload.operation_timeout.0);
-    // A cluster that has lost a disk and a further node may have no quorum left.
-    let liveness =
-        Liveness { check: !loses_disk, within, surviving_quorum: generator.one_in(3), recovery_check: false };
-    let mut scenario = Scenario {
-        duration,
-        network: generator.prompt_network(),
-        disk: generator.small_disks(),
-        cluster,
-        workload: Some(workload),
-        timeline,
-        rules,
-        liveness,
-        ..Scenario::named(&format!("message-orders-{seed}"), "")
-    };
+    let mut scenario = generator.small_scenario(&format!("message-orders-{seed}"), elections);
     scenario.claim = format!("All properties hold with {}.", describe(&scenario));
     scenario
 }
 
 /// Every message that is sent before this time arrives a second time, after `delay`.
-fn copies(before: Span, delay: Span) -> Rule {
+pub(super) fn copies(before: Span, delay: Span) -> Rule {
     Rule {
         from: None,
         to: None,
@@ -118,7 +85,52 @@ fn copies(before: Span, delay: Span) -> Rule {
 }
 
 impl Generator {
-    fn small_cluster(&mut self, elections: Elections) -> Cluster {
+    /// A scenario without a claim, in which everything happens around one change of leader.
+    pub(super) fn contested_leadership(&mut self, name: &str) -> Scenario {
+        self.small_scenario(name, Elections::Contested)
+    }
+
+    fn small_scenario(&mut self, name: &str, elections: Elections) -> Scenario {
+        let mut cluster = self.small_cluster(elections);
+        let duration = if elections == Elections::UnderLastingFault {
+            Span(24 * cluster.election_timeout_max.0)
+        } else if elections == Elections::Contested {
+            leader_change::DURATION
+        } else {
+            Span::millis(self.between(200, 1_000))
+        };
+        if 1 < cluster.nodes && self.one_in(3) {
+            cluster.initial = self.diverged_logs(&cluster);
+        }
+        let workload = self.few_operations(&mut cluster, duration, elections);
+        let (timeline, loses_disk) = self.small_timeline(&cluster, duration, elections);
+        let rules = if elections == Elections::Contested {
+            self.late_copies()
+        } else if workload.clients == BUSY_CLIENTS && !self.one_in(4) {
+            vec![copies(duration, Span::millis(self.between(20, 200)))]
+        } else if elections != Elections::UnderLastingFault && self.one_in(2) {
+            vec![self.exceptional_message(&cluster, duration)]
+        } else {
+            Vec::new()
+        };
+        let within = Span(40 * cluster.election_timeout_max.0 + 4 * workload.operation_timeout.0);
+        // A cluster that has lost a disk and a further node may have no quorum left.
+        let liveness =
+            Liveness { check: !loses_disk, within, surviving_quorum: self.one_in(3), recovery_check: false };
+        Scenario {
+            duration,
+            network: self.prompt_network(),
+            disk: self.small_disks(),
+            cluster,
+            workload: Some(workload),
+            timeline,
+            rules,
+            liveness,
+            ..Scenario::named(name, "")
+        }
+    }
+
+    pub(super) fn small_cluster(&mut self, elections: Elections) -> Cluster {
         let (timeout, heartbeat, check_quorum) = match elections {
             // With CheckQuorum, voters that hear a leader ignore scheduled campaigns.
             Elections::Scheduled => (3_000, self.of(&[(20, 1), (100, 2), (500, 1)]), self.one_in(4)),
@@ -162,7 +174,12 @@ impl Generator {
     }
 
     /// Operations on one key, of few clients. In most scenarios there are two to eight.
-    fn few_operations(&mut self, cluster: &mut Cluster, duration: Span, elections: Elections) -> Workload {
+    pub(super) fn few_operations(
+        &mut self,
+        cluster: &mut Cluster,
+        duration: Span,
+        elections: Elections,
+    ) -> Workload {
         let overlap = elections == Elections::Scheduled && self.one_in(6);
         let clients = if overlap { BUSY_CLIENTS } else { self.of(&[(1, 1), (2, 2), (3, 1)]) };
         let operations = match elections {
@@ -199,13 +216,13 @@ impl Generator {
     }
 
     /// The network after the faults. The timeline slows it down at the start.
-    fn prompt_network(&mut self) -> Network {
+    pub(super) fn prompt_network(&mut self) -> Network {
         let prompt = Distribution::Uniform { min: Span::micros(100), max: Span::millis(1) };
         let duplicate = if self.one_in(4) { self.percent(50) } else { Ppm::ZERO };
         Network { latency: prompt.clone(), client_latency: prompt, duplicate, ..Network::default() }
     }
 
-    fn small_disks(&mut self) -> Disks {
+    pub(super) fn small_disks(&mut self) -> Disks {
         let slowest = Span::millis(self.of(&[(1, 3), (10, 1)]));
         let sync = Distribution::Uniform { min: Span::micros(100), max: slowest };
         Disks { sync, files: self.one_in(8), segment_size: 300, ..Disks::default() }

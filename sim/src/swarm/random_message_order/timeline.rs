@@ -144,7 +144,7 @@ impl Generator {
 
     /// A transfer of leadership, or a change of the membership that is requested from the leader once, or until it is
     /// done.
-    pub(super) fn operator_request(&mut self, cluster: &Cluster) -> Action {
+    pub(in crate::swarm) fn operator_request(&mut self, cluster: &Cluster) -> Action {
         let node = self.any_node(cluster);
         let spare = (0 < cluster.spares).then(|| cluster.nodes + self.between(1, cluster.spares));
         let add: Vec<Target> = spare.map(Target::Node).into_iter().collect();
