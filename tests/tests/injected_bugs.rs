@@ -4,11 +4,12 @@
 use Property as P;
 use seaworthy_sim::bug_catalogue::{self, InjectedBug};
 use seaworthy_sim::check::Visibility;
-use seaworthy_sim::injected_bug_search::{BugSearch, MAX_STEPS, SearchEnd, SearchResult, run_bounded};
+use seaworthy_sim::injected_bug_search::{
+    BugSearch, MAX_STEPS, RANDOM_RUNS_PER_SEED, SearchEnd, SearchResult, random_runs, run_bounded,
+};
 use seaworthy_sim::property::Property;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::run;
-use seaworthy_sim::swarm::{self, random_message_order};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
 use std::sync::atomic::AtomicBool;
 
@@ -43,9 +44,7 @@ fn finds(bug: &'static InjectedBug, property: Property) -> bool {
         let result = search(bug, first);
         match result.end {
             SearchEnd::Violation { found, .. } if found.property == property => return true,
-            SearchEnd::Violation { .. } => {
-                first += result.runs.div_ceil(1 + random_message_order::PER_SWARM_SEED)
-            }
+            SearchEnd::Violation { .. } => first += result.runs.div_ceil(RANDOM_RUNS_PER_SEED),
             _ => return false,
         }
     }
@@ -92,9 +91,7 @@ fn random_scenarios_find_bugs_in_storage() {
 /// The control: the same random scenarios without an injected bug.
 #[test]
 fn random_scenarios_find_nothing_without_an_injected_bug() {
-    let small = random_message_order::seeds(&(0..CLEAN_SEEDS))
-        .map(|seed| (seed, random_message_order::generate(seed)));
-    for (seed, scenario) in (0..CLEAN_SEEDS).map(|seed| (seed, swarm::generate(seed))).chain(small) {
+    for (scenario, seed) in random_runs(0..CLEAN_SEEDS) {
         let RunReport { verdict, violation, steps, .. } = run(&scenario, seed);
         assert!(verdict == Verdict::Ok, "{}: {verdict:?} {violation:?}", scenario.name);
         assert!(steps < MAX_STEPS, "{} takes {steps} steps", scenario.name);

@@ -62,7 +62,8 @@ Examples:
 const SWEEP_EXAMPLES: &str = "\
 Without arguments, a sweep runs all bundled scenarios over 20 seeds each, 2000
 random scenarios (\"swarm\"), and 10000 small ones, in which messages arrive in
-any order (\"message-orders\").
+any order (\"message-orders\"). For the built-in Raft it also runs 12000 small
+ones, in which a node catches up or the leader changes (\"transitions\").
 A scenario that expects an injected bug to be found is also run without the bug,
 as NAME#without-bugs: then nothing may be found.
 A failing run is saved below --out, with all that `seaworthy replay` needs.
@@ -101,7 +102,8 @@ Examples:
 const BUGS_EXAMPLES: &str = "\
 This tests the checkers. Each bug is injected into the Raft core, and seed after
 seed is run until a checker finds it. The search is repeated with other seeds.
-Each seed stands for one run of the swarm and five small ones (message-orders).
+Each seed stands for one run of the swarm and eleven small ones: five of
+message-orders and six of transitions.
 Most bugs are searched for in random scenarios. A bug that is too rare there has
 a scenario of its own, and is marked with * in the table.
 
@@ -278,7 +280,7 @@ pub(super) struct SweepArguments {
     /// Seeds for each scenario: N for the first N, or A..B for A to B-1 [default: 20, or 100 if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
     pub(super) seeds: Option<Range<u64>>,
-    /// Seeds of the swarm, with five small scenarios for each [default: 2000, or none if scenarios are named]
+    /// Seeds of the swarm, each with its small scenarios [default: 2000, or none if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(super) swarm_seeds: Option<Range<u64>>,
     /// Run seed after seed for this real time, such as 10min, or until --seeds ends; the scenarios take turns
@@ -435,6 +437,9 @@ pub(super) struct NewArguments {
     /// Write the small random scenario of this seed, in which messages arrive in any order
     #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
     pub(super) message_orders: Option<u64>,
+    /// Write the small random scenario of this seed, in which a node catches up or the leader changes
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    pub(super) transitions: Option<u64>,
     /// Inject a bug into it; `seaworthy list bugs` shows the names
     #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
     pub(super) inject: Vec<String>,

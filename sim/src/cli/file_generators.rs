@@ -24,10 +24,11 @@ pub(super) fn new(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let path = &arguments.file;
-    let random = match (arguments.swarm, arguments.message_orders) {
-        (Some(seed), _) => Some((Source::SWARM, seed)),
-        (None, Some(seed)) => Some((Source::MESSAGE_ORDERS, seed)),
-        (None, None) => None,
+    let random = match (arguments.swarm, arguments.message_orders, arguments.transitions) {
+        (Some(seed), _, _) => Some((Source::SWARM, seed)),
+        (_, Some(seed), _) => Some((Source::MESSAGE_ORDERS, seed)),
+        (_, _, Some(seed)) => Some((Source::TRANSITIONS, seed)),
+        (None, None, None) => None,
     };
     let seed = random.as_ref().map_or_else(String::new, |(_, seed)| format!(" --seed {seed}"));
     let text = match random {

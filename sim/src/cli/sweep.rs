@@ -12,7 +12,7 @@ use crate::protocol_coverage::Coverage;
 use crate::report::{VERSION, headline};
 use crate::run::Simulator;
 use crate::scenario::Scenario;
-use crate::swarm::random_message_order;
+use crate::swarm::{random_message_order, transitions};
 use crate::sweep::{
     Batch, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, ShardResult, Source, Summary,
     bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
@@ -137,8 +137,11 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
     let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
         let small = random_message_order::seeds(&seeds);
-        all.push((Source::SWARM.for_system(simulator.system()), seeds));
+        all.push((Source::SWARM.for_system(simulator.system()), seeds.clone()));
         all.push((Source::MESSAGE_ORDERS.for_system(simulator.system()), small));
+        if simulator.system().is_built_in() {
+            all.push((Source::TRANSITIONS.for_system(simulator.system()), transitions::seeds(&seeds)));
+        }
     }
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
     Ok(all)

@@ -2,13 +2,12 @@
 //! As a control, the same seeds are run without an injected bug, and must find nothing.
 
 use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
-use super::{BugSearch, SearchEnd, SearchResult};
+use super::{BugSearch, SearchEnd, SearchResult, random_runs};
 use crate::bug_catalogue::InjectedBug;
 use crate::check::{VISIBILITIES, Visibility};
 use crate::property::Property;
 use crate::report::{SCHEMA_VERSION, Verdict};
 use crate::run::run;
-use crate::swarm::{self, random_message_order};
 use serde::Serialize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -142,10 +141,7 @@ impl ControlRuns {
     /// Runs the random scenarios that a search over these seeds runs, until `interrupt` is true.
     pub fn of(seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
         let mut control = Self::default();
-        let small =
-            random_message_order::seeds(&seeds).map(|seed| (random_message_order::generate(seed), seed));
-        let scenarios = seeds.map(|seed| (swarm::generate(seed), seed)).chain(small);
-        for (scenario, seed) in scenarios.take_while(|_| !interrupt.load(Ordering::Relaxed)) {
+        for (scenario, seed) in random_runs(seeds).take_while(|_| !interrupt.load(Ordering::Relaxed)) {
             let report = run(&scenario, seed);
             control.runs += 1;
             control.steps += report.steps;

@@ -12,7 +12,7 @@ use crate::randomness::Randomness;
 use crate::report::{FoundViolation, RunReport};
 use crate::scenario::Scenario;
 use crate::scenario::SystemDescription;
-use crate::swarm::random_message_order;
+use crate::swarm::{random_message_order, transitions};
 use crate::sweep::{Panic, Source, SourceError, catch_panic};
 use crate::world::{Options, World};
 use seaworthy_core::injected_bug::InjectedBugs;
@@ -27,16 +27,26 @@ pub const MAX_STEPS: u64 = 300_000;
 #[derive(Clone, Debug)]
 pub struct BugSearch {
     bug: &'static InjectedBug,
-    scenarios: Scenarios,
+    /// The sources of its scenarios, in the order in which they are run, each with its number of runs per seed.
+    sources: Vec<(Source, u64)>,
 }
 
-/// The scenarios of a search.
-#[derive(Clone, Debug)]
-enum Scenarios {
-    /// Random ones of both kinds: each seed of the swarm is followed by its small scenarios.
-    Random { swarm: Source, message_orders: Source },
-    /// Always the same.
-    Fixed(Source),
+/// The kinds of random scenarios that a search runs, each with its number of runs per seed.
+const RANDOM_SOURCES: [(Source, u64); 3] = [
+    (Source::SWARM, 1),
+    (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED),
+    (Source::TRANSITIONS, transitions::PER_SWARM_SEED),
+];
+
+/// The number of random scenarios that a search runs for each seed.
+pub const RANDOM_RUNS_PER_SEED: u64 = 1 + random_message_order::PER_SWARM_SEED + transitions::PER_SWARM_SEED;
+
+/// The random scenarios that a search over `seeds` runs, without an injected bug, each with the seed of its run.
+pub fn random_runs(seeds: Range<u64>) -> impl Iterator<Item = (Scenario, u64)> {
+    RANDOM_SOURCES.into_iter().flat_map(move |(source, runs)| {
+        let seeds = seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
+        seeds.map(move |seed| (source.scenario(seed).into_owned(), seed))
+    })
 }
 
 /// The result of a search. It depends on the bug, the scenarios and the seeds alone.
@@ -82,8 +92,7 @@ pub enum SearchEnd {
 impl BugSearch {
     /// Searches in random scenarios: in those of the swarm, and in small ones.
     pub fn in_swarm(bug: &'static InjectedBug) -> Self {
-        let scenarios = Scenarios::Random { swarm: Source::SWARM, message_orders: Source::MESSAGE_ORDERS };
-        Self { bug, scenarios }
+        Self { bug, sources: RANDOM_SOURCES.into() }
     }
 
     /// Searches in the scenario that the catalogue names for the bug, or else in random ones.
@@ -100,7 +109,7 @@ impl BugSearch {
     /// # Errors
     /// If there is no such scenario.
     pub fn in_scenario(bug: &'static InjectedBug, name: &str) -> Result<Self, SourceError> {
-        Ok(Self { bug, scenarios: Scenarios::Fixed(Source::bundled(name, &SystemDescription::default())?) })
+        Ok(Self { bug, sources: vec![(Source::bundled(name, &SystemDescription::default())?, 1)] })
     }
 
     /// The bug to search for.
@@ -110,17 +119,14 @@ impl BugSearch {
 
     /// Where it is searched for: `"swarm"`, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
-        let (Scenarios::Random { swarm: source, .. } | Scenarios::Fixed(source)) = &self.scenarios;
-        source.argument()
+        self.sources[0].0.argument()
     }
 
     /// The scenario that is run with `seed`, with this bug injected and no other. `source` is the
     /// [`found_in`](SearchResult::found_in) of a result.
     pub fn scenario(&self, source: &str, seed: u64) -> Scenario {
-        let source = match &self.scenarios {
-            Scenarios::Random { message_orders, .. } if source == message_orders.argument() => message_orders,
-            Scenarios::Random { swarm: source, .. } | Scenarios::Fixed(source) => source,
-        };
+        let named = self.sources.iter().find(|(known, _)| known.argument() == source);
+        let (source, _) = named.unwrap_or(&self.sources[0]);
         self.inject(source, seed)
     }
 
@@ -130,28 +136,21 @@ impl BugSearch {
 
     /// Number of runs for these seeds.
     fn runs(&self, seeds: &Range<u64>) -> u64 {
-        let per_seed = match self.scenarios {
-            Scenarios::Random { .. } => 1 + random_message_order::PER_SWARM_SEED,
-            Scenarios::Fixed(_) => 1,
-        };
+        let per_seed = self.sources.iter().map(|(_, runs)| runs).sum();
         (seeds.end - seeds.start).saturating_mul(per_seed)
     }
 
     /// The source and the seed of a run, by its number in the search.
     fn locate(&self, seeds: &Range<u64>, number: u64) -> (&Source, u64) {
-        match &self.scenarios {
-            Scenarios::Fixed(source) => (source, seeds.start + number),
-            Scenarios::Random { swarm, message_orders } => {
-                let per_seed = 1 + random_message_order::PER_SWARM_SEED;
-                let seed = seeds.start + number / per_seed;
-                match number % per_seed {
-                    0 => (swarm, seed),
-                    place => {
-                        (message_orders, random_message_order::seeds(&(seed..seed + 1)).start + place - 1)
-                    }
-                }
+        let per_seed = self.runs(&(0..1));
+        let (seed, mut place) = (seeds.start + number / per_seed, number % per_seed);
+        for (source, runs) in &self.sources {
+            if place < *runs {
+                return (source, seed.saturating_mul(*runs).saturating_add(place));
             }
+            place -= runs;
         }
+        unreachable!("each run of a seed belongs to a source")
     }
 
     /// Runs seed after seed, until the bug is found or `interrupt` is true. For a bug that breaks no property of a

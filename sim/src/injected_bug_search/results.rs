@@ -72,7 +72,7 @@ pub struct BugResult {
     pub runs: MedianAndWorst<u64>,
     /// The seed that found the bug in the first successful search.
     pub first_seed: Option<u64>,
-    /// What that seed belongs to: `"swarm"`, `"message-orders"`, or the name of a scenario.
+    /// What that seed belongs to: `"swarm"`, `"message-orders"`, `"transitions"`, or the name of a scenario.
     pub first_source: Option<String>,
     /// The step of that run at which it was found.
     pub step: Option<u64>,

@@ -30,7 +30,7 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     let in_turns = directory.run(&format!("{sweep} --for 100h"));
     let runs = in_turns.stdout.lines().map(json).filter(|line| line["type"] == "run");
     let order = runs.map(|run| format!("{}{}", &run["scenario"].as_str().unwrap()[..1], run["seed"]));
-    assert_eq!(Vec::from_iter(order).join(" "), "f0 f0 s0 m0 m1 f1 f1 m2 m3 m4");
+    assert_eq!(Vec::from_iter(order).join(" "), "f0 f0 s0 m0 m1 t0 t1 f1 f1 m2 m3 t2 t3 m4 t4 t5");
     assert_eq!(summary(&in_turns), summary(&directory.run(sweep)));
 }
 

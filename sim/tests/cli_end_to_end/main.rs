@@ -491,9 +491,9 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     // Each scenario with an injected bug is also run without it.
     let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
     let scenarios = summary["scenarios"].as_array().unwrap();
-    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 2);
-    // Five small random scenarios for each seed of the swarm.
-    assert_eq!(summary["runs"], (bundled.len() + with_bugs) as u64 + 3 + 15);
+    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 3);
+    // For each seed of the swarm, five small scenarios of one kind and six of the other.
+    assert_eq!(summary["runs"], (bundled.len() + with_bugs) as u64 + 3 + 15 + 18);
     let control = "injected/votes-twice#without-bugs";
     assert!(scenarios.iter().any(|scenario| scenario["argument"] == control), "{scenarios:#?}");
     let result = directory.run(&format!("run {control}"));
@@ -533,7 +533,7 @@ fn a_new_scenario_can_be_run() {
 #[test]
 fn random_and_bundled_scenarios_can_be_run_by_name() {
     let directory = TestDirectory::new();
-    for scenario in ["swarm", "message-orders", "first-election", "elections/first-election"] {
+    for scenario in ["swarm", "message-orders", "transitions", "first-election", "elections/first-election"] {
         let result = directory.run(&format!("run {scenario} --seed 1 --verify-determinism"));
         assert_eq!(result.code, 0, "{scenario}: {}{}", result.stdout, result.stderr);
     }
