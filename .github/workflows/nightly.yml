@@ -28,7 +28,7 @@ jobs:
         run: |
           seeds=100000000
           first=$((GITHUB_RUN_NUMBER * seeds))
-          .ci/nightly swarm message-orders --for 1h --seeds "$first..$((first + seeds))"
+          .ci/nightly swarm message-orders transitions --for 1h --seeds "$first..$((first + seeds))"
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
