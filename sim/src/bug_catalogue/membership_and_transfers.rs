@@ -91,7 +91,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::RemovedLeaderStays],
         "a leader that has removed itself from the cluster stays leader",
         "the predecessor of this project",
-        &[P::MembershipSafety, P::LeaderQuorum, P::Liveness],
+        &[P::MembershipSafety, P::LeaderQuorum, P::Liveness, P::ElectionSafety],
         2,
     ),
     bug(
