@@ -58,6 +58,10 @@ pub trait Application: Clone + Default + StateEncoding + Send + Sync + 'static {
         Self::default().read(command).is_some()
     }
 
+    /// A hint that these commands are probably applied next, only for speed. A large state can load their data into the
+    /// processor's cache together, which is faster than one after the other. The default does nothing.
+    fn prefetch(&self, _commands: impl Iterator<Item = Self::Command>) {}
+
     /// A hash of the state, by which replicas are compared. It is called after each command.
     fn state_hash(&self) -> u64 {
         self.encode_in_pieces().fold(0, |hash, piece| xxh3_64_with_seed(&piece, hash))

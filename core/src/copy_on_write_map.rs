@@ -7,6 +7,7 @@ use alloc::sync::Arc;
 use alloc::vec;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
+use core::hint::black_box;
 use core::{fmt, iter, mem, slice};
 
 /// The maximum number of entries in a leaf, and of children of a branch. Larger nodes make lookups a little faster, and
@@ -72,6 +73,34 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
                 Node::Leaf(entries) => return Some(&entries[entry_position(entries, key).ok()?].1),
             }
         }
+    }
+
+    /// Loads the nodes on the way to each key into the processor's cache, and returns the values.
+    ///
+    /// A single lookup in a large map waits for the memory at each node, one after the other. This one takes all keys down
+    /// one level at a time, so that the processor waits for many nodes at once. `load` must read a key's first bytes.
+    pub(crate) fn prefetch(&self, keys: &[K], load: impl Fn(&K) -> usize) -> Vec<&V> {
+        let Some(root) = self.root.as_deref() else { return Vec::new() };
+        let (mut paths, mut values) = (Vec::from_iter(keys.iter().map(|key| (key, root))), Vec::new());
+        while !paths.is_empty() {
+            let load_keys = |(_, node): &(&K, &Node<K, V>)| match node {
+                Node::Branch(children) => children.iter().map(|(key, _)| load(key)).sum::<usize>(),
+                Node::Leaf(entries) => entries.iter().map(|(key, _)| load(key)).sum(),
+            };
+            black_box(paths.iter().map(|(_, node)| node.len()).sum::<usize>());
+            black_box(paths.iter().map(load_keys).sum::<usize>());
+            paths.retain_mut(|(key, node)| match node {
+                Node::Branch(children) => {
+                    *node = &children[child_position(children, key)].1;
+                    true
+                }
+                Node::Leaf(entries) => {
+                    values.extend(entry_position(entries, key).ok().map(|position| &entries[position].1));
+                    false
+                }
+            });
+        }
+        values
     }
 
     /// Whether `key` has a value.
@@ -442,6 +471,8 @@ mod tests {
         for first in (0..1_300).step_by(97) {
             assert!(map.iter_from(&first).eq(model.range(first..)), "from {first}");
         }
+        let keys = Vec::from_iter((0..1_300).step_by(7));
+        assert!(map.prefetch(&keys, |_| 0).into_iter().eq(keys.iter().filter_map(|key| model.get(key))));
         if let Some(root) = &map.root {
             check_node(root, true);
         }

@@ -385,6 +385,13 @@ impl<A: Application, B: Bugs> Raft<A, B> {
     /// Applies the entries up to `commit` in order, but no more than one step may.
     fn apply(&mut self, commit: LogIndex, effects: &mut Effects<A>) {
         let end = LogIndex(commit.0.min(self.applied.0.saturating_add(self.max_apply_entries)));
+        if self.applied.next() < end {
+            let entries = self.node.log().slice(self.applied.next(), (end.0 - self.applied.0) as usize);
+            self.machine.prefetch(entries.iter().filter_map(|entry| match &entry.payload {
+                Payload::Data(data) => Some(data),
+                Payload::Noop | Payload::Membership(_) => None,
+            }));
+        }
         while self.applied < end {
             let index = self.applied.next();
             let entry = self.node.log().get(index).expect("committed entries are in the log");

@@ -14,7 +14,7 @@
 //! limits on lengths: every state that a log can lead to must be restored from its snapshot.
 
 use super::answer::{Answer, ValueType};
-use super::store::{Store, Value};
+use super::store::{Store, Value, prefetch_values};
 use crate::encoding::{
     ByHand, DecodeError, Encoding, PieceReader, Problem, Reader, StateEncoding, put_bytes, put_list,
     put_option, put_pair, put_varint,
@@ -25,6 +25,9 @@ use core::iter;
 
 /// A piece of an encoded state ends with the first key that reaches this number of bytes.
 const PIECE: usize = 256 << 10;
+
+/// The number of values that are loaded together before they are encoded. They lie anywhere in memory.
+const PREFETCHED: usize = 64;
 
 mod kind {
     pub(super) const STRING: u8 = 1;
@@ -48,12 +51,15 @@ mod answer {
 impl StateEncoding for Store {
     fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
         let mut start = Vec::new();
-        let mut entries = self.iter();
+        let (mut entries, mut ahead) = (self.iter().enumerate(), self.iter().map(|(_, value)| value));
         put_varint(&mut start, entries.len() as u64);
         let mut next = Some(start);
         iter::from_fn(move || {
             let mut piece = next.take()?;
-            for (key, value) in &mut entries {
+            for (position, (key, value)) in &mut entries {
+                if position % PREFETCHED == 0 {
+                    prefetch_values(ahead.by_ref().take(PREFETCHED));
+                }
                 put_bytes(&mut piece, key);
                 value.encode(&mut piece);
                 if PIECE <= piece.len() {

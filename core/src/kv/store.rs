@@ -7,6 +7,7 @@ use crate::copy_on_write_map::CopyOnWriteMap;
 use crate::digest::{Digest, Item};
 use crate::types::Bytes;
 use alloc::vec::Vec;
+use core::hint::black_box;
 
 /// The maximum bytes of an answer with all elements of a HASH or SET. Each element counts for 64 bytes more than
 /// it has.
@@ -14,6 +15,9 @@ pub const ANSWER_MAX: usize = 4 << 20;
 
 /// What an element costs besides its bytes.
 const ELEMENT_SIZE: usize = 64;
+
+/// A store with at most this number of keys stays in the processor's cache, so that prefetching would only cost time.
+const CACHED_KEYS_MAX: usize = 50_000;
 
 const _: () =
     assert!(KEYS_MAX * (NAME_MAX + ELEMENT_SIZE) <= ANSWER_MAX, "an answer to KEYS is never too large");
@@ -91,6 +95,13 @@ impl Application for Store {
 
     fn is_read(command: &Command) -> bool {
         command.is_read()
+    }
+
+    fn prefetch(&self, commands: impl Iterator<Item = Command>) {
+        if CACHED_KEYS_MAX < self.values.len() {
+            let keys: Vec<_> = commands.map(|command| command.key().clone()).collect();
+            prefetch_values(self.values.prefetch(&keys, |key| key.len()));
+        }
     }
 
     fn state_hash(&self) -> u64 {
@@ -365,6 +376,18 @@ impl Store {
             self.values.remove(key);
         }
     }
+}
+
+/// Loads each short STRING into the processor's cache. The processor waits for all of them at
+/// once, because no load depends on another.
+pub(super) fn prefetch_values<'a>(values: impl IntoIterator<Item = &'a Value>) {
+    let load = |value: &Value| match value {
+        Value::String(bytes) if !bytes.is_empty() => {
+            bytes[0] ^ bytes[bytes.len() / 2] ^ bytes[bytes.len() - 1]
+        }
+        _ => 0,
+    };
+    black_box(values.into_iter().map(load).fold(0, u8::wrapping_add));
 }
 
 /// The elements of a collection; `None` if they are too large for one answer. Stops there, so that the cost is limited,

@@ -175,6 +175,14 @@ impl<A: Application> StateMachine<A> {
         ApplyResult { outcome, request: Some((request.session, request.sequence)), executed }
     }
 
+    /// Tells the application the commands in the payloads that are applied next, see [`Application::prefetch`].
+    pub(crate) fn prefetch<'a>(&self, payloads: impl Iterator<Item = &'a Bytes>) {
+        self.application.prefetch(payloads.filter_map(|data| match Request::decode(data)?.operation {
+            Operation::Command(command) => Some(command),
+            Operation::Register => None,
+        }));
+    }
+
     /// Answers a command that only reads, outside of any session. `None` if the command may change the state.
     pub fn query(&self, command: &A::Command) -> Option<A::Answer> {
         self.application.read(command)
