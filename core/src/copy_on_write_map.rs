@@ -204,7 +204,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
 /// Puts ascending items into nodes, all but the last of which are full.
 fn fill_nodes<K: Clone, T, V, E>(
     items: impl Iterator<Item = Result<(K, T), E>>,
-    node: fn(Vec<(K, T)>) -> Node<K, V>,
+    node: impl Fn(Vec<(K, T)>) -> Node<K, V>,
 ) -> Result<Vec<Child<K, V>>, E> {
     let (mut items, mut nodes) = (items.fuse(), Vec::new());
     while let Some(first) = items.next().transpose()? {
