@@ -136,11 +136,15 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
     let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
-        let small = random_message_order::seeds(&seeds);
+        let scaled = |factor| seeds.start.saturating_mul(factor)..seeds.end.saturating_mul(factor);
+        let small = scaled(random_message_order::PER_SWARM_SEED);
         all.push((Source::SWARM.for_system(simulator.system()), seeds.clone()));
         all.push((Source::MESSAGE_ORDERS.for_system(simulator.system()), small));
         if simulator.system().is_built_in() {
-            all.push((Source::TRANSITIONS.for_system(simulator.system()), transitions::seeds(&seeds)));
+            all.push((
+                Source::TRANSITIONS.for_system(simulator.system()),
+                scaled(transitions::PER_SWARM_SEED),
+            ));
         }
     }
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());

@@ -209,3 +209,29 @@ fn a_seed_always_gives_the_same_scenario() {
         insta::assert_snapshot!(serde_json::to_string_pretty(&generate(seed)).unwrap());
     }
 }
+
+/// Checks that the runs of small scenarios are short, and that each of these faults has an effect in some.
+fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected: &[&str]) {
+    let (mut steps, mut faults) = (0, BTreeSet::new());
+    for seed in 0..runs {
+        let report = crate::run::run(&generate(seed), seed);
+        steps += report.steps;
+        faults.extend(report.faults.into_keys());
+    }
+    assert!(steps < 1_000 * runs, "{steps} steps in {runs} runs");
+    for kind in expected {
+        assert!(faults.contains(*kind), "{kind} had no effect: {faults:?}");
+    }
+}
+
+#[test]
+fn runs_of_message_orders_are_short_and_each_fault_has_an_effect_in_some() {
+    let faults = ["crash", "isolate", "sever", "pause", "wipe", "slow_disk", "campaign"];
+    assert_short_and_effective(random_message_order::generate, 1_000, &faults);
+}
+
+#[test]
+fn runs_of_transitions_are_short_and_each_fault_has_an_effect_in_some() {
+    let faults = ["crash", "isolate", "sever", "clog", "slow_disk", "campaign"];
+    assert_short_and_effective(transitions::generate, 300, &faults);
+}

@@ -11,9 +11,6 @@
 mod timeline;
 mod leader_change;
 
-#[cfg(test)]
-mod tests;
-
 use super::Generator;
 use super::description::describe;
 use crate::replica::MessageKind;
@@ -24,7 +21,6 @@ use crate::scenario::model::{
 use crate::scenario::scalar::Ppm;
 use crate::time::Span;
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. With five, they take
 /// about a quarter of the steps. More would find bugs in orders even sooner, but all others later.
@@ -32,12 +28,6 @@ pub const PER_SWARM_SEED: u64 = 5;
 
 /// The number of clients in the few scenarios in which many operations overlap.
 const BUSY_CLIENTS: u32 = 4;
-
-/// The seeds that belong to these seeds of the swarm.
-pub fn seeds(of_swarm: &Range<u64>) -> Range<u64> {
-    let first = |seed: u64| seed.saturating_mul(PER_SWARM_SEED);
-    first(of_swarm.start)..first(of_swarm.end)
-}
 
 /// Actions with their times in milliseconds.
 pub(super) type Actions = Vec<(u64, Action)>;

@@ -6,23 +6,13 @@
 
 mod catch_up;
 
-#[cfg(test)]
-mod tests;
-
 use super::Generator;
 use super::description::describe;
 use crate::scenario::Scenario;
-use std::ops::Range;
 
 /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. With six, they take
 /// about a third of the steps. More would find bugs in transitions even sooner, but all others later.
 pub const PER_SWARM_SEED: u64 = 6;
-
-/// The seeds that belong to these seeds of the swarm.
-pub fn seeds(of_swarm: &Range<u64>) -> Range<u64> {
-    let first = |seed: u64| seed.saturating_mul(PER_SWARM_SEED);
-    first(of_swarm.start)..first(of_swarm.end)
-}
 
 /// The scenario of `seed`, valid and named `transitions-<seed>`.
 pub fn generate(seed: u64) -> Scenario {
