@@ -19,11 +19,11 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use std::{fmt, iter};
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
 use tokio::task::spawn_blocking;
 use tokio::time;
+use tonic::Status;
 use tonic::codegen::BoxFuture;
-use tonic::{Code, Status};
 
 /// How long a call may take. A client with a longer timeout sends its request again.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -94,10 +94,7 @@ impl<A: Application> TypedService<A> {
         request: proto::ExecuteRequest,
         caller: Option<&Caller>,
     ) -> Result<LimitedReply, Status> {
-        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
-        let Ok(_permit) = self.in_progress.try_acquire_many(size) else {
-            return Err(Status::new(Code::ResourceExhausted, "the server is overloaded"));
-        };
+        let _in_progress = reserve(&self.in_progress, &request)?;
         let (request, mode) = match self.codec.decode_request(self.peers.application(), request) {
             Ok(request) => request,
             Err(refusal) => return Ok((refuse(refusal), None)),
@@ -251,4 +248,13 @@ pub(super) async fn answer<T>(answer: impl Future<Output = T>) -> Result<T, Stat
 
 pub(super) fn stopped() -> Status {
     Status::unavailable("the server has stopped")
+}
+
+/// Counts the bytes of a request among those in progress, until the result is dropped.
+pub(super) fn reserve<'a>(
+    in_progress: &'a Semaphore,
+    request: &proto::ExecuteRequest,
+) -> Result<SemaphorePermit<'a>, Status> {
+    let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
+    in_progress.try_acquire_many(size).map_err(|_| Status::resource_exhausted("the server is overloaded"))
 }

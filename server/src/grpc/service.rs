@@ -1,7 +1,7 @@
 //! Handles the calls of other servers, clients and operators: checks their permissions, and passes them to the server.
 
 use super::access::Access;
-use super::application_service::{ApplicationService, TypedService, answer, stopped};
+use super::application_service::{ApplicationService, TypedService, answer, reserve, stopped};
 use super::founding::{Introductions, Reply};
 use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
@@ -14,7 +14,6 @@ use super::{PEER_MESSAGE_MAX, Peers, REQUEST_MAX, client_codec, peer_codec};
 use crate::client::refusal_text;
 use crate::driver::state_hashes::StateHash;
 use crate::driver::{RequestError, ServerHandle};
-use prost::Message as _;
 use seaworthy_core::Application;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::{LogIndex, NodeId};
@@ -311,10 +310,7 @@ impl store_server::Store for Service {
         self.access.check(&request, CertificateRole::Client)?;
         let connection = request.extensions().get::<Caller>().map(|caller| caller.connection.clone());
         let request = request.into_inner();
-        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
-        let Ok(_in_progress) = self.in_progress.try_acquire_many(size) else {
-            return Err(Status::resource_exhausted("the server is overloaded"));
-        };
+        let _in_progress = reserve(&self.in_progress, &request)?;
         let permit = answer(Arc::clone(&self.answers_in_pieces).acquire_owned()).await?;
         let permit = permit.expect("the semaphore is never closed");
         let replies = Arc::clone(&self.server).reply_in_pieces(request).await?;
