@@ -1,5 +1,6 @@
 //! The effect and the answer of each command.
 
+use seaworthy_core::Application;
 use seaworthy_core::kv::state_machine::{Operation, Request, StateMachine};
 use seaworthy_core::kv::{Answer, Command, KEYS_MAX, SYNOPSES, Store, VALUE_MAX, Value, ValueType};
 use seaworthy_core::types::{Bytes, LogIndex, SessionId};
@@ -295,4 +296,19 @@ fn only_reads_can_be_queried() {
     }
     let get = Command::Get { key: "k".into() };
     assert_eq!(machine.query(&get), Some(Answer::Value("v".into())));
+}
+
+/// Only a store that is too large for the processor's cache looks at the commands of a hint.
+#[test]
+fn a_large_store_takes_a_hint_about_any_key() {
+    let mut store = Store::default();
+    for number in 0..60_000u32 {
+        store.execute(&Command::Set { key: Bytes::new(&number.to_be_bytes()), value: Bytes::from("v") });
+    }
+    let lines = ["SET empty ''", "HSET hash f:v", "SSET set m", "DEL missing", "KEYS ''"];
+    let commands = lines.map(|line| Command::parse(line).expect("the command is valid"));
+    commands.iter().for_each(|command| drop(store.execute(command)));
+    let mut hint = commands.into_iter();
+    store.prefetch(&mut hint);
+    assert_eq!(hint.len(), 0);
 }
