@@ -63,7 +63,7 @@ pub trait SnapshotDisk {
     /// The disk has failed.
     fn perform(&mut self, operation: DiskOperation) -> Result<(), Self::Error>;
 
-    /// Opens a file to read the state in it.
+    /// Opens a file to read the state in it, once all operations that write it were carried out.
     ///
     /// # Errors
     /// The disk has failed.

@@ -80,7 +80,8 @@ impl fmt::Display for File {
 /// succeed without any effect (an fsync that failed once has lost its pages).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskOperation {
-    /// Creates an empty file, in place of an existing file with this name.
+    /// Creates an empty file, in place of an existing file with this name. A driver may reuse an old file instead: for a
+    /// segment one that has only durable zeros, for a snapshot one that it shortens durably once that is written.
     Create(File),
     /// Writes bytes at an offset, which is at most the length of the file.
     Write {

@@ -125,8 +125,8 @@
 //! and hash (XXH3) of its file.
 //!
 //! Bodies consist of LEB128 numbers in their shortest form; lists and byte strings begin with their length. After the
-//! last record there are zeros. A record is bound to its segment's header, so that records of other segments
-//! in reused disk blocks are not accepted.
+//! last record there are zeros, and a driver may add any number: it can reuse an old file that it has filled with them. A
+//! record is bound to its segment's header, so that records of other segments in reused disk blocks are not accepted.
 //!
 //! Versions 1 and 2 had no starts. A segment of kind 1 began with a checkpoint instead, record 1: term and vote; 0, or 1
 //! and the snapshot; the entry before the log; all entries. Version 1 also wrote no zeros ahead, so that the length of its

@@ -167,12 +167,14 @@ impl RecordHeader {
 /// Whether `body` is undamaged.
 fn is_whole(header: &RecordHeader, body: &[u8]) -> bool {
     match RecordKind::of(header.kind) {
-        // Without an early exit the compiler checks many bytes at once.
-        Some(RecordKind::Filler) => {
-            header.body_checksum == 0 && body.iter().fold(0, |bits, byte| bits | byte) == 0
-        }
+        Some(RecordKind::Filler) => header.body_checksum == 0 && is_zero(body),
         _ => header.body_checksum == body_checksum(body),
     }
+}
+
+/// Without an early exit the compiler checks many bytes at once.
+fn is_zero(bytes: &[u8]) -> bool {
+    bytes.iter().fold(0, |bits, byte| bits | byte) == 0
 }
 
 fn body_checksum(body: &[u8]) -> u32 {
@@ -261,7 +263,10 @@ impl<'a> Segment<'a> {
 
     /// The number of bytes from `offset` to the last byte that is not zero.
     pub(super) fn remains(&self, offset: usize) -> usize {
-        self.bytes[offset..].iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)
+        // Most of a file may be zeros, which are skipped faster in blocks.
+        let bytes = &self.bytes[offset..];
+        let zeros: usize = bytes.rchunks(256).take_while(|block| is_zero(block)).map(<[u8]>::len).sum();
+        bytes[..bytes.len() - zeros].iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)
     }
 }
 

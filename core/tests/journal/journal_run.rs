@@ -196,11 +196,18 @@ impl<F: Bugs + Default> JournalRun<F> {
     }
 }
 
+/// Also checks that more zeros at the end of each segment change nothing: a driver may reuse longer files.
 pub(crate) fn recover<F: Bugs>(disk: &Disk, bugs: F) -> Result<(Journal<F>, DurableState), RecoveryError> {
-    let files = disk.files();
-    let files = files.iter().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
-    Journal::recover(IDENTITY, JOURNAL_CONFIG, bugs, files)
-        .map(|recovery| (recovery.journal, recovery.durable))
+    let recover = |files: &[(String, Vec<u8>)]| {
+        let files = files.iter().map(|(name, bytes)| (name.as_str(), bytes.as_slice()));
+        Journal::recover(IDENTITY, JOURNAL_CONFIG, bugs, files)
+    };
+    let mut files = disk.files();
+    let recovery = recover(&files)?;
+    let segments = files.iter_mut().filter(|(name, _)| name.ends_with(".segment"));
+    segments.for_each(|(_, bytes)| bytes.extend([0; 3 * SECTOR]));
+    assert_eq!(recover(&files).map(|longer| longer.durable).as_ref(), Ok(&recovery.durable));
+    Ok((recovery.journal, recovery.durable))
 }
 
 /// A disk that has just been formatted, and its journal.
