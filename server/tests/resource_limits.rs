@@ -339,8 +339,8 @@ async fn large_values_do_not_fill_the_disk_or_the_memory_of_a_server() {
                 }
             };
             timeout(TIMEOUT, compacted).await.expect("the server takes a snapshot");
-            // The log before and after the last snapshot, and two snapshots while a new one replaces the old one.
-            assert!(size(&data) < 24 * VALUE, "{}", size(&data));
+            // Four segments and two spare ones, each as long as it ever was, and three snapshots: 120 values were written.
+            assert!(size(&data) < 56 * VALUE, "{}", size(&data));
         }
         assert!(peak_memory(&server.child) < 64 << 10, "{} KiB", peak_memory(&server.child));
         assert_eq!(server.terminate(), Some(0));

@@ -6,6 +6,7 @@
 
 use super::namespace::{Namespace, NamespaceKind};
 use super::run;
+use crate::storage::SPARE_SUFFIX;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -66,12 +67,29 @@ impl LoopDisk {
         self.mount()
     }
 
-    /// Fills the disk, or fills it again if there is space since.
+    /// Fills the disk, or fills it again if there is space since. Also takes the space of the spare files of a server, with
+    /// which it could go on.
     pub(crate) fn fill(&self) -> io::Result<()> {
+        self.delete_spare_files()?;
         let mut filler = File::options().create(true).append(true).open(self.filler())?;
         for size in [1 << 20, 4 << 10] {
             let block = vec![1; size];
             while filler.write_all(&block).and_then(|()| filler.sync_data()).is_ok() {}
+        }
+        Ok(())
+    }
+
+    fn delete_spare_files(&self) -> io::Result<()> {
+        let directories = fs::read_dir(self.namespace.path_from_outside(&self.mount))?.flatten();
+        let files =
+            directories.filter_map(|directory| fs::read_dir(directory.path()).ok()).flatten().flatten();
+        for spare in files.filter(|file| file.file_name().to_string_lossy().ends_with(SPARE_SUFFIX)) {
+            // The server may reuse the file until it is deleted, and may keep it open afterwards.
+            if let Ok(file) = File::options().write(true).open(spare.path())
+                && fs::remove_file(spare.path()).is_ok()
+            {
+                file.set_len(0)?;
+            }
         }
         Ok(())
     }

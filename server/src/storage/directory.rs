@@ -78,7 +78,7 @@ impl Directory {
             }
             _ => {}
         }
-        let created = OpenOptions::new().create_new(true).write(true).mode(0o600).open(&path);
+        let created = OpenOptions::new().create_new(true).read(true).write(true).mode(0o600).open(&path);
         created.map_err(StorageError::io("create", &path))
     }
 

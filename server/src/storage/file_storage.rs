@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 /// The size of a segment in bytes. A start holds one in memory, and also reads the entries that the oldest one has before
 /// the snapshot.
-const SEGMENT_SIZE: u64 = 16 << 20;
+pub(super) const SEGMENT_SIZE: u64 = 16 << 20;
 
 /// The log and snapshot of a server, in a directory of its own.
 ///
@@ -95,7 +95,7 @@ impl FileStorage {
     fn free_snapshot(&mut self, durable: &mut DurableState) -> Result<(), StorageError> {
         /// From this size on a snapshot needs a file.
         const LARGE: u64 = 1 << 20;
-        let (base, mut files) = (durable.log.base().index, OpenFiles::new(Arc::clone(&self.directory)));
+        let (base, mut files) = (durable.log.base().index, self.files.snapshot_files().disk());
         let Some(snapshot) = &mut durable.snapshot else { return Ok(()) };
         if File::of_snapshot(snapshot).is_none() && LARGE <= snapshot.data.size() {
             let (index, number) = (snapshot.last.index.0, 1);
@@ -132,6 +132,7 @@ impl Storage for FileStorage {
                 "removed an incomplete write at the end of the log"
             );
         }
+        self.files.delete_earlier_spare_files()?;
         self.journal = Some(recovery.journal);
         self.perform_all()?;
         let mut durable = recovery.durable;
@@ -140,7 +141,7 @@ impl Storage for FileStorage {
     }
 
     fn snapshot_files(&self) -> Option<SnapshotFiles> {
-        Some(SnapshotFiles::new(Arc::clone(&self.directory)))
+        Some(self.files.snapshot_files())
     }
 
     fn persist(&mut self, batch: Vec<Record>) -> Result<(), StorageError> {

@@ -1,11 +1,10 @@
-//! Frees the space of deleted files in small steps, on a thread of its own.
+//! Frees the space of files in small steps.
 //!
 //! A file system frees a deleted file when it is closed. For a snapshot of 100 MB that takes about 100 ms, and syncs of
 //! the log wait for much of that time.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
 use std::sync::{LazyLock, mpsc};
 use std::time::Duration;
 use std::{io, thread};
@@ -22,17 +21,12 @@ const WAITING_MAX: usize = 16;
 static WAITING: LazyLock<mpsc::SyncSender<File>> = LazyLock::new(|| {
     let (sender, files) = mpsc::sync_channel(WAITING_MAX);
     // After any error, also without the thread, a file is simply closed.
-    let free = move || files.into_iter().for_each(|file| drop(shrink_if_deleted(&file)));
+    let free = move || files.into_iter().for_each(|file| drop(shrink(&file, 0)));
     let _ = thread::Builder::new().name("free-files".to_owned()).spawn(free);
     sender
 });
 
-/// Opens a file to read it, and to [`close`] it later.
-pub(super) fn open(path: &Path) -> io::Result<File> {
-    OpenOptions::new().read(true).write(true).open(path).or_else(|_| File::open(path))
-}
-
-/// Closes a file that is no longer read. If it was deleted, its space is freed soon.
+/// Closes a file that nothing reads any more. If it was deleted, another thread frees its space soon.
 pub(super) fn close(file: File) {
     if is_large_and_deleted(&file) {
         let _ = WAITING.try_send(file);
@@ -44,13 +38,16 @@ fn is_large_and_deleted(file: &File) -> bool {
     file.metadata().is_ok_and(|metadata| metadata.nlink() == 0 && STEP < metadata.len())
 }
 
-/// After a crash the file may be back with a part of its bytes. Recovery does not read it: a file is deleted only when a
-/// durable segment says that it is not needed.
-fn shrink_if_deleted(file: &File) -> io::Result<()> {
-    while is_large_and_deleted(file) {
-        file.set_len(file.metadata()?.len().saturating_sub(STEP))?;
+/// Durably removes all bytes of a file after the first `length`.
+pub(super) fn shrink(file: &File, length: u64) -> io::Result<()> {
+    let mut left = file.metadata()?.len();
+    while length < left {
+        left = left.saturating_sub(STEP).max(length);
+        file.set_len(left)?;
         file.sync_data()?;
-        thread::sleep(PAUSE);
+        if length < left {
+            thread::sleep(PAUSE);
+        }
     }
     Ok(())
 }
@@ -61,17 +58,18 @@ mod tests {
     use std::fs;
 
     #[test]
-    fn only_a_file_without_any_name_is_shrunk() -> io::Result<()> {
+    fn only_a_file_without_any_name_is_freed() -> io::Result<()> {
         let root = tempfile::tempdir()?;
         let [path, link] = ["file", "link"].map(|name| root.path().join(name));
-        File::create(&path)?.set_len(2 * STEP + 1)?;
+        let file = File::create(&path)?;
+        file.set_len(2 * STEP + 2)?;
         fs::hard_link(&path, &link)?;
-        let file = open(&path)?;
-        for (name, left) in [(path, 2 * STEP + 1), (link, 1)] {
+        for (name, is_freed) in [(path, false), (link, true)] {
             fs::remove_file(name)?;
-            shrink_if_deleted(&file)?;
-            assert_eq!(file.metadata()?.len(), left);
+            assert_eq!(is_large_and_deleted(&file), is_freed);
         }
+        shrink(&file, 1)?;
+        assert_eq!(file.metadata()?.len(), 1);
         Ok(())
     }
 }

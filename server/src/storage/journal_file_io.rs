@@ -1,30 +1,69 @@
 //! Carries out the operations of a journal on the files of a directory.
 
 use super::directory::Directory;
+use super::spare_files::{OpenFile, SpareFiles};
 use super::{StorageError, free_deleted_files};
+use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::background_work::SnapshotDisk;
-use seaworthy_core::journal::{DiskOperation, File, ReadableFile};
+use seaworthy_core::journal::{DiskOperation, File, PaddedBytes, ReadableFile};
 use seaworthy_core::snapshot::StateSource;
 use std::collections::BTreeMap;
 use std::os::unix::fs::FileExt;
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 use std::{fs, io};
 
 /// The files that are being written to.
 #[derive(Debug)]
 pub(super) struct OpenFiles {
     directory: Arc<Directory>,
-    open: BTreeMap<File, fs::File>,
+    spare: Arc<Mutex<SpareFiles>>,
+    /// Each with the length that the journal has given it. A reused file may be longer.
+    open: BTreeMap<File, (OpenFile, u64)>,
 }
+
+const CREATED_BEFORE: &str = "the journal uses only files that it has created";
 
 impl OpenFiles {
     pub(super) fn new(directory: Arc<Directory>) -> Self {
-        Self { directory, open: BTreeMap::new() }
+        let spare = Arc::new(Mutex::new(SpareFiles::new(Arc::clone(&directory))));
+        Self { directory, spare, open: BTreeMap::new() }
     }
 
-    fn opened(&self, file: File) -> &fs::File {
-        self.open.get(&file).expect("the journal writes only to files that it has created")
+    /// Deletes the spare files of earlier starts.
+    pub(super) fn delete_earlier_spare_files(&self) -> Result<(), StorageError> {
+        lock_unpoisoned(&self.spare).delete_earlier()
+    }
+
+    /// Access to the same directory for other threads.
+    pub(super) fn snapshot_files(&self) -> SnapshotFiles {
+        SnapshotFiles { directory: Arc::clone(&self.directory), spare: Arc::clone(&self.spare) }
+    }
+
+    fn create(&mut self, file: File) -> Result<(), StorageError> {
+        let created = match file {
+            File::Latest(_) => return self.directory.create_file(&file.to_string()).map(drop),
+            File::Snapshot { .. } => lock_unpoisoned(&self.spare).create_snapshot(file)?,
+            File::Segment(_) | File::Temporary(_) => lock_unpoisoned(&self.spare).create_segment(file)?,
+        };
+        self.open.insert(file, (created, 0));
+        Ok(())
+    }
+
+    fn write(&mut self, file: File, offset: u64, bytes: PaddedBytes) -> io::Result<()> {
+        let (open, length) = self.open.get_mut(&file).expect(CREATED_BEFORE);
+        let end = offset + bytes.len() as u64;
+        let is_there = bytes.bytes.is_empty() && *length <= offset && end <= open.zeros;
+        *length = end.max(*length);
+        if is_there { Ok(()) } else { open.handle.write_all_at(&bytes.into_vec(), offset) }
+    }
+
+    fn delete_snapshots_before(&self, snapshot: File) -> Result<(), StorageError> {
+        let is_older = |file| matches!(file, File::Snapshot { .. }) && file < snapshot;
+        let older = self.directory.names(|name| File::parse(name).is_some_and(is_older))?;
+        let mut spare = lock_unpoisoned(&self.spare);
+        spare.on_snapshot();
+        older.iter().filter_map(|name| File::parse(name)).try_for_each(|file| spare.add(file))
     }
 
     fn error(&self, action: &'static str, file: File) -> impl FnOnce(io::Error) -> StorageError {
@@ -37,59 +76,51 @@ impl SnapshotDisk for OpenFiles {
 
     fn perform(&mut self, operation: DiskOperation) -> Result<(), StorageError> {
         match operation {
-            DiskOperation::Create(file) => {
-                let created = self.directory.create_file(&file.to_string())?;
-                if !matches!(file, File::Latest(_)) {
-                    self.open.insert(file, created);
-                }
-                Ok(())
-            }
+            DiskOperation::Create(file) => self.create(file),
             DiskOperation::Write { file, offset, bytes } => {
-                let written = self.opened(file).write_all_at(&bytes.into_vec(), offset);
-                written.map_err(self.error("write to", file))
+                self.write(file, offset, bytes).map_err(self.error("write to", file))
             }
-            DiskOperation::Sync(file) => self.opened(file).sync_data().map_err(self.error("sync", file)),
+            DiskOperation::Sync(file) => {
+                let (open, _) = self.open.get(&file).expect(CREATED_BEFORE);
+                open.handle.sync_data().map_err(self.error("sync", file))
+            }
             DiskOperation::Rename { from, to } => {
                 self.directory.rename(&from.to_string(), &to.to_string())?;
-                let open =
-                    self.open.remove(&from).expect("the journal renames only files that it has created");
+                let open = self.open.remove(&from).expect(CREATED_BEFORE);
                 // The journal does not write to earlier segments any more.
                 self.open = BTreeMap::from([(to, open)]);
                 Ok(())
             }
             DiskOperation::SyncDirectory => self.directory.sync(),
-            DiskOperation::Delete(file) => {
-                let opened = free_deleted_files::open(&self.directory.join(&file.to_string()));
-                self.directory.delete(&file.to_string())?;
-                opened.into_iter().for_each(free_deleted_files::close);
-                Ok(())
+            DiskOperation::Delete(file @ (File::Segment(_) | File::Snapshot { .. })) => {
+                lock_unpoisoned(&self.spare).add(file)
             }
-            DiskOperation::DeleteSnapshotsBefore(snapshot) => {
-                let is_older = |file| matches!(file, File::Snapshot { .. }) && file < snapshot;
-                let older = self.directory.names(|name| File::parse(name).is_some_and(is_older))?;
-                older.iter().try_for_each(|name| self.directory.delete(name))
-            }
+            DiskOperation::Delete(file) => self.directory.delete(&file.to_string()),
+            DiskOperation::DeleteSnapshotsBefore(snapshot) => self.delete_snapshots_before(snapshot),
         }
     }
 
+    /// Removes the rest of an older snapshot from the end of the file. Does not use its name: a later snapshot from the
+    /// leader may have replaced it while it was written.
     fn open(&self, file: File) -> Result<Arc<dyn StateSource>, StorageError> {
-        let opened = free_deleted_files::open(&self.directory.join(&file.to_string()));
-        Ok(Arc::new(SnapshotFile(opened.map_err(self.error("open", file))?)))
+        let (open, length) = self.open.get(&file).expect(CREATED_BEFORE);
+        free_deleted_files::shrink(&open.handle, *length).map_err(self.error("shorten", file))?;
+        Ok(Arc::new(SnapshotFile(open.handle.try_clone().map_err(self.error("open", file))?)))
     }
 }
 
 /// The snapshots of a server, which have files of their own. They are written beside the log.
 #[derive(Clone, Debug)]
-pub struct SnapshotFiles(Arc<Directory>);
+pub struct SnapshotFiles {
+    directory: Arc<Directory>,
+    spare: Arc<Mutex<SpareFiles>>,
+}
 
 impl SnapshotFiles {
-    pub(super) fn new(directory: Arc<Directory>) -> Self {
-        Self(directory)
-    }
-
     /// The disk for one piece of background work.
     pub fn disk(&self) -> impl SnapshotDisk<Error = StorageError> + use<> {
-        OpenFiles::new(Arc::clone(&self.0))
+        let Self { directory, spare } = self.clone();
+        OpenFiles { directory, spare, open: BTreeMap::new() }
     }
 }
 
@@ -105,8 +136,8 @@ impl ClosedFile {
         Ok(Self { path, size })
     }
 
-    fn read<T>(&self, read: impl FnOnce(fs::File) -> io::Result<T>) -> Option<T> {
-        let read = free_deleted_files::open(&self.path).and_then(read);
+    fn read<T>(&self, read: impl FnOnce(&Path) -> io::Result<T>) -> Option<T> {
+        let read = read(&self.path);
         read.inspect_err(|error| tracing::error!(%error, path = %self.path.display(), "cannot read a file"))
             .ok()
     }
@@ -119,20 +150,29 @@ impl ReadableFile for ClosedFile {
 
     fn read_start<'a>(&'a self, length: usize, buffer: &'a mut Vec<u8>) -> Option<&'a [u8]> {
         buffer.resize(length, 0);
-        self.read(|file| file.read_exact_at(buffer, 0))?;
+        self.read(|path| fs::File::open(path)?.read_exact_at(buffer, 0))?;
         Some(buffer)
     }
 
     fn open_state(&self) -> Option<Arc<dyn StateSource>> {
-        Some(Arc::new(SnapshotFile(self.read(Ok)?)))
+        Some(Arc::new(self.read(SnapshotFile::open)?))
     }
 }
 
-/// An open file with a state. It can be read until it is closed, also after it was deleted.
+/// An open file with a state. It is locked, so that it is not overwritten even after a later snapshot has replaced it.
 #[derive(Debug)]
 struct SnapshotFile(fs::File);
 
+impl SnapshotFile {
+    fn open(path: &Path) -> io::Result<Self> {
+        let file = fs::File::open(path)?;
+        file.try_lock_shared()?;
+        Ok(Self(file))
+    }
+}
+
 impl Drop for SnapshotFile {
+    /// The file may have been deleted, and this may be the thread that sends heartbeats.
     fn drop(&mut self) {
         self.0.try_clone().into_iter().for_each(free_deleted_files::close);
     }

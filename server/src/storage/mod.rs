@@ -10,6 +10,7 @@ mod directory;
 mod application_record;
 mod founding_record;
 mod file_storage;
+mod spare_files;
 mod free_deleted_files;
 mod json;
 mod memory;
@@ -22,6 +23,7 @@ pub use founding_record::{NewDirectory, founders};
 pub use journal_file_io::SnapshotFiles;
 pub use json::JsonStorage;
 pub use memory::MemoryStorage;
+pub(crate) use spare_files::SPARE_SUFFIX;
 
 use crate::application_name::OtherApplication;
 use directory::Directory;
@@ -35,7 +37,7 @@ use std::path::{Path, PathBuf};
 ///
 /// All methods are called from a thread of their own and may block: the server continues meanwhile.
 pub trait Storage: Send + 'static {
-    /// Reads the state from which the server starts. Called once, before all other methods.
+    /// Reads the state from which the server starts. Called once, before all methods that write.
     ///
     /// # Errors
     /// The disk cannot be read, or its content is damaged or belongs to another server.

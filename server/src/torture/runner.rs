@@ -180,8 +180,8 @@ impl<C: Fn(&LaunchOptions) -> Command> Runner<C> {
         Ok(OverloadReport { memory, recovery, ..overload_report })
     }
 
-    /// Fills the disk of a server again and again: after a snapshot the server deletes older files, and then has space
-    /// for the next one.
+    /// Fills the disk of a server again and again: after a snapshot the server has spare files, and can go on with
+    /// them.
     async fn fill_disk_until_stopped(&mut self, node: NodeId, label: &str) -> Result<(), TortureError> {
         let deadline = Instant::now() + RECOVERY_TIMEOUT;
         while Instant::now() < deadline {
