@@ -68,7 +68,7 @@ impl EncodedState {
         self.size
     }
 
-    /// The hash of the bytes.
+    /// The hash of the bytes (XXH3, 64 bits).
     pub fn checksum(&self) -> u64 {
         self.checksum
     }

@@ -23,6 +23,7 @@ use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::num::NonZeroU64;
+use state_snapshots::read_state;
 
 /// The state machine of one node: a [`Node`] for the consensus, and above it the replicated [`StateMachine`] and the
 /// clients that wait for it.
@@ -178,17 +179,20 @@ impl<A: Application> Raft<A> {
     /// # Errors
     /// If the settings contradict each other, or the durable state is one that no node writes.
     pub fn new(config: Config, durable: &DurableState, now: Instant) -> Result<Self, StartError> {
-        Self::start(&config, durable, Node::new(config.clone(), durable, now)?, NoBugs)
+        let node = Node::new(config.clone(), durable, now)?;
+        Ok(Self::start(&config, durable, node, read_state(durable)?, NoBugs))
     }
 }
 
 impl<A: Application, B: Bugs> Raft<A, B> {
-    fn start(config: &Config, durable: &DurableState, node: Node<B>, bugs: B) -> Result<Self, StartError> {
-        let machine = match &durable.snapshot {
-            Some(snapshot) => state_snapshots::read_state(&snapshot.data)?,
-            None => StateMachine::default(),
-        };
-        Ok(Self {
+    fn start(
+        config: &Config,
+        durable: &DurableState,
+        node: Node<B>,
+        machine: StateMachine<A>,
+        bugs: B,
+    ) -> Self {
+        Self {
             bugs,
             applied: node.commit(),
             node,
@@ -211,7 +215,7 @@ impl<A: Application, B: Bugs> Raft<A, B> {
             decoded: None,
             max_pending_reads: config.max_pending_reads,
             effects: effect::Effects::default(),
-        })
+        }
     }
 
     /// Takes one step. Total, as [`Node::step`]. The effects are appended to `effects`.

@@ -25,7 +25,8 @@ impl<A: Application, B: Bugs> Raft<A, B> {
         now: Instant,
         bugs: B,
     ) -> Result<Self, StartError> {
-        Self::start(&config, durable, Node::with_bugs(config.clone(), durable, now, bugs)?, bugs)
+        let node = Node::with_bugs(config.clone(), durable, now, bugs)?;
+        Ok(Self::start(&config, durable, node, super::read_state(durable)?, bugs))
     }
 
     pub(super) fn step_with_bugs(&mut self, now: Instant, mut input: Input<A>, effects: &mut Effects<A>) {

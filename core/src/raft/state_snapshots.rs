@@ -4,15 +4,33 @@
 use super::{Effects, Outcome, Raft, Reply};
 use crate::application::Application;
 use crate::background_work::{BackgroundWork, FinishedWork, WorkResult};
-use crate::config::StartError;
-use crate::injected_bug::Bugs;
+use crate::config::{Config, StartError};
+use crate::durable_state::DurableState;
+use crate::injected_bug::{Bugs, NoBugs};
 use crate::input::{Input, SnapshotCheck};
 use crate::message::SnapshotId;
-use crate::snapshot::EncodedState;
+use crate::node::Node;
+use crate::snapshot::Snapshot;
 use crate::state_machine::StateMachine;
 use crate::types::{EntryId, Instant, Token};
 use alloc::boxed::Box;
 use core::mem;
+
+impl<A: Application> Raft<A> {
+    /// As [`new`](Self::new), for a driver that has decoded the snapshot of `durable` already, such as while it read the
+    /// log. `machine` must be the state in that snapshot.
+    ///
+    /// # Errors
+    /// As for [`new`](Self::new).
+    pub fn with_decoded_snapshot(
+        config: Config,
+        durable: &DurableState,
+        machine: StateMachine<A>,
+        now: Instant,
+    ) -> Result<Self, StartError> {
+        Ok(Self::start(&config, durable, Node::new(config.clone(), durable, now)?, machine, NoBugs))
+    }
+}
 
 impl<A: Application, B: Bugs> Raft<A, B> {
     /// Whether enough has been applied since the last snapshot.
@@ -123,7 +141,8 @@ impl<A: Application, B: Bugs> Raft<A, B> {
 }
 
 /// Decodes the state from which a node starts.
-pub(super) fn read_state<A: Application>(data: &EncodedState) -> Result<StateMachine<A>, StartError> {
+pub(super) fn read_state<A: Application>(durable: &DurableState) -> Result<StateMachine<A>, StartError> {
+    let Some(Snapshot { data, .. }) = &durable.snapshot else { return Ok(StateMachine::default()) };
     let mut failed = false;
     let pieces = data.parts().map(|part| part.read()).inspect(|piece| failed |= piece.is_none());
     let state = StateMachine::decode_in_pieces(&mut pieces.map_while(|piece| piece));

@@ -11,6 +11,7 @@ mod disk_thread;
 mod durability_gate;
 mod handle;
 mod merge_messages;
+mod recover;
 
 pub(crate) use handle::FrozenState;
 pub use handle::{FollowerStatus, RequestError, ServerHandle, Status};
@@ -97,11 +98,15 @@ impl<A: Application> Server<A> {
         network: impl Network,
     ) -> Result<Self, ServerError> {
         config.seed = crate::randomness::random_u64();
-        let durable = storage.recover()?;
+        let (durable, decoded) = recover::recover(&mut storage)?;
         let id = config.id;
         let failover_timeout = 2 * config.election_timeout_max;
         let clock = Clock(time::Instant::now());
-        let raft = Raft::new(config, &durable, clock.now()).map_err(ServerError::Start)?;
+        let raft = match decoded {
+            Some(state) => Raft::with_decoded_snapshot(config, &durable, state, clock.now()),
+            None => Raft::new(config, &durable, clock.now()),
+        };
+        let raft = raft.map_err(ServerError::Start)?;
         tracing::info!(node = %id, last = %durable.log.last(), "started");
         let counters = Arc::new(Counters::default());
         let background_threads = BackgroundThreads::new(storage.snapshot_files());

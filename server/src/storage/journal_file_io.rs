@@ -122,6 +122,20 @@ impl SnapshotFiles {
         let Self { directory, spare } = self.clone();
         OpenFiles { directory, spare, open: BTreeMap::new() }
     }
+
+    /// The bytes of the oldest file of a snapshot, which is nearly always the one that the log names. They are not checked,
+    /// and end early after an error.
+    pub(crate) fn read_oldest(&self) -> Option<impl Iterator<Item = Vec<u8>> + use<>> {
+        const PIECE: u64 = 256 << 10;
+        let names = self.directory.names(|_| true).ok()?;
+        let files = names.iter().filter_map(|name| File::parse(name));
+        let oldest = files.filter(|file| matches!(file, File::Snapshot { .. })).min()?;
+        let path = self.directory.join(&oldest.to_string());
+        let size = fs::metadata(&path).ok().filter(fs::Metadata::is_file)?.len();
+        let file = SnapshotFile::open(&path).ok()?;
+        let read = move |offset| file.read(offset, PIECE.min(size - offset) as usize);
+        Some((0..size).step_by(PIECE as usize).map_while(read))
+    }
 }
 
 /// A file for recovery. It is open only while it is read, since there may be more files than a process can open.
