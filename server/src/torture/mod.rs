@@ -113,10 +113,12 @@ pub fn check_kernel_network_possible() -> io::Result<()> {
 }
 
 /// The command that runs a server of a test. `program` is the binary `seaworthy-server`. Its elections begin sooner than
-/// by default: they are what most faults test.
+/// by default: they are what most faults test. It takes several snapshots per second, so that faults also hit
+/// snapshots, their transfers, and reused files.
 pub fn server_command(launch: &LaunchOptions, program: &Path) -> Command {
     let mut command = launch.serve_command(program);
     command.args(["--election-timeout", "150", "--heartbeat", "50"]);
+    command.args(["--snapshot-bytes", "8000"]);
     command
 }
 
