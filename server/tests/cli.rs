@@ -318,9 +318,8 @@ fn bench_reports_every_cluster_operation_and_number_of_clients() {
     assert!(figures.iter().all(|figure| is_positive(&figure["median_us"]) && is_positive(&figure["p99_us"])));
     assert!(figures.iter().any(|figure| figure["cluster"] == "filled"), "{report}");
     let mixed = &report["mixed_load"];
-    assert!(
-        ["per_second", "longest_pause_us", "peak_memory_bytes"].iter().all(|name| is_positive(&mixed[name]))
-    );
+    let names = ["per_second", "longest_pause_us", "peak_memory_bytes", "restart_entries", "restart_us"];
+    assert!(names.iter().all(|name| is_positive(&mixed[name])), "{mixed}");
     assert_eq!(mixed["keys"], 100);
     // A busy machine may stall during one measurement, but not during all of them.
     assert!(figures.iter().any(|figure| is_positive(&figure["per_second"])), "{report}");

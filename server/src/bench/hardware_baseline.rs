@@ -2,9 +2,11 @@
 
 use super::{BenchError, median, per_second, unavailable};
 use crate::percentile::percentile;
+use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
+use std::sync::mpsc;
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::{JoinSet, spawn_blocking};
@@ -19,6 +21,9 @@ const BLOCK: usize = 4 << 10;
 
 /// Number of blocks in the file, which are overwritten in turn.
 const BLOCKS: u64 = 64;
+
+/// The time between two syncs that look for pauses.
+const SYNC_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Number of concurrent callers for the throughput of gRPC calls.
 const CALLERS: usize = 64;
@@ -56,22 +61,50 @@ impl HardwareBaseline {
 
 /// The median time of a write and its sync.
 fn sync(directory: PathBuf, duration: Duration) -> io::Result<Duration> {
-    let file = tempfile::tempfile_in(directory)?;
-    let block = [0; BLOCK];
-    (0..BLOCKS).try_for_each(|number| file.write_all_at(&block, number * BLOCK as u64))?;
-    file.sync_all()?;
-    let (begun, mut times) = (Instant::now(), Vec::new());
-    for number in (0..BLOCKS).cycle() {
-        let start = Instant::now();
-        file.write_all_at(&block, number * BLOCK as u64)?;
-        file.sync_data()?;
-        times.push(start.elapsed());
-        if duration <= begun.elapsed() {
-            break;
-        }
+    let (mut file, begun, mut times) = (SyncedFile::create(&directory)?, Instant::now(), Vec::new());
+    while times.is_empty() || begun.elapsed() < duration {
+        times.push(file.write_and_sync()?);
     }
     times.sort_unstable();
     Ok(percentile(&times, 50).unwrap_or(duration))
+}
+
+/// The longest time in which the disk or the processors of the machine stood still, until `stop` is closed. It is measured
+/// by syncing a small file again and again.
+pub(super) fn longest_pause(directory: &Path, stop: &mpsc::Receiver<()>) -> io::Result<Duration> {
+    let (mut file, mut longest) = (SyncedFile::create(directory)?, Duration::ZERO);
+    loop {
+        let begun = Instant::now();
+        if stop.recv_timeout(SYNC_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout) {
+            return Ok(longest);
+        }
+        file.write_and_sync()?;
+        longest = longest.max(begun.elapsed().saturating_sub(SYNC_INTERVAL));
+    }
+}
+
+/// A temporary file whose blocks are overwritten in turn.
+struct SyncedFile {
+    file: File,
+    next_block: u64,
+}
+
+impl SyncedFile {
+    fn create(directory: &Path) -> io::Result<Self> {
+        let file = tempfile::tempfile_in(directory)?;
+        (0..BLOCKS).try_for_each(|number| file.write_all_at(&[0; BLOCK], number * BLOCK as u64))?;
+        file.sync_all()?;
+        Ok(Self { file, next_block: 0 })
+    }
+
+    /// Returns the time that it took.
+    fn write_and_sync(&mut self) -> io::Result<Duration> {
+        let begun = Instant::now();
+        self.file.write_all_at(&[0; BLOCK], self.next_block * BLOCK as u64)?;
+        self.file.sync_data()?;
+        self.next_block = (self.next_block + 1) % BLOCKS;
+        Ok(begun.elapsed())
+    }
 }
 
 /// The latencies of all calls of this number of concurrent callers.

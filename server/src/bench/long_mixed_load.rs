@@ -1,13 +1,16 @@
 //! A long mixed load on a large store. It shows what short measurements miss: pauses while snapshots are written, changes
-//! of the leader, and how much memory the servers need.
+//! of the leader, how much memory the servers need, and how long a restart takes.
 
 use super::load_generator::{self, Worker};
-use super::{BenchError, per_second, unavailable};
+use super::{BenchError, FILLED, hardware_baseline, per_second, restart, unavailable};
 use crate::processes::{LaunchOptions, NODES, ServerProcesses};
 use seaworthy_core::types::{EntryId, NodeId, Term};
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::process::Command;
+use std::sync::mpsc;
 use std::time::Duration;
+use tokio::task::spawn_blocking;
 use tokio::time;
 
 /// How often the servers are asked for their status.
@@ -26,6 +29,9 @@ pub struct MixedLoad {
     pub p99: Duration,
     /// The longest time in which no operation of any client ended.
     pub longest_pause: Duration,
+    /// The longest pause of a thread outside of the servers, which only syncs a small file on the same disk. If both are
+    /// equally long, the disk or the whole machine stood still.
+    pub longest_machine_pause: Duration,
     /// By how much the term has risen. Each change of the leader raises it.
     pub terms: u64,
     /// Number of snapshots that the servers have taken, in total.
@@ -34,51 +40,67 @@ pub struct MixedLoad {
     pub memory: u64,
     /// Its highest memory so far, in bytes.
     pub peak_memory: u64,
+    /// A restart after the load.
+    pub restart: restart::Restart,
 }
 
-/// Loads a cluster whose store has this number of keys.
+/// What the statuses of the servers have shown.
+#[derive(Default)]
+struct Observed {
+    terms: BTreeSet<Term>,
+    snapshots: BTreeSet<(NodeId, Option<EntryId>)>,
+    /// The most entries that a server had after its snapshot.
+    longest_log: u64,
+}
+
+/// Loads a cluster whose store has this number of keys, and whose files are in `directory`. The workers are used up.
 pub(super) async fn run<C: Fn(&LaunchOptions) -> Command>(
-    processes: &ServerProcesses<C>,
-    workers: &mut Vec<Worker>,
+    processes: &mut ServerProcesses<C>,
+    directory: &Path,
+    mut workers: Vec<Worker>,
     keys: u64,
     duration: Duration,
 ) -> Result<MixedLoad, BenchError> {
-    let (mut terms, mut snapshots) = (BTreeSet::new(), BTreeSet::new());
-    let clients = workers.len();
-    let load = load_generator::run(workers, clients, None, keys, duration);
-    let watch = watch(processes, &mut terms, &mut snapshots);
+    let (directory, (stop, stopped)) = (directory.to_owned(), mpsc::channel());
+    let machine_pause = spawn_blocking(move || hardware_baseline::longest_pause(&directory, &stopped));
+    let (mut observed, clients) = (Observed::default(), workers.len());
     let latencies = tokio::select! {
-        ended = load => ended.map_err(|reason| unavailable("filled", reason))?,
-        never = watch => never,
+        ended = load_generator::run(&mut workers, clients, None, keys, duration) => {
+            ended.map_err(|reason| unavailable(FILLED, reason))?
+        }
+        never = watch(processes, &mut observed) => never,
     };
+    drop(stop);
     let nth = |percent| latencies.percentile(percent).unwrap_or(duration);
     let memory = processes.memory();
-    let (first, last) = (terms.first().map_or(0, |term| term.0), terms.last().map_or(0, |term| term.0));
+    let terms = observed.terms.first().zip(observed.terms.last());
     Ok(MixedLoad {
         keys,
         per_second: per_second(latencies.count(), duration),
         median: nth(50),
         p99: nth(99),
         longest_pause: latencies.longest_pause().unwrap_or(duration),
-        terms: last - first,
+        longest_machine_pause: machine_pause.await.expect("`longest_pause` does not panic")?,
+        terms: terms.map_or(0, |(first, last)| last.0 - first.0),
         // Each server had one at the beginning.
-        snapshots: snapshots.len().saturating_sub(NODES.len()),
+        snapshots: observed.snapshots.len().saturating_sub(NODES.len()),
         memory: memory.map_or(0, |usage| usage.now),
         peak_memory: memory.map_or(0, |usage| usage.peak),
+        restart: restart::measure(processes, workers, keys, observed.longest_log, duration).await?,
     })
 }
 
-/// Records the terms and the snapshots of all servers until it is dropped.
+/// Asks all servers for their status until it is dropped.
 async fn watch<C: Fn(&LaunchOptions) -> Command, T>(
     processes: &ServerProcesses<C>,
-    terms: &mut BTreeSet<Term>,
-    snapshots: &mut BTreeSet<(NodeId, Option<EntryId>)>,
+    observed: &mut Observed,
 ) -> T {
     loop {
         for node in NODES {
             if let Some(status) = processes.status(node).await {
-                terms.insert(status.term);
-                snapshots.insert((node, status.snapshot));
+                observed.terms.insert(status.term);
+                observed.snapshots.insert((node, status.snapshot));
+                observed.longest_log = observed.longest_log.max(restart::entries_after_snapshot(&status));
             }
         }
         time::sleep(INTERVAL).await;

@@ -9,9 +9,11 @@ mod hardware_baseline;
 mod latencies;
 mod load_generator;
 mod long_mixed_load;
+mod restart;
 
 pub use hardware_baseline::HardwareBaseline;
 pub use long_mixed_load::MixedLoad;
+pub use restart::Restart;
 
 use crate::client::{Client, Settings};
 use crate::grpc::Endpoints;
@@ -184,9 +186,10 @@ pub async fn bench(
     let mut mixed_load = None;
     if !plan.mixed_load.is_zero()
         && let Some(cluster) = clusters.iter_mut().find(|cluster| cluster.name == FILLED)
-        && let Some((processes, _)) = running_clusters.last()
+        && let Some((processes, root)) = running_clusters.last_mut()
     {
-        let load = long_mixed_load::run(processes, &mut cluster.workers, cluster.keys, plan.mixed_load);
+        let workers = std::mem::take(&mut cluster.workers);
+        let load = long_mixed_load::run(processes, root.path(), workers, cluster.keys, plan.mixed_load);
         mixed_load = Some(load.await?);
     }
     let measurements = clusters.iter().flat_map(MeasuredCluster::measurements).collect();

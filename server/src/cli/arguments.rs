@@ -314,7 +314,8 @@ pub(super) struct Bench {
     /// Also measure a cluster that has this number of keys from the beginning, beside the others, which are nearly empty
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=100_000_000), value_name = "N")]
     pub(super) keys: Option<u64>,
-    /// At the end, read and write in that cluster for this time; shows pauses, changes of the leader, and memory
+    /// At the end, read and write in that cluster for this time; shows pauses, changes of the leader, memory, and the
+    /// time of a restart
     #[arg(long, requires = "keys", default_value_t = 0, value_name = "SECONDS")]
     pub(super) mixed: u64,
     /// Output format

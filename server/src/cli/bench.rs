@@ -87,19 +87,24 @@ fn table(plan: &Plan, report: &Report) -> String {
 fn mixed_load(plan: &Plan, mixed: &MixedLoad) -> String {
     format!(
         "\nreads and writes for {} s with {} keys: {} per second\n\
-         latency: median {} ms, p99 {} ms; longest pause {} ms\n\
+         latency: median {} ms, p99 {} ms\n\
+         longest pause: {} ms; of a thread that only syncs a file: {} ms\n\
          {} snapshots; the term rose by {}\n\
-         memory of a server: {} MB, at most {} MB\n",
+         memory of a server: {} MB, at most {} MB\n\
+         restart of a follower with {} entries after its snapshot: {} ms\n",
         plan.mixed_load.as_secs(),
         mixed.keys,
         mixed.per_second,
         milliseconds(mixed.median),
         milliseconds(mixed.p99),
         milliseconds(mixed.longest_pause),
+        milliseconds(mixed.longest_machine_pause),
         mixed.snapshots,
         mixed.terms,
         mixed.memory / 1_000_000,
         mixed.peak_memory / 1_000_000,
+        mixed.restart.entries,
+        mixed.restart.duration.as_millis(),
     )
 }
 
@@ -128,10 +133,13 @@ fn json(plan: &Plan, report: &Report) -> serde_json::Value {
             "median_us": mixed.median.as_micros() as u64,
             "p99_us": mixed.p99.as_micros() as u64,
             "longest_pause_us": mixed.longest_pause.as_micros() as u64,
+            "longest_machine_pause_us": mixed.longest_machine_pause.as_micros() as u64,
             "terms": mixed.terms,
             "snapshots": mixed.snapshots,
             "memory_bytes": mixed.memory,
             "peak_memory_bytes": mixed.peak_memory,
+            "restart_entries": mixed.restart.entries,
+            "restart_us": mixed.restart.duration.as_micros() as u64,
         })),
     })
 }
@@ -152,7 +160,7 @@ fn milliseconds(duration: Duration) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::bench::HardwareBaseline;
+    use crate::bench::{HardwareBaseline, Restart};
 
     #[test]
     fn the_table_fits_a_terminal() {
@@ -175,10 +183,12 @@ mod tests {
                 median: slow,
                 p99: slow,
                 longest_pause: slow,
+                longest_machine_pause: slow,
                 terms: 999,
                 snapshots: 999,
                 memory: 99_999_999_999,
                 peak_memory: 99_999_999_999,
+                restart: Restart { entries: 99_999_999, duration: 10 * slow },
             }),
         };
         let plan = Plan {
