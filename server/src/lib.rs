@@ -141,6 +141,7 @@
 
 mod unpoisoned_lock;
 mod randomness;
+mod half_pace;
 mod application_name;
 pub mod temporary_directory;
 pub mod storage;

@@ -1,12 +1,11 @@
 //! Does the work that the state machine hands out beside its steps: encoding and decoding its state, and writing snapshots
 //! to the disk.
 
+use crate::half_pace::HalfPace;
 use crate::storage::{SnapshotFiles, StorageError};
 use seaworthy_core::Application;
 use seaworthy_core::background_work::{BackgroundWork, FinishedWork};
 use std::sync::{Arc, Weak};
-use std::thread;
-use std::time::Instant;
 use tokio::task::{JoinError, JoinSet};
 
 /// The threads that do background work for one server. Dropping this cancels the work.
@@ -52,22 +51,5 @@ impl<A: Application> BackgroundThreads<A> {
     pub(super) async fn close(mut self) {
         self.server = Arc::default();
         while self.results.join_next().await.is_some() {}
-    }
-}
-
-/// Leaves half of the time of long work to others, such as the task that sends heartbeats on the same processor, and the
-/// log on the same disk.
-#[derive(Debug)]
-pub(crate) struct HalfPace(Instant);
-
-impl HalfPace {
-    pub(crate) fn begin() -> Self {
-        Self(Instant::now())
-    }
-
-    /// Sleeps for as long as the thread has worked since the last pause.
-    pub(crate) fn pause(&mut self) {
-        thread::sleep(self.0.elapsed());
-        self.0 = Instant::now();
     }
 }

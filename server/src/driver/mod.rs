@@ -4,9 +4,9 @@
 //! collected for the next one (group commit), and messages are held until the write that they name is durable. The
 //! simulator's host keeps the same contract, see [`seaworthy_core::effect`].
 
-pub(crate) mod background_work;
 pub(crate) mod counters;
 pub(crate) mod state_hashes;
+mod background_work;
 mod disk_thread;
 mod durability_gate;
 mod handle;

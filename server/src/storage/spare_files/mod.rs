@@ -17,7 +17,7 @@ mod tests;
 use super::directory::Directory;
 use super::file_storage::SEGMENT_SIZE;
 use super::{StorageError, free_deleted_files};
-use crate::driver::background_work::HalfPace;
+use crate::half_pace::HalfPace;
 use seaworthy_core::journal::File;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::os::unix::fs::{FileExt, MetadataExt};
