@@ -158,7 +158,7 @@ fn a_new_cluster_starts_from_a_backup_and_grows() {
     assert!(same_name.contains("choose a name that no cluster has had, such as seaworthy-2"), "{same_name}");
     succeed(&restore("second", &data));
     assert!(fail(&restore("second", &data)).contains("already belongs to a server"));
-    let first = ServerProcess::start(data.as_ref(), "1", &["--cluster", "second"]);
+    let first = ServerProcess::start(data.as_ref(), "1", &["--cluster", "second", "--join"]);
     assert_eq!(execute(&first.address, "GET ship"), "\"Beagle\"\n");
 
     let peers = format!("1={}", first.address);

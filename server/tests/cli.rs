@@ -12,6 +12,7 @@ use seaworthy_sim::scenario::parse;
 use server_process::{ServerProcess, free_addresses, member, program};
 use std::io::Write;
 use std::net::TcpListener;
+use std::path::Path;
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
@@ -148,7 +149,7 @@ fn run(arguments: &[&str]) -> Output {
 fn a_cluster_can_be_extended_and_recovers_from_its_disks() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let [one, two] = ["one", "two"].map(|name| root.path().join(name));
-    let first = ServerProcess::start(&one, "1", &[]);
+    let first = found_and_restart_with_join(&one);
     let endpoints = first.address.clone();
     let execute = |line: &str| {
         let output = run(&["client", "--endpoints", &endpoints, "--command", line]);
@@ -179,10 +180,38 @@ fn a_cluster_can_be_extended_and_recovers_from_its_disks() {
     assert_eq!(stdout(&output), "\"Beagle!\"\n", "{}", stderr(&output));
 }
 
+/// A cluster of one server, to which others can be added.
+fn found_and_restart_with_join(data: &Path) -> ServerProcess {
+    assert_eq!(ServerProcess::start(data, "1", &["--bootstrap"]).terminate(), Some(0));
+    ServerProcess::start(data, "1", &["--join"])
+}
+
+/// Without `--peers` and `--join`, a server that has lost its disk founds a cluster at once. If it had been one of several,
+/// clients would then read an empty store, and lose what they write there.
+#[test]
+fn options_that_found_a_cluster_without_asking_never_run_one_of_several_servers() {
+    let root = tempfile::tempdir().expect("the directory can be created");
+    let [one, two] = ["one", "two"].map(|name| root.path().join(name));
+    let add = |first: &ServerProcess| run(&["member", "--endpoints", &first.address, "add", "2"]);
+    let alone = ServerProcess::start(&one, "1", &[]);
+    let refused = add(&alone);
+    assert!(stdout(&refused).contains("restart it with --join"), "{}{}", stdout(&refused), stderr(&refused));
+    assert_eq!(alone.terminate(), Some(0));
+    let first = ServerProcess::start(&one, "1", &["--join"]);
+    let second = ServerProcess::start(&two, "2", &["--join", "--peers", &format!("1={}", first.address)]);
+    assert_eq!(stdout(&add(&first)), "OK\n");
+    drop((first, second));
+    let data = one.to_str().expect("the path is UTF-8");
+    let refused =
+        run(&["serve", "--id", "1", "--listen", "127.0.0.1:0", "--until-stdin-ends", "--data", data]);
+    assert!(stderr(&refused).contains("n1 is in a cluster with n2, but"), "{}", stderr(&refused));
+    assert_eq!(refused.status.code(), Some(1));
+}
+
 #[test]
 fn an_impossible_membership_change_is_refused_with_the_reason() {
     let root = tempfile::tempdir().expect("the directory can be created");
-    let only = ServerProcess::start(&root.path().join("one"), "1", &["--bootstrap"]);
+    let only = found_and_restart_with_join(&root.path().join("one"));
     let change = |change: [&str; 2]| {
         let output = run(&[&["member", "--endpoints", &only.address][..], &change].concat());
         assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));

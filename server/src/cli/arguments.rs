@@ -378,7 +378,8 @@ pub(super) struct Serve {
     #[arg(long, env = "SEAWORTHY_ADVERTISE", value_parser = address, value_name = "ADDRESS")]
     pub(super) advertise: Option<String>,
     /// Ids and addresses of the servers, such as 1=10.0.0.1:7101,2=10.0.0.2:7101. At the first start, these create a new
-    /// cluster as soon as all of them run; without this option, the server creates one of its own
+    /// cluster as soon as all of them run; without this option, the server creates one of its own, which can grow only after a restart
+    /// with --join
     #[arg(long, value_delimiter = ',', env = "SEAWORTHY_PEERS", value_parser = peer, value_name = "N=ADDRESS")]
     pub(super) peers: Vec<(NodeId, String)>,
     /// Name of the cluster: the same on all its servers, and different from that of any other cluster

@@ -43,7 +43,8 @@ Save a backup while the cluster runs, and start a new cluster from it:
   seaworthy-server backup save --endpoints 10.0.0.1:7101 monday.backup
   seaworthy-server backup restore monday.backup --cluster demo-2 --id 1 \\
     --data /var/lib/seaworthy
-  seaworthy-server serve --cluster demo-2 --id 1 --data /var/lib/seaworthy …
+  seaworthy-server serve --cluster demo-2 --id 1 --data /var/lib/seaworthy \\
+    --join …
 
 The new cluster has one server. Add the others with empty data directories:
 start them with `serve --join`, and run `member add`.";

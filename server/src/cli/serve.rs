@@ -39,6 +39,8 @@ struct Resources {
     storage: Box<dyn Storage>,
     peers: Peers,
     founders: BTreeMap<NodeId, u64>,
+    /// Whether these options found a cluster in an empty directory without asking any other server.
+    founds_alone: bool,
     listener: TcpListener,
     metrics: Option<TcpListener>,
     stop_request: Pin<Box<dyn Future<Output = ()>>>,
@@ -177,6 +179,7 @@ async fn open_resources(
     let mut stop_request = Box::pin(stop_request(serve.until_stdin_ends)?);
     let (founding_listener, listener) = duplicate(listener)?;
     let others = addresses.clone().into_iter().filter(|(node, _)| *node != serve.id).collect();
+    let founds_alone = !serve.join && addresses.keys().all(|node| *node == serve.id);
     let founder =
         Founder { application, identity, directory: 0, address: address.clone(), others, tls: tls.clone() };
     // Create the data directory last: after any error above the user can repeat the first start.
@@ -187,23 +190,36 @@ async fn open_resources(
     let founders = founders(&serve.data)?;
     let storage = serve.storage.open(&serve.data, identity).map_err(explain_storage_error)?;
     let peers = Peers::for_application(application, identity, address, addresses, tls);
-    Ok(Some(Resources { config, storage, peers, founders, listener, metrics, stop_request }))
+    Ok(Some(Resources { config, storage, peers, founders, founds_alone, listener, metrics, stop_request }))
 }
 
 async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
-    let Resources { config, storage, peers, founders, listener, metrics, stop_request } = resources;
+    let Resources { config, storage, peers, founders, founds_alone, listener, metrics, stop_request } =
+        resources;
     let id = config.id;
     let mut server =
         Server::<A>::start_application(config, storage, peers.clone()).map_err(|error| match error {
             ServerError::Storage(error) => explain_storage_error(error),
             error => error.to_string(),
         })?;
+    if founds_alone
+        && let Ok(status) = server.handle().status().await
+        && let Some(other) = status.membership.nodes().find(|node| *node != id)
+    {
+        server.halt().await;
+        return Err(format!(
+            "{id} is in a cluster with {other}, but with these options it would found a second one if it lost its data: \
+             add --peers with the addresses of the other servers, or --join"
+        )
+        .into());
+    }
     println!("{id} listens on {}", listener.local_addr()?);
     if let Some(listener) = metrics {
         println!("{id} serves metrics at http://{}/metrics", listener.local_addr()?);
         tokio::spawn(metrics::serve(server.handle(), listener));
     }
     let service = Service::new(server.handle(), peers).with_founders(founders);
+    let service = if founds_alone { service.alone() } else { service };
     let (stop, mut serving) = grpc::spawn(service, listener);
     tokio::select! {
         // Exit without a shutdown: the server must not send anything that its disk does not hold.

@@ -15,6 +15,7 @@ use crate::client::refusal_text;
 use crate::driver::state_hashes::StateHash;
 use crate::driver::{RequestError, ServerHandle};
 use seaworthy_core::Application;
+use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::{LogIndex, NodeId};
 use std::collections::BTreeMap;
@@ -63,6 +64,8 @@ pub struct Service {
     access: Access,
     /// The data directories of the other founders of the cluster.
     founders: Arc<BTreeMap<NodeId, u64>>,
+    /// Whether no member may be added, see [`alone`](Self::alone).
+    stays_alone: bool,
     /// One permit per byte, see [`IN_PROGRESS_MAX`].
     in_progress: Arc<Semaphore>,
     /// One permit: a backup holds the whole encoded state.
@@ -200,7 +203,16 @@ impl Service {
         let server = Arc::new(TypedService::new(handle, peers.clone(), Arc::clone(&in_progress)));
         let backups = Arc::new(Semaphore::new(1));
         let answers_in_pieces = Arc::new(Semaphore::new(ANSWERS_IN_PIECES_MAX));
-        Self { server, peers, access, founders: Arc::default(), in_progress, backups, answers_in_pieces }
+        Self {
+            server,
+            peers,
+            access,
+            founders: Arc::default(),
+            stays_alone: false,
+            in_progress,
+            backups,
+            answers_in_pieces,
+        }
     }
 
     /// Sets the data directories with which this server has founded its cluster, see
@@ -208,6 +220,13 @@ impl Service {
     #[must_use]
     pub fn with_founders(self, founders: BTreeMap<NodeId, u64>) -> Self {
         Self { founders: Arc::new(founders), ..self }
+    }
+
+    /// Refuses to add members. For a server that would found a new cluster after the loss of its disk, because it knows
+    /// no other server to ask.
+    #[must_use]
+    pub fn alone(self) -> Self {
+        Self { stays_alone: true, ..self }
     }
 
     async fn instruct(&self, instruction: Instruction) -> Result<Response<proto::InstructReply>, Status> {
@@ -343,6 +362,14 @@ impl admin_server::Admin for Service {
         self.access.check(&request, CertificateRole::Admin)?;
         let changes = client_codec::decode_changes(request.into_inner().changes);
         let changes = changes.map_err(|error| Status::invalid_argument(error.to_string()))?;
+        let id = self.access.identity.node;
+        let adds = |change: &Change| matches!(change, Change::AddLearner(node) if *node != id);
+        if self.stays_alone && changes.iter().any(adds) {
+            let text = format!(
+                "{id} would found a second cluster if it lost its data: restart it with --join, then add the server"
+            );
+            return Ok(Response::new(proto::InstructReply { refusal: Some(client_codec::invalid(text)) }));
+        }
         self.instruct(Instruction::ChangeMembership(changes)).await
     }
 
