@@ -17,7 +17,7 @@ One of three servers. The same command starts it for the first time and later:
 The cluster begins when all three have started and have found that none of them
 belongs to one. A server whose data directory was lost is refused by the others.
 
-A fourth server, which an operator then adds to the cluster:
+A fourth server, with all others in --peers, which an operator then adds:
   seaworthy-server serve --id 4 --listen 127.0.0.1:7104 --data data/4 \\
     --join --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103
   seaworthy-server member --endpoints 127.0.0.1:7101 add 4

@@ -18,7 +18,7 @@ use seaworthy_core::Application;
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::{LogIndex, NodeId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
@@ -88,7 +88,7 @@ pub async fn serve(
     tls.as_ref().map(Tls::acceptor).transpose()?;
     let (reporter, health) = tonic_health::server::health_reporter();
     tokio::spawn(report_health(Arc::clone(&service.server), reporter));
-    tokio::spawn(compare_states(Arc::clone(&service.server), service.peers.clone()));
+    tokio::spawn(watch_peers(Arc::clone(&service.server), service.peers.clone()));
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(tonic::include_file_descriptor_set!("seaworthy"))
@@ -156,8 +156,10 @@ async fn report_health(server: Arc<dyn ApplicationService>, reporter: HealthRepo
     reporter.set_service_status("", ServingStatus::NotServing).await;
 }
 
-/// Compares the state of this server with those of the others until it has stopped.
-async fn compare_states(server: Arc<dyn ApplicationService>, peers: Peers) {
+/// Until this server has stopped: compares its state with those of the others, and reports members that it cannot reach
+/// for lack of an address. Followers would otherwise notice that only when they need each other for an election.
+async fn watch_peers(server: Arc<dyn ApplicationService>, peers: Peers) {
+    let mut reported = BTreeSet::new();
     loop {
         tokio::select! {
             () = time::sleep(COMPARISON_INTERVAL) => {}
@@ -166,6 +168,12 @@ async fn compare_states(server: Arc<dyn ApplicationService>, peers: Peers) {
         let own = &server.counters().state_hashes;
         let samples: Vec<_> = own.samples().into_iter().map(proto::StateHash::from).collect();
         peers.compare_states(&samples, |node, hashes| drop(own.compare(node, &state_hashes(hashes)))).await;
+        let Ok(status) = server.status().await else { continue };
+        for peer in status.membership.nodes().filter(|node| peers.address(*node).is_none()) {
+            if reported.insert(peer) {
+                tracing::warn!(%peer, "a member has not connected, and its address is unknown: add it to --peers");
+            }
+        }
     }
 }
 
