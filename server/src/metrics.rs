@@ -122,9 +122,10 @@ fn text(status: &Status, counters: &Counters) -> String {
         page.value(name, counter.load(Ordering::Relaxed));
     }
     let snapshot_bytes = counters.snapshot_bytes.load(Ordering::Relaxed);
-    let help =
-        "Size of the last snapshot that this process has written, which holds all data; 0 if there is none.";
+    let help = "Size of the latest snapshot, which holds all data; 0 if there is none.";
     page.gauge("snapshot_bytes", help, snapshot_bytes);
+    let keys = counters.keys.load(Ordering::Relaxed);
+    page.gauge("keys", "Number of keys in the key-value store; 0 for other applications.", keys);
     let histograms = [
         ("sync_seconds", "Time to write a batch of records to disk and sync it.", &counters.syncs),
         ("write_seconds", "Time to answer a request that writes, without refused ones.", &counters.writes),

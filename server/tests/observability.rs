@@ -169,6 +169,7 @@ async fn metrics_count_operations_and_contain_no_data() {
     assert!(1 <= value(&page, "seaworthy_read_seconds_count"));
     assert_eq!(value(&page, "seaworthy_snapshots_total"), 1);
     assert!(1 <= value(&page, "seaworthy_snapshot_bytes"));
+    assert!(1 <= value(&page, "seaworthy_keys"));
     assert_eq!(value(&page, "seaworthy_applied_index"), value(&page, "seaworthy_commit_index"));
     assert!(!page.contains("secret"));
     assert!(fetch(&address, "GET / HTTP/1.1\r\n\r\n").await.starts_with("HTTP/1.1 404 "));

@@ -30,8 +30,10 @@ use seaworthy_core::message::{Message, SnapshotRefusal};
 use seaworthy_core::raft::{Effects, Input, Instruction, Raft};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Instant, NodeId, Token};
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
@@ -108,7 +110,8 @@ impl<A: Application> Server<A> {
         };
         let raft = raft.map_err(ServerError::Start)?;
         tracing::info!(node = %id, last = %durable.log.last(), "started");
-        let counters = Arc::new(Counters::default());
+        let snapshot_bytes = durable.snapshot.as_ref().map_or(0, |snapshot| snapshot.data.size()).into();
+        let counters = Arc::new(Counters { snapshot_bytes, ..Counters::default() });
         let background_threads = BackgroundThreads::new(storage.snapshot_files());
         let disk = DiskThread::start(format!("disk-{id}"), storage, Arc::clone(&counters));
         let disk = disk.map_err(ServerError::Thread)?;
@@ -346,6 +349,9 @@ impl<A: Application, N: Network> Driver<A, N> {
         let token = self.next_token;
         let (input, reply_sender) = match call {
             Call::Status(reply_sender) => {
+                if let Some(store) = <dyn Any>::downcast_ref::<Store>(self.raft.machine().application()) {
+                    self.counters.keys.store(store.iter().len() as u64, Ordering::Relaxed);
+                }
                 // The caller may have stopped waiting.
                 let _ = reply_sender.send(Status::of(&self.raft));
                 return;
