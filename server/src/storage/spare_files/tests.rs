@@ -16,7 +16,7 @@ use std::path::Path;
 type Result<T = ()> = std::result::Result<T, Box<dyn Error>>;
 
 /// The bytes of an old segment: more than one write of zeros, and no multiple of it.
-const OLD: [u8; 100_000] = [7; 100_000];
+static OLD: [u8; 100_000] = [7; 100_000];
 
 fn new_directory() -> Result<(tempfile::TempDir, Arc<Directory>)> {
     let root = tempfile::tempdir()?;
