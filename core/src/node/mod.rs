@@ -57,11 +57,15 @@ use write_queue::WriteQueue;
 /// Messages of later terms are dropped, so that there is always a term left to campaign in.
 const TERM_MAX: Term = Term(u64::MAX / 2);
 
-/// By how much one message can raise the term. A message that is further ahead is dropped: no cluster holds so many
+/// By how much one message can raise the term. A first message that is further ahead is dropped: no cluster holds so many
 /// elections while a node is away (one per millisecond for 30 years), so its sender is faulty. A node that followed it
 /// would write the term to its disk and spread it. A second such message could then leave the whole cluster without a
 /// term to campaign in, also after restarts.
 const TERM_INCREASE_MAX: u64 = 1 << 40;
+
+/// By how much a second such message can raise the term. One faulty message just within [`TERM_INCREASE_MAX`] takes the
+/// cluster beyond that bound, as seen from a node that was down or is new. That node must not ignore the cluster forever.
+const REPEATED_TERM_INCREASE_MAX: u64 = 4 * TERM_INCREASE_MAX;
 
 /// One node of a Raft cluster: a synchronous state machine without clock, randomness or I/O.
 ///
@@ -99,6 +103,8 @@ pub struct Node<B: Bugs = NoBugs> {
     /// Until when this node must not help to elect another leader.
     lease_grant: LeaseGrant,
     election_timer: ElectionTimer,
+    /// Whether a message within [`REPEATED_TERM_INCREASE_MAX`] was dropped since the node last adopted a term.
+    heard_far_term: bool,
 }
 
 impl Node<NoBugs> {
@@ -135,6 +141,7 @@ impl<B: Bugs> Node<B> {
             leader_heard_at: now,
             lease_grant: LeaseGrant::at_start(now, config.election_timeout_min),
             election_timer,
+            heard_far_term: false,
             config,
             bugs,
         })
@@ -218,8 +225,7 @@ impl<B: Bugs> Node<B> {
     /// content is to be processed.
     fn apply_term_rules(&mut self, now: Instant, message: &Message, effects: &mut Effects) -> bool {
         let Message { from, to, term, ref body } = *message;
-        let latest = TERM_MAX.0.min(self.hard_state.term.0.saturating_add(TERM_INCREASE_MAX));
-        if to != self.config.id || from == self.config.id || latest < term.0 {
+        if to != self.config.id || from == self.config.id || !self.believes_term(term) {
             return false;
         }
         if term < self.hard_state.term {
@@ -239,6 +245,15 @@ impl<B: Bugs> Node<B> {
             }
         }
         true
+    }
+
+    /// Whether the cluster can be in the term of a message. If not, its sender is faulty.
+    fn believes_term(&mut self, term: Term) -> bool {
+        let increase = term.0.saturating_sub(self.hard_state.term.0);
+        if TERM_MAX < term || REPEATED_TERM_INCREASE_MAX < increase {
+            return false;
+        }
+        increase <= TERM_INCREASE_MAX || core::mem::replace(&mut self.heard_far_term, true)
     }
 
     fn on_current_message(&mut self, now: Instant, message: Message, effects: &mut Effects) {
@@ -316,6 +331,7 @@ impl<B: Bugs> Node<B> {
     /// Moves to a higher term as a follower without a known leader (Raft §5.1).
     fn adopt_term(&mut self, now: Instant, term: Term, effects: &mut Effects) {
         assert!(self.hard_state.term < term, "terms only go up");
+        self.heard_far_term = false;
         self.step_down(now, effects);
         self.write_hard_state(HardState { term, vote: None }, effects);
     }
