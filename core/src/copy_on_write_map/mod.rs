@@ -13,8 +13,8 @@ use core::cmp::Ordering;
 use core::hint::black_box;
 use core::{fmt, iter, mem, slice};
 
-/// The maximum number of entries in a leaf, and of children of a branch. Larger nodes make lookups a little faster, and
-/// the copies of shared nodes slower.
+/// The maximum number of entries in a leaf, and of children of a branch: a power of two. Larger nodes make lookups a little
+/// faster, and the copies of shared nodes slower.
 const NODE_MAX: usize = 16;
 
 /// A node with at most this many items is merged with a neighbour if both fit into one node.
@@ -80,26 +80,34 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
 
     /// Loads the nodes on the way to each key into the processor's cache, and returns the values.
     ///
-    /// A single lookup in a large map waits for the memory at each node, one after the other. This one takes all keys down
-    /// one level at a time, so that the processor waits for many nodes at once. `load` must read a key's first bytes.
+    /// A single lookup in a large map waits for the memory at each comparison, one after the other. This one takes each
+    /// step for all keys, so that the processor waits for many at once. `load` must read a key's first bytes.
     pub(crate) fn prefetch(&self, keys: &[K], load: impl Fn(&K) -> usize) -> Vec<&V> {
         let Some(root) = self.root.as_deref() else { return Vec::new() };
         let (mut paths, mut values) = (Vec::from_iter(keys.iter().map(|key| (key, root))), Vec::new());
         while !paths.is_empty() {
-            let load_keys = |(_, node): &(&K, &Node<K, V>)| match node {
-                Node::Branch(children) => children.iter().map(|(key, _)| load(key)).sum::<usize>(),
-                Node::Leaf(entries) => entries.iter().map(|(key, _)| load(key)).sum(),
-            };
-            black_box(paths.iter().map(|(_, node)| node.len()).sum::<usize>());
-            black_box(paths.iter().map(load_keys).sum::<usize>());
-            paths.retain_mut(|(key, node)| match node {
-                Node::Branch(children) => {
-                    *node = &children[child_position(children, key)].1;
-                    true
+            let mut searches = Vec::from_iter(paths.iter().map(|(_, node)| BinarySearch::new(node.len())));
+            for _ in 0..NODE_MAX.ilog2() {
+                // Load first: after a comparison that it has predicted wrongly, the processor discards later loads.
+                let middles =
+                    iter::zip(&paths, &searches).map(|((_, node), search)| node.key(search.middle()));
+                black_box(middles.map(&load).sum::<usize>());
+                for ((key, node), search) in iter::zip(&paths, &mut searches) {
+                    search.narrow(*key < node.key(search.middle()));
                 }
-                Node::Leaf(entries) => {
-                    values.extend(entry_position(entries, key).ok().map(|position| &entries[position].1));
-                    false
+            }
+            let mut positions = searches.iter().map(|search| search.low);
+            paths.retain_mut(|(key, node)| {
+                match (*node, positions.next().expect("each path has a search")) {
+                    (Node::Branch(children), position) => {
+                        *node = &children[position].1;
+                        true
+                    }
+                    (Node::Leaf(entries), position) => {
+                        let (held, value) = &entries[position];
+                        values.extend((held == *key).then_some(value));
+                        false
+                    }
                 }
             });
         }
@@ -136,7 +144,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
         };
         let (before, rest) = Arc::make_mut(root).insert(key, value);
         if let Some(rest) = rest {
-            let first = root.first_key().clone();
+            let first = root.key(0).clone();
             *root = Arc::new(Node::Branch(vec![(first, Arc::clone(root)), rest]));
         }
         self.len += usize::from(before.is_none());
@@ -221,23 +229,47 @@ fn fill_nodes<K: Clone, T, V, E>(
     Ok(nodes)
 }
 
+/// A search for the last item of a node whose key is at most a given one, or else for the first item. Lookups and
+/// [`CopyOnWriteMap::prefetch`] share it, so that they read the same memory.
+struct BinarySearch {
+    /// The result is in `low..high`.
+    low: usize,
+    high: usize,
+}
+
+impl BinarySearch {
+    fn new(len: usize) -> Self {
+        Self { low: 0, high: len }
+    }
+
+    /// The item to compare next.
+    fn middle(&self) -> usize {
+        self.low.midpoint(self.high)
+    }
+
+    /// Halves the range. Once it has a single item, `low` stays.
+    fn narrow(&mut self, is_before_middle: bool) {
+        if is_before_middle { self.high = self.middle() } else { self.low = self.middle() }
+    }
+}
+
 /// The position of the child that holds `key`, if any does.
 fn child_position<K: Ord, T>(children: &[(K, T)], key: &K) -> usize {
-    let after = children[1..].iter().position(|(first, _)| key < first);
-    after.unwrap_or(children.len() - 1)
+    let mut search = BinarySearch::new(children.len());
+    while search.low + 1 < search.high {
+        search.narrow(*key < children[search.middle()].0);
+    }
+    search.low
 }
 
 /// The position of `key` in a leaf, or that at which to insert it.
 fn entry_position<K: Ord, V>(entries: &[(K, V)], key: &K) -> Result<usize, usize> {
-    // In a binary search each comparison waits for the one before. A processor does these in parallel.
-    for (position, (held, _)) in entries.iter().enumerate() {
-        match key.cmp(held) {
-            Ordering::Greater => {}
-            Ordering::Equal => return Ok(position),
-            Ordering::Less => return Err(position),
-        }
+    let position = child_position(entries, key);
+    match key.cmp(&entries[position].0) {
+        Ordering::Less => Err(position),
+        Ordering::Equal => Ok(position),
+        Ordering::Greater => Err(position + 1),
     }
-    Err(entries.len())
 }
 
 /// Inserts an item into a node. If there is no room, the end of the node is split off and returned.
@@ -272,10 +304,10 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
         }
     }
 
-    fn first_key(&self) -> &K {
+    fn key(&self, position: usize) -> &K {
         match self {
-            Self::Leaf(entries) => &entries[0].0,
-            Self::Branch(children) => &children[0].0,
+            Self::Leaf(entries) => &entries[position].0,
+            Self::Branch(children) => &children[position].0,
         }
     }
 
@@ -293,7 +325,7 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
                 (before, rest.map(Self::Branch))
             }
         };
-        (before, rest.map(|rest| (rest.first_key().clone(), Arc::new(rest))))
+        (before, rest.map(|rest| (rest.key(0).clone(), Arc::new(rest))))
     }
 
     fn remove(&mut self, key: &K) -> Option<V> {
