@@ -36,6 +36,18 @@ impl Bytes {
         Self(Content::Inline { length: slice.len() as u8, bytes })
     }
 
+    /// Becomes equal to `other`. Keeps its own memory if that has the right length and no clone shares it.
+    pub(crate) fn assign(&mut self, other: &Self) {
+        if let Content::Shared(shared) = &mut self.0
+            && shared.len() == other.len()
+            && let Some(bytes) = Arc::get_mut(shared)
+        {
+            bytes.copy_from_slice(other);
+        } else {
+            *self = other.clone();
+        }
+    }
+
     /// The first 16 bytes of a short string, filled with zeros. Where these numbers differ, their order is that of the
     /// strings.
     #[inline]
@@ -128,6 +140,20 @@ impl fmt::Debug for Bytes {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+
+    #[test]
+    fn an_assignment_reuses_memory_and_changes_no_clone() {
+        let [a, b, c] = [1, 2, 3].map(|byte| Bytes::new(&[byte; 100]));
+        let mut held = a.clone();
+        held.assign(&b);
+        assert_eq!((&a[..], &held), (&[1; 100][..], &b));
+        drop(b);
+        let address = held.as_ptr();
+        held.assign(&c);
+        assert_eq!((held.as_ptr(), &held), (address, &c));
+        held.assign(&Bytes::new(&[4; 99]));
+        assert_eq!(held[..], [4; 99]);
+    }
 
     proptest! {
         #[test]

@@ -185,7 +185,15 @@ impl Store {
     }
 
     fn set(&mut self, key: &Bytes, value: &Bytes) -> Answer {
-        self.bind(key.clone(), Value::String(value.clone()));
+        if let Some(Value::String(held)) = self.values.get_mut(key) {
+            let item = Item::string(key);
+            self.digest.remove(item.part(held));
+            self.digest.add(item.part(value));
+            // In a large store, freeing the old value would cause more cache misses, now and when its memory is used again.
+            held.assign(value);
+        } else {
+            self.bind(key.clone(), Value::String(value.clone()));
+        }
         Answer::Ok
     }
 
