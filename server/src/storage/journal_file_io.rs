@@ -18,8 +18,7 @@ use std::{fs, io};
 pub(super) struct OpenFiles {
     directory: Arc<Directory>,
     spare: Arc<Mutex<SpareFiles>>,
-    /// Each with the length that the journal has given it. A reused file may be longer.
-    open: BTreeMap<File, (OpenFile, u64)>,
+    open: BTreeMap<File, OpenFile>,
 }
 
 const CREATED_BEFORE: &str = "the journal uses only files that it has created";
@@ -46,15 +45,15 @@ impl OpenFiles {
             File::Snapshot { .. } => lock_unpoisoned(&self.spare).create_snapshot(file)?,
             File::Segment(_) | File::Temporary(_) => lock_unpoisoned(&self.spare).create_segment(file)?,
         };
-        self.open.insert(file, (created, 0));
+        self.open.insert(file, created);
         Ok(())
     }
 
     fn write(&mut self, file: File, offset: u64, bytes: PaddedBytes) -> io::Result<()> {
-        let (open, length) = self.open.get_mut(&file).expect(CREATED_BEFORE);
+        let open = self.open.get_mut(&file).expect(CREATED_BEFORE);
         let end = offset + bytes.len() as u64;
-        let is_there = bytes.bytes.is_empty() && *length <= offset && end <= open.zeros;
-        *length = end.max(*length);
+        let is_there = bytes.bytes.is_empty() && open.length <= offset && end <= open.zeros;
+        open.length = end.max(open.length);
         if is_there { Ok(()) } else { open.handle.write_all_at(&bytes.into_vec(), offset) }
     }
 
@@ -81,7 +80,7 @@ impl SnapshotDisk for OpenFiles {
                 self.write(file, offset, bytes).map_err(self.error("write to", file))
             }
             DiskOperation::Sync(file) => {
-                let (open, _) = self.open.get(&file).expect(CREATED_BEFORE);
+                let open = self.open.get(&file).expect(CREATED_BEFORE);
                 open.handle.sync_data().map_err(self.error("sync", file))
             }
             DiskOperation::Rename { from, to } => {
@@ -103,8 +102,8 @@ impl SnapshotDisk for OpenFiles {
     /// Removes the rest of an older snapshot from the end of the file. Does not use its name: a later snapshot from the
     /// leader may have replaced it while it was written.
     fn open(&self, file: File) -> Result<Arc<dyn StateSource>, StorageError> {
-        let (open, length) = self.open.get(&file).expect(CREATED_BEFORE);
-        free_deleted_files::shrink(&open.handle, *length).map_err(self.error("shorten", file))?;
+        let open = self.open.get(&file).expect(CREATED_BEFORE);
+        free_deleted_files::shrink(&open.handle, open.length).map_err(self.error("shorten", file))?;
         Ok(Arc::new(SnapshotFile(open.handle.try_clone().map_err(self.error("open", file))?)))
     }
 }

@@ -63,6 +63,8 @@ pub(super) struct OpenFile {
     pub(super) handle: fs::File,
     /// The number of durable zeros that the file had at first.
     pub(super) zeros: u64,
+    /// The length that the journal has given it. A reused file may be longer.
+    pub(super) length: u64,
 }
 
 impl SpareFiles {
@@ -126,7 +128,9 @@ impl SpareFiles {
         self.zero_next_segments();
         match reused {
             Some(reused) => Ok(reused),
-            None => Ok(OpenFile { handle: self.directory.create_file(&file.to_string())?, zeros: 0 }),
+            None => {
+                Ok(OpenFile { handle: self.directory.create_file(&file.to_string())?, zeros: 0, length: 0 })
+            }
         }
     }
 
@@ -139,7 +143,7 @@ impl SpareFiles {
         };
         let path = self.directory.join(&file.to_string());
         handle.lock_shared().map_err(StorageError::io("lock", &path))?;
-        Ok(OpenFile { handle, zeros: 0 })
+        Ok(OpenFile { handle, zeros: 0, length: 0 })
     }
 
     fn zero_next_segments(&mut self) {
@@ -213,5 +217,5 @@ fn fill_with_zeros(handle: fs::File, closed: &AtomicBool) -> io::Result<OpenFile
             pace.pause();
         }
     }
-    Ok(OpenFile { handle, zeros: length })
+    Ok(OpenFile { handle, zeros: length, length: 0 })
 }
