@@ -96,12 +96,10 @@ async fn watch<C: Fn(&LaunchOptions) -> Command, T>(
     observed: &mut Observed,
 ) -> T {
     loop {
-        for node in NODES {
-            if let Some(status) = processes.status(node).await {
-                observed.terms.insert(status.term);
-                observed.snapshots.insert((node, status.snapshot));
-                observed.longest_log = observed.longest_log.max(restart::entries_after_snapshot(&status));
-            }
+        for status in processes.statuses().await {
+            observed.terms.insert(status.term);
+            observed.snapshots.insert((status.id, status.snapshot));
+            observed.longest_log = observed.longest_log.max(restart::entries_after_snapshot(&status));
         }
         time::sleep(INTERVAL).await;
     }

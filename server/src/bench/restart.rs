@@ -3,7 +3,7 @@
 use super::load_generator::{self, Worker};
 use super::{BenchError, FILLED, OperationKind, SETTINGS, unavailable};
 use crate::driver::Status;
-use crate::processes::{LaunchOptions, NODES, ServerProcesses};
+use crate::processes::{LaunchOptions, ServerProcesses};
 use seaworthy_core::role::Role;
 use std::process::Command;
 use std::time::Duration;
@@ -63,11 +63,8 @@ pub(super) fn entries_after_snapshot(status: &Status) -> u64 {
 async fn follower_with_longest_log<C: Fn(&LaunchOptions) -> Command>(
     processes: &ServerProcesses<C>,
 ) -> Option<Status> {
-    let mut followers = Vec::new();
-    for node in NODES {
-        followers.extend(processes.status(node).await.filter(|status| status.role == Role::Follower));
-    }
-    followers.into_iter().max_by_key(entries_after_snapshot)
+    let followers = processes.statuses().await.into_iter().filter(|status| status.role == Role::Follower);
+    followers.max_by_key(entries_after_snapshot)
 }
 
 /// Asks until there is a status. `problem` is the error after a timeout.

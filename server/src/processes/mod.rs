@@ -282,13 +282,19 @@ impl<C: Fn(&LaunchOptions) -> Command> ServerProcesses<C> {
         reply.ok()?.ok().map(|(status, _)| status)
     }
 
+    /// The status of each server that answers.
+    pub(crate) async fn statuses(&self) -> Vec<Status> {
+        let mut statuses = Vec::new();
+        for node in NODES {
+            statuses.extend(self.status(node).await);
+        }
+        statuses
+    }
+
     /// The leader. If several servers claim to lead, the one with the highest term.
     pub(crate) async fn leader(&self) -> Option<NodeId> {
-        let mut leaders = Vec::new();
-        for node in NODES {
-            leaders.extend(self.status(node).await.filter(|status| status.role == Role::Leader));
-        }
-        leaders.iter().max_by_key(|status| status.term).map(|status| status.id)
+        let leaders = self.statuses().await.into_iter().filter(|status| status.role == Role::Leader);
+        leaders.max_by_key(|status| status.term).map(|status| status.id)
     }
 }
 
