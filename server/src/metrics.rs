@@ -124,7 +124,7 @@ fn text(status: &Status, counters: &Counters) -> String {
     let snapshot_bytes = counters.snapshot_bytes.load(Ordering::Relaxed);
     let help = "Size of the latest snapshot, which holds all data; 0 if there is none.";
     page.gauge("snapshot_bytes", help, snapshot_bytes);
-    let keys = counters.keys.load(Ordering::Relaxed);
+    let keys = status.keys.unwrap_or(0);
     page.gauge("keys", "Number of keys in the key-value store; 0 for other applications.", keys);
     let histograms = [
         ("sync_seconds", "Time to write a batch of records to disk and sync it.", &counters.syncs),

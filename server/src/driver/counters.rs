@@ -33,8 +33,6 @@ pub(crate) struct Counters {
     pub(crate) snapshots: AtomicU64,
     /// The size of the latest snapshot in bytes, also if it is from before the start. It holds the whole state.
     pub(crate) snapshot_bytes: AtomicU64,
-    /// The number of keys at the latest request for the status; 0 unless the application is the key-value store.
-    pub(crate) keys: AtomicU64,
     /// The state hashes, and the servers whose states differ.
     pub(crate) state_hashes: StateHashes,
 }

@@ -9,6 +9,7 @@ use seaworthy_core::raft::{Instruction, Raft, ReadMode, Refusal};
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome, Request, StateMachine};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::any::Any;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
@@ -210,6 +211,8 @@ pub struct Status {
     pub snapshot: Option<EntryId>,
     /// Hash of the application state. Equal on all servers that have applied the same entries.
     pub state_hash: u64,
+    /// The number of keys; `None` unless the application is the key-value store, and on a simulated server.
+    pub keys: Option<u64>,
     /// The servers that had another state after the same entry since this server started: an operator must find out
     /// which one is wrong. Empty on a simulated server.
     pub differs_from: Vec<NodeId>,
@@ -231,6 +234,7 @@ pub struct FollowerStatus {
 impl Status {
     pub(super) fn of<A: Application>(raft: &Raft<A>) -> Self {
         let view = raft.view();
+        let store = <dyn Any>::downcast_ref::<Store>(raft.machine().application());
         let followers = view
             .followers
             .iter()
@@ -245,6 +249,7 @@ impl Status {
             last: view.last,
             snapshot: view.snapshot,
             state_hash: raft.machine().hash(),
+            keys: store.map(|store| store.iter().len() as u64),
             differs_from: Vec::new(),
             membership: view.membership.clone(),
             followers: followers.collect(),

@@ -30,10 +30,8 @@ use seaworthy_core::message::{Message, SnapshotRefusal};
 use seaworthy_core::raft::{Effects, Input, Instruction, Raft};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Instant, NodeId, Token};
-use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
@@ -349,9 +347,6 @@ impl<A: Application, N: Network> Driver<A, N> {
         let token = self.next_token;
         let (input, reply_sender) = match call {
             Call::Status(reply_sender) => {
-                if let Some(store) = <dyn Any>::downcast_ref::<Store>(self.raft.machine().application()) {
-                    self.counters.keys.store(store.iter().len() as u64, Ordering::Relaxed);
-                }
                 // The caller may have stopped waiting.
                 let _ = reply_sender.send(Status::of(&self.raft));
                 return;

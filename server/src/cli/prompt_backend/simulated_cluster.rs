@@ -367,6 +367,7 @@ fn status(view: &View) -> Status {
         last: view.last,
         snapshot: view.snapshot,
         state_hash: view.state_hash,
+        keys: None,
         differs_from: Vec::new(),
         membership: (*view.membership).clone(),
         followers: followers.collect(),
