@@ -346,6 +346,14 @@ fn bench_reports_every_cluster_operation_and_number_of_clients() {
     assert_eq!(names.collect::<Vec<_>>(), [r#""write" 1"#, r#""write" 4"#, r#""read" 1"#, r#""read" 4"#]);
     assert!(figures.iter().all(|figure| is_positive(&figure["median_us"]) && is_positive(&figure["p99_us"])));
     assert!(figures.iter().any(|figure| figure["cluster"] == "filled"), "{report}");
+    let writes = |cluster: &str| -> u64 {
+        let own = figures.iter().filter(|figure| figure["cluster"] == cluster && figure["kind"] == "write");
+        own.filter_map(|figure| figure["per_second"].as_u64()).sum()
+    };
+    assert_eq!(
+        report["filled_writes_percent"].as_u64(),
+        (100 * writes("filled")).checked_div(writes("disk"))
+    );
     let mixed = &report["mixed_load"];
     let names = ["per_second", "longest_pause_us", "peak_memory_bytes", "restart_entries", "restart_us"];
     assert!(names.iter().all(|name| is_positive(&mixed[name])), "{mixed}");

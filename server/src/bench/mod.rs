@@ -94,6 +94,9 @@ pub struct Report {
     pub baseline: HardwareBaseline,
     /// In the order of clusters, operations and numbers of clients.
     pub measurements: Vec<Measurement>,
+    /// The writes of the filled cluster in all rounds, in percent of those of the nearly empty one on the same disk. Unlike
+    /// a median it includes the few measurements during which a large snapshot is taken.
+    pub filled_writes_percent: Option<u64>,
     /// The result of the mixed load, if there was one.
     pub mixed_load: Option<MixedLoad>,
 }
@@ -193,7 +196,15 @@ pub async fn bench(
         mixed_load = Some(load.await?);
     }
     let measurements = clusters.iter().flat_map(MeasuredCluster::measurements).collect();
-    Ok(Report { baseline: HardwareBaseline::median(baselines), measurements, mixed_load })
+    let filled = clusters.iter().find(|cluster| cluster.name == FILLED);
+    let filled_writes_percent =
+        filled.and_then(|filled| (100 * filled.write_rates()).checked_div(clusters[0].write_rates()));
+    Ok(Report {
+        baseline: HardwareBaseline::median(baselines),
+        measurements,
+        filled_writes_percent,
+        mixed_load,
+    })
 }
 
 fn unavailable(cluster: &str, reason: String) -> BenchError {
@@ -219,6 +230,12 @@ impl MeasuredCluster {
         let nth = |percent| latencies.percentile(percent).unwrap_or(duration);
         samples.push(Sample { per_second, median: nth(50), p99: nth(99) });
         Ok(())
+    }
+
+    /// The sum of the writes per second of all samples.
+    fn write_rates(&self) -> u64 {
+        let writes = self.samples.iter().filter(|(kind, ..)| *kind == OperationKind::Write);
+        writes.flat_map(|(.., samples)| samples).map(|sample| sample.per_second).sum()
     }
 
     fn measurements(&self) -> impl Iterator<Item = Measurement> {

@@ -78,6 +78,11 @@ fn table(plan: &Plan, report: &Report) -> String {
             name(*kind)
         );
     }
+    if let Some(percent) = report.filled_writes_percent {
+        text += &format!(
+            "\nthe filled store has {percent} % of the writes of the nearly empty one (all rounds)\n"
+        );
+    }
     if let Some(mixed) = &report.mixed_load {
         text += &mixed_load(plan, mixed);
     }
@@ -127,6 +132,7 @@ fn json(plan: &Plan, report: &Report) -> serde_json::Value {
         "call_us": report.baseline.call.as_micros() as u64,
         "calls_per_second": report.baseline.calls_per_second,
         "figures": report.measurements.iter().map(measurement).collect::<Vec<_>>(),
+        "filled_writes_percent": report.filled_writes_percent,
         "mixed_load": report.mixed_load.as_ref().map(|mixed| serde_json::json!({
             "keys": mixed.keys,
             "per_second": mixed.per_second,
@@ -177,6 +183,7 @@ mod tests {
         let report = Report {
             baseline,
             measurements: [OperationKind::Write, OperationKind::Read].map(measurement).into(),
+            filled_writes_percent: Some(100),
             mixed_load: Some(MixedLoad {
                 keys: 100_000_000,
                 per_second: 999_999,
