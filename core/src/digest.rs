@@ -66,6 +66,11 @@ impl Item {
         Self(6)
     }
 
+    /// Begins the item of a session's origin; it follows.
+    pub(crate) fn origin(id: u64) -> Self {
+        Self(7).number(id)
+    }
+
     /// Appends a part.
     pub(crate) fn part(self, bytes: &[u8]) -> Self {
         Self(xxh3_64_with_seed(bytes, self.0))

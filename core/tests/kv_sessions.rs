@@ -20,6 +20,7 @@ impl Replica {
         let limits = Limits {
             max_sessions: NonZeroU32::new(max_sessions).expect("tests use limits above zero"),
             session_lifetime: NonZeroU64::new(session_lifetime).expect("tests use limits above zero"),
+            max_sessions_per_origin: None,
         };
         Self { machine: StateMachine::new(limits), index: LogIndex::ZERO, bug: None }
     }
@@ -50,9 +51,14 @@ impl Replica {
 
     /// Opens a session.
     fn register(&mut self) -> SessionId {
-        let request = Request { session: SessionId::ZERO, sequence: 0, operation: Operation::Register };
+        self.register_from(0)
+    }
+
+    /// Opens a session with this origin.
+    fn register_from(&mut self, origin: u64) -> SessionId {
+        let request = Request { session: SessionId(origin), sequence: 0, operation: Operation::Register };
         let applied = self.apply(&request);
-        assert_eq!((applied.request, applied.executed), (Some((SessionId::ZERO, 0)), false));
+        assert_eq!((applied.request, applied.executed), (Some((request.session, 0)), false));
         match applied.outcome {
             Outcome::Registered(session) => session,
             other => panic!("no session was opened: {other:?}"),
@@ -224,6 +230,23 @@ fn above_the_limit_the_least_recently_used_session_expires() {
     assert_eq!(replica.run(two, 1, "SET a 2"), not_run("UnknownSession"));
     assert_eq!(replica.run(one, 2, "GET a"), ran(r#""1""#));
     assert_eq!(replica.run(three, 1, "GET a"), ran(r#""1""#));
+}
+
+/// However many sessions one origin opens, it leaves a quarter of the table to others, even if those are never used.
+#[test]
+fn an_origin_that_keeps_opening_sessions_ends_its_own() {
+    let mut replica = Replica { machine: StateMachine::new(Limits::for_servers()), ..Replica::default() };
+    let mut others = vec![replica.register_from(1)];
+    let own: Vec<_> = (0..4_200).map(|_| replica.register_from(9_999)).collect();
+    let mut replica = replica.restored();
+    // The origin keeps its sessions in use, so that those of others are the least recently used ones.
+    let open = own.iter().filter(|session| replica.run(**session, 1, "SET a 1") == ran("OK")).count();
+    assert_eq!(open, 3_072);
+    others.extend((2..=1_024).map(|origin| replica.register_from(origin)));
+    replica.register_from(9_999);
+    for session in others {
+        assert_eq!(replica.run(session, 1, "SET a 1"), ran("OK"));
+    }
 }
 
 /// A retry in an expired session is refused: it neither runs nor opens the session again (thesis §6.3).

@@ -14,6 +14,7 @@ fn limits(max_sessions: u32, session_lifetime: u64) -> Limits {
     Limits {
         max_sessions: NonZeroU32::new(max_sessions).expect("tests use limits above zero"),
         session_lifetime: NonZeroU64::new(session_lifetime).expect("tests use limits above zero"),
+        max_sessions_per_origin: None,
     }
 }
 
@@ -84,6 +85,22 @@ fn golden_state() {
     assert_eq!(restored(&machine).hash(), machine.hash());
 }
 
+/// As above, for sessions with origins.
+#[test]
+fn golden_state_with_origins() {
+    let golden = [
+        "02",         // the version
+        "03 ac02 02", // at most three sessions, each for 300 entries, two per origin
+        "01",         // one is open:
+        "01 07 01",   // session 1, from origin 7, used by entry 1,
+        "00",         // has run nothing
+        "00",         // there are no keys
+    ];
+    let limits = Limits { max_sessions_per_origin: NonZeroU32::new(2), ..limits(3, 300) };
+    let machine = after(limits, [Request { session: SessionId(7), ..register() }]);
+    assert_eq!(machine.encode()[..], bytes(&golden.concat()));
+}
+
 /// The bytes of each answer, as a session remembers it for a retry.
 #[test]
 fn golden_answers() {
@@ -123,8 +140,9 @@ fn invalid_bytes_give_an_error_with_their_position() {
     let empty = "a HASH or SET must have elements";
     for (text, offset, problem) in [
         ("", 0, incomplete),
-        ("00", 0, "version 0 is not supported, only version 1 is"),
-        ("02 03 09 00 00", 0, "version 2 is not supported, only version 1 is"),
+        ("00", 0, "version 0 is not supported: the latest is version 2"),
+        ("03 03 09 00 00", 0, "version 3 is not supported: the latest is version 2"),
+        ("02 03 09 00 00 00", 3, limit),
         ("01", 1, incomplete),
         ("01 8300", 1, number),
         ("01 00 09 00 00", 1, limit),
@@ -179,6 +197,7 @@ struct Model {
 
 struct ModelSession {
     id: u64,
+    origin: u64,
     last_use: u64,
     ran: Option<(u64, Answer)>,
 }
@@ -187,11 +206,15 @@ impl Model {
     fn apply(&mut self, index: u64, request: &Request) -> (Outcome, bool) {
         self.expire(index);
         let Operation::Command(command) = &request.operation else {
-            if self.sessions.len() == self.limits.max_sessions.get() as usize {
-                let oldest = self.sessions.iter().map(|session| session.last_use).min();
+            let origin = request.session.0;
+            let own = self.sessions.iter().filter(|session| session.origin == origin).count();
+            let only_own = self.limits.max_sessions_per_origin.is_some_and(|most| most.get() as usize == own);
+            if only_own || self.sessions.len() == self.limits.max_sessions.get() as usize {
+                let candidates = self.sessions.iter().filter(|session| !only_own || session.origin == origin);
+                let oldest = candidates.map(|session| session.last_use).min();
                 self.sessions.retain(|session| Some(session.last_use) != oldest);
             }
-            self.sessions.push(ModelSession { id: index, last_use: index, ran: None });
+            self.sessions.push(ModelSession { id: index, origin, last_use: index, ran: None });
             return (Outcome::Registered(SessionId(index)), false);
         };
         let Some(session) = self.sessions.iter_mut().find(|session| session.id == request.session.0) else {
@@ -217,12 +240,16 @@ impl Model {
 
     /// The encoded state. All of its numbers must be below 128.
     fn encode(&self) -> Vec<u8> {
-        let mut out =
-            vec![1, small(self.limits.max_sessions.get()), small(self.limits.session_lifetime.get())];
+        let Limits { max_sessions, session_lifetime, max_sessions_per_origin } = self.limits;
+        let version = if max_sessions_per_origin.is_some() { 2 } else { 1 };
+        let mut out = vec![version, small(max_sessions.get()), small(session_lifetime.get())];
+        out.extend(max_sessions_per_origin.map(|most| small(most.get())));
         out.push(small(self.sessions.len() as u64));
         // Sessions are in the order in which they were opened.
         for session in &self.sessions {
-            out.extend([small(session.id), small(session.last_use), u8::from(session.ran.is_some())]);
+            out.push(small(session.id));
+            out.extend(max_sessions_per_origin.map(|_| small(session.origin)));
+            out.extend([small(session.last_use), u8::from(session.ran.is_some())]);
             if let Some((sequence, answer)) = &session.ran {
                 out.push(small(*sequence));
                 out.extend(answer_bytes(answer));
@@ -297,7 +324,8 @@ struct Step {
 
 #[derive(Clone, Debug)]
 enum Asks {
-    Session,
+    /// A new session from this origin.
+    Session(u64),
     /// A session among those that were opened, a sequence number and a command.
     Command(Index, u64, Command),
 }
@@ -322,7 +350,7 @@ fn histories() -> impl Strategy<Value = Vec<Step>> {
     let command = (any::<Index>(), 1..5_u64, select(&lines[..]));
     let asks = prop_oneof![
         1 => Just(None),
-        3 => Just(Some(Asks::Session)),
+        3 => (0..2_u64).prop_map(|origin| Some(Asks::Session(origin))),
         9 => command.prop_map(|(who, sequence, line)| Some(Asks::Command(who, sequence, parse(line)))),
     ];
     let skipped = prop_oneof![4 => Just(0), 1 => 1..3_u64];
@@ -331,7 +359,10 @@ fn histories() -> impl Strategy<Value = Vec<Step>> {
 }
 
 fn small_limits() -> impl Strategy<Value = Limits> {
-    (1..4_u32, 1..11_u64).prop_map(|(most, lifetime)| limits(most, lifetime))
+    (1..4_u32, 1..11_u64, 0..3_u32).prop_map(|(most, lifetime, per_origin)| Limits {
+        max_sessions_per_origin: NonZeroU32::new(per_origin),
+        ..limits(most, lifetime)
+    })
 }
 
 /// The entries of a history, with their indexes.
@@ -341,9 +372,9 @@ fn entries(history: &[Step]) -> Vec<(LogIndex, Option<Request>)> {
     let entry = |step: &Step| {
         index.0 += step.skipped + 1;
         let request = step.asks.as_ref().map(|asks| match asks {
-            Asks::Session => {
+            Asks::Session(origin) => {
                 opened.push(index.0);
-                register()
+                Request { session: SessionId(*origin), ..register() }
             }
             Asks::Command(who, sequence, command) => {
                 let session = if opened.is_empty() { 0 } else { *who.get(&opened) };

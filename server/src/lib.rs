@@ -48,7 +48,7 @@
 //!     let identity = Identity { cluster: 0xc0ffee, node };
 //!     let path = root.path().join(node.to_string());
 //!     // Only before the first start. Later starts open the existing directory.
-//!     FileStorage::create(&path, identity, founding_disk::<Store>(Membership::new(nodes), Limits::default()))?;
+//!     FileStorage::create(&path, identity, founding_disk::<Store>(Membership::new(nodes), Limits::for_servers()))?;
 //!     let peers = Peers::new(identity, addresses[&node].clone(), addresses.clone(), None);
 //!     let server = Server::start(Config::new(node, 0), FileStorage::open(&path, identity)?, peers.clone())?;
 //!     tokio::spawn(serve(Service::new(server.handle(), peers), listener, std::future::pending()));

@@ -84,7 +84,7 @@ impl<A: Application> LocalCluster<A> {
         let (addresses, sockets, states) = Default::default();
         let mut cluster = Self { name, addresses, sockets, states, root };
         let nodes = (1..=servers).map(NodeId::new);
-        let founding = founding_disk::<A>(Membership::new(nodes.clone()), Limits::default());
+        let founding = founding_disk::<A>(Membership::new(nodes.clone()), Limits::for_servers());
         for node in nodes.clone() {
             let path = cluster.directory(node);
             claim_directory(&path, name)?;

@@ -230,38 +230,80 @@ async fn readers_of_a_large_hash_take_a_limited_part_of_the_memory_and_keep_the_
     assert_eq!(after.0, before.0, "the leader has changed");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_client_cannot_end_the_sessions_of_others() {
-    let (_root, server) = server();
-    let endpoints = Endpoints::new(vec![], None);
-    let open = |endpoints: Endpoints, address: String| async move {
-        let request = Request { session: SessionId::ZERO, sequence: 0, operation: Operation::Register };
-        endpoints.execute(&address, request, ReadMode::Leader).await
-    };
-    let session = loop {
-        match open(endpoints.clone(), server.address.clone()).await {
-            Ok(Outcome::Registered(session)) => break session,
+const REGISTER: Request = Request { session: SessionId::ZERO, sequence: 0, operation: Operation::Register };
+
+async fn open_session(server: &ServerProcess) -> SessionId {
+    loop {
+        match Endpoints::new(vec![], None).execute(&server.address, REGISTER, ReadMode::Leader).await {
+            Ok(Outcome::Registered(session)) => return session,
             // The server has not been elected yet.
             _ => sleep(Duration::from_millis(50)).await,
         }
-    };
+    }
+}
+
+async fn assert_is_open(server: &ServerProcess, session: SessionId) {
+    let operation = Operation::Command(kv::Command::parse("SET a 1").expect("it is valid"));
+    let request = Request { session, sequence: 1, operation };
+    let answer = Endpoints::new(vec![], None).execute(&server.address, request, ReadMode::Leader).await;
+    assert_eq!(answer, Ok(Outcome::Answer(kv::Answer::Ok)), "the session has expired");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_burst_of_new_sessions_ends_none_from_the_same_address() {
+    let (_root, server) = server();
+    let endpoints = Endpoints::new(vec![], None);
+    let session = open_session(&server).await;
     let mut attempts = JoinSet::new();
     for _ in 0..16 {
         let (endpoints, address) = (endpoints.clone(), server.address.clone());
         attempts.spawn(async move {
             let mut opened = 0;
             for _ in 0..400 {
-                opened += usize::from(open(endpoints.clone(), address.clone()).await.is_ok());
+                opened += usize::from(endpoints.execute(&address, REGISTER, ReadMode::Leader).await.is_ok());
             }
             opened
         });
     }
     let opened: usize = attempts.join_all().await.into_iter().sum();
     assert!((1_000..4_096).contains(&opened), "{opened} sessions");
-    let operation = Operation::Command(kv::Command::parse("SET a 1").expect("it is valid"));
-    let request = Request { session, sequence: 1, operation };
-    let answer = endpoints.execute(&server.address, request, ReadMode::Leader).await;
-    assert_eq!(answer, Ok(Outcome::Answer(kv::Answer::Ok)), "the first session is still open");
+    assert_is_open(&server, session).await;
+}
+
+/// Opens this number of sessions from the address 127.0.0.`host`, and waits whenever the server refuses one.
+async fn open_sessions(server: &ServerProcess, host: u8, sessions: usize) {
+    let endpoint = Endpoint::from_shared(format!("http://{}", server.address)).expect("the address is valid");
+    let endpoint = endpoint.local_address(Some([127, 0, 0, host].into()));
+    let channel = endpoint.connect().await.expect("the server accepts connections");
+    let open = |channel: Channel| async move {
+        loop {
+            // An empty request opens a session, which is field 1 of the reply.
+            let reply = execute(channel.clone(), "Execute", [vec![0; 5]], true).await;
+            let mut body = reply.expect("the server answers").into_body();
+            let frame = std::future::poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await;
+            match frame.and_then(|frame| frame.ok()?.into_data().ok()) {
+                Some(reply) if reply.get(5) == Some(&0x08) => return,
+                _ => sleep(Duration::from_millis(50)).await,
+            }
+        }
+    };
+    for batch in vec![channel; sessions].chunks(50) {
+        batch.iter().cloned().map(open).collect::<JoinSet<_>>().join_all().await;
+    }
+}
+
+/// The limit on the rate does not protect a session that is idle for long: the table is full at some time.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_client_that_keeps_opening_sessions_ends_its_own() {
+    let (_root, server) = server();
+    let idle = open_session(&server).await;
+    let fill = async {
+        // With the idle one these are a quarter of all sessions, so that the table becomes full.
+        open_sessions(&server, 2, 1_023).await;
+        open_sessions(&server, 3, 3_100).await;
+    };
+    timeout(TIMEOUT, fill).await.expect("the server opens all sessions");
+    assert_is_open(&server, idle).await;
 }
 
 /// The peak memory of a process, in KiB.

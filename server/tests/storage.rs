@@ -381,7 +381,7 @@ fn a_json_state_is_readable_and_an_invalid_one_is_rejected() {
     let text = fs::read_to_string(&file).expect("the file is UTF-8");
     assert!(text.contains(r#""line": "HSET ship \"a b\":\"\\xff\\n\" c:d""#), "{text}");
     let cases = [
-        (text.replace("\"format\": 1", "\"format\": 2"), "the file has format 2"),
+        (text.replace("\"format\": 2", "\"format\": 3"), "the file has format 3"),
         (text.replace("\"term\": 3,\n  \"vote\"", "\"term\": 1,\n  \"vote\""), "term is only 1"),
         (text.replacen("\"index\": 2", "\"index\": 4", 1), "does not follow"),
         (text.replace("HSET", "HSAT"), "unknown command"),

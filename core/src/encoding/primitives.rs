@@ -69,11 +69,11 @@ impl<'a> Reader<'a> {
         if reader.rest().is_empty() { Ok(content) } else { Err(reader.problem(Problem::Trailing)) }
     }
 
-    /// Reads a version, which must be `known`.
-    pub(crate) fn version(&mut self, known: u8) -> Result<(), DecodeError> {
+    /// Reads a version, which must be from 1 to `known`.
+    pub(crate) fn version(&mut self, known: u8) -> Result<u8, DecodeError> {
         let offset = self.offset;
         match self.byte()? {
-            version if version == known => Ok(()),
+            version if (1..=known).contains(&version) => Ok(version),
             version => Err(DecodeError { offset, problem: Problem::Version { version, known } }),
         }
     }
@@ -237,7 +237,7 @@ impl fmt::Display for Problem {
         match self {
             Self::Incomplete => f.write_str("the bytes end before this is complete"),
             Self::Version { version, known } => {
-                write!(f, "version {version} is not supported, only version {known} is")
+                write!(f, "version {version} is not supported: the latest is version {known}")
             }
             Self::Number => f.write_str("the number is above 64 bits or not in its shortest form"),
             Self::Tag => f.write_str("this byte has an unknown value"),

@@ -16,7 +16,8 @@ use session::{Admission, Sessions};
 /// A client's request, as log entries hold it. `C` is the type of commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request<C> {
-    /// The client's session; [`SessionId::ZERO`] while it has none.
+    /// The client's session; [`SessionId::ZERO`] while it has none. In a request that opens one: its origin, see
+    /// [`Operation::Register`].
     pub session: SessionId,
     /// The request's number within the session, from 1, ascending; the same number again is a retry. A client that
     /// opens a session has no numbers yet. It takes one that no other client takes, such as a random number, so that
@@ -29,10 +30,6 @@ pub struct Request<C> {
 /// The first byte of every request: the version of its encoding. Log entries on disk keep it, so its meaning never
 /// changes.
 const REQUEST_VERSION: u8 = 1;
-
-/// The first byte of every encoded state: the version of its encoding. Snapshots on disk keep it, so its meaning never
-/// changes.
-const STATE_VERSION: u8 = 1;
 
 const REGISTER: u8 = 0;
 const COMMAND: u8 = 1;
@@ -79,6 +76,9 @@ impl<C: Encoding> Request<C> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation<C> {
     /// Opens a session. Its id is the index of the entry.
+    ///
+    /// A server may set [`Request::session`] of this request to a number that stands for the sender, such as a hash
+    /// of its address: the origin of the new session, see [`Limits::max_sessions_per_origin`].
     Register,
     /// Runs a command.
     Command(C),
@@ -154,7 +154,7 @@ impl<A: Application> StateMachine<A> {
         let outcome = match &request.operation {
             Operation::Register => {
                 let session = SessionId(index.0);
-                self.sessions.open(session, index);
+                self.sessions.open(session, request.session.0, index);
                 Outcome::Registered(session)
             }
             Operation::Command(command) => {
@@ -201,7 +201,7 @@ impl<A: Application> StateMachine<A> {
     /// The bytes of [`encode`](Self::encode) in pieces of some hundred kilobytes, each encoded when it is needed. A larger
     /// value is not split.
     pub fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
-        let mut start = Vec::from([STATE_VERSION]);
+        let mut start = Vec::new();
         self.sessions.encode(&mut start);
         iter::once(start).chain(self.application.encode_in_pieces())
     }
@@ -222,7 +222,6 @@ impl<A: Application> StateMachine<A> {
     pub fn decode_in_pieces(pieces: &mut dyn Iterator<Item = Vec<u8>>) -> Result<Self, DecodeError> {
         let mut pieces = pieces.fuse();
         let mut pieces = PieceReader::new(&mut pieces);
-        pieces.item(|reader| reader.version(STATE_VERSION))?;
         let state = Self::of(pieces.item(Sessions::decode)?, A::restore(&mut pieces)?);
         pieces.finish().map(|()| state)
     }

@@ -12,6 +12,10 @@
 //! is the least recently used one and another is opened above [`Limits::max_sessions`]. Opening a session is its first
 //! use. Each of its requests that is applied is another, whatever the outcome, because a client that retries is alive.
 //! Time is the index of the applied entry: replicas agree on it, unlike on clocks.
+//!
+//! **Origins.** Under that rule alone, a client that keeps opening sessions ends those of all others. So a session can
+//! have an origin, such as the address of its client. An origin that has [`Limits::max_sessions_per_origin`] ends
+//! its own least recently used session when it opens another.
 
 mod injected_bugs;
 
@@ -33,14 +37,31 @@ pub struct Limits {
     /// The number of log entries of any kind for which a session stays open after its last use. It expires with the
     /// next entry.
     pub session_lifetime: NonZeroU64,
+    /// The maximum number of open sessions of one origin. When it opens one more, its own least recently used one expires
+    /// and no other. `None`: origins are ignored. See [`Operation::Register`](super::Operation::Register).
+    pub max_sessions_per_origin: Option<NonZeroU32>,
+}
+
+impl Limits {
+    /// The default limits, but one origin leaves a quarter of the sessions to others.
+    pub fn for_servers() -> Self {
+        let limits = Self::default();
+        Self { max_sessions_per_origin: NonZeroU32::new(limits.max_sessions.get() / 4 * 3), ..limits }
+    }
+
+    fn item(self) -> Item {
+        let item = Item::limits().number(self.max_sessions.get().into()).number(self.session_lifetime.get());
+        self.max_sessions_per_origin.map_or(item, |sessions| item.number(sessions.get().into()))
+    }
 }
 
 impl Default for Limits {
-    /// 4,096 sessions, 1,000,000 entries.
+    /// 4,096 sessions, 1,000,000 entries, no origins.
     fn default() -> Self {
         Self {
             max_sessions: const { NonZeroU32::new(4_096).expect("it is not zero") },
             session_lifetime: const { NonZeroU64::new(1_000_000).expect("it is not zero") },
+            max_sessions_per_origin: None,
         }
     }
 }
@@ -49,7 +70,7 @@ impl Default for Limits {
 ///
 /// * There are at most `limits.max_sessions`.
 /// * `recency` holds each session of `open` with the index of its last use, and nothing else.
-/// * `digest` is the hash of the limits, and for each session, of its last use and of its newest answer.
+/// * `digest` is the hash of the limits, and for each session, of its origin, its last use and its newest answer.
 #[derive(Clone, Debug)]
 pub(crate) struct Sessions<R: Clone> {
     limits: Limits,
@@ -61,6 +82,8 @@ pub(crate) struct Sessions<R: Clone> {
 /// The state of one session.
 #[derive(Clone, Debug)]
 pub(super) struct Session<R> {
+    /// `None` exactly if the limits ignore origins.
+    pub(super) origin: Option<u64>,
     /// The index of the last entry that used the session.
     pub(super) last_use: LogIndex,
     /// The newest request that ran; `None` if none did. Shared, because its answer may be large.
@@ -117,11 +140,26 @@ impl<R: Clone + Encoding> Sessions<R> {
     }
 
     /// Opens the session `id` at the entry `now`.
-    pub(crate) fn open(&mut self, id: SessionId, now: LogIndex) {
-        if self.is_full() {
+    pub(crate) fn open(&mut self, id: SessionId, origin: u64, now: LogIndex) {
+        let origin = self.limits.max_sessions_per_origin.and(Some(origin));
+        if let Some(own) = self.session_to_give_up(origin) {
+            self.remove(own);
+        } else if self.is_full() {
             self.expire_least_recently_used();
         }
-        self.insert(id, Session { last_use: now, last: None });
+        self.insert(id, Session { origin, last_use: now, last: None });
+    }
+
+    /// The least recently used session of an origin that has reached its limit. Examines all sessions: an index by
+    /// origin would have to be updated for every request, and sessions are opened far less often.
+    fn session_to_give_up(&self, origin: Option<u64>) -> Option<SessionId> {
+        let limit = self.limits.max_sessions_per_origin?.get() as usize;
+        if self.open.len() < limit {
+            return None;
+        }
+        let own = self.iter().filter(|(_, session)| session.origin == origin);
+        let own: Vec<_> = own.map(|(id, session)| (session.last_use, id)).collect();
+        own.iter().min().filter(|_| limit <= own.len()).map(|(_, id)| *id)
     }
 
     /// Decides about the request `sequence` of the session `id` in the entry `now`, which counts as a use of the
@@ -163,7 +201,7 @@ impl<R: Clone + Encoding> Sessions<R> {
     pub(super) fn insert(&mut self, id: SessionId, session: Session<R>) {
         self.remove(id);
         self.note_use(id, session.last_use);
-        session.last.iter().for_each(|last| self.digest.add(last.item));
+        session.items(id).for_each(|item| self.digest.add(item));
         self.open.insert(id, session);
     }
 
@@ -173,7 +211,7 @@ impl<R: Clone + Encoding> Sessions<R> {
             return false;
         };
         self.forget_use(id, session.last_use);
-        session.last.iter().for_each(|last| self.digest.remove(last.item));
+        session.items(id).for_each(|item| self.digest.remove(item));
         true
     }
 
@@ -195,9 +233,11 @@ impl<R: Clone + Encoding> Sessions<R> {
     }
 }
 
-impl Limits {
-    fn item(self) -> Item {
-        Item::limits().number(self.max_sessions.get().into()).number(self.session_lifetime.get())
+impl<R> Session<R> {
+    /// The items of the session `id` in the table's hash, besides that of its last use.
+    fn items(&self, id: SessionId) -> impl Iterator<Item = Item> {
+        let origin = self.origin.map(|origin| Item::origin(id.0).number(origin));
+        origin.into_iter().chain(self.last.as_ref().map(|last| last.item))
     }
 }
 

@@ -113,7 +113,7 @@ async fn create_data_directory(
         )
     })?;
     directory.confirm(founders)?;
-    serve.storage.create(&serve.data, identity, founding_disk(members, Limits::default()))?;
+    serve.storage.create(&serve.data, identity, founding_disk(members, Limits::for_servers()))?;
     tracing::info!(node = %serve.id, "founded a new cluster");
     Ok(())
 }

@@ -15,6 +15,7 @@ use seaworthy_core::Application;
 use seaworthy_core::message::Message;
 use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::types::SessionId;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -95,15 +96,20 @@ impl<A: Application> TypedService<A> {
         caller: Option<&Caller>,
     ) -> Result<LimitedReply, Status> {
         let _in_progress = reserve(&self.in_progress, &request)?;
-        let (request, mode) = match self.codec.decode_request(self.peers.application(), request) {
+        let (mut request, mode) = match self.codec.decode_request(self.peers.application(), request) {
             Ok(request) => request,
             Err(refusal) => return Ok((refuse(refusal), None)),
         };
         if matches!(request.operation, Operation::Register)
             && let Some(caller) = caller
-            && !self.session_rate.allows(caller.origin(), Instant::now())
         {
-            return Err(Status::resource_exhausted("this client opens too many sessions: try again later"));
+            let origin = caller.origin();
+            if !self.session_rate.allows(origin, Instant::now()) {
+                return Err(Status::resource_exhausted(
+                    "this client opens too many sessions: try again later",
+                ));
+            }
+            request.session = SessionId(origin.0);
         }
         let result = answer(self.request(request, mode)).await??;
         let Codec { answer_size, encode_answer, .. } = self.codec;

@@ -39,6 +39,10 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The pause before a server is asked again.
 const PAUSE: Duration = Duration::from_millis(200);
 
+/// The version of the state with which a founder begins. Each founder writes that state itself, so that founders with
+/// different versions would have different states forever.
+const FIRST_STATE_VERSION: u32 = 2;
+
 /// A server that is about to found a cluster together with others.
 #[derive(Clone, Debug)]
 pub struct Founder {
@@ -144,6 +148,7 @@ impl Founder {
             hello: Some(hello),
             directory: self.directory,
             members: self.members(),
+            first_state_version: FIRST_STATE_VERSION,
         };
         match founding_client::FoundingClient::new(channel).introduce(request).await {
             Ok(reply) => reply.into_inner().answer.ok_or("it sent an invalid answer".to_owned()),
@@ -203,6 +208,13 @@ impl founding_server::Founding for Introductions {
             }
             Reply::Member(_) => Answer::ClusterExists(proto::ClusterExists {}),
         };
+        if !matches!(answer, Answer::ClusterExists(_))
+            && request.get_ref().first_state_version != FIRST_STATE_VERSION
+        {
+            return Err(Status::failed_precondition(
+                "it has another version of Seaworthy: all servers of a new cluster need the same",
+            ));
+        }
         Ok(Response::new(proto::IntroduceReply { answer: Some(answer) }))
     }
 }
@@ -252,5 +264,27 @@ mod tests {
         assert!(first.iter().all(|(node, directory)| *directory == 99 + node.get()), "{first:?}");
         assert_eq!(first.len(), 2);
         assert_eq!(found([all, all, &[2, 3]]).await, [None, None, None]);
+    }
+
+    #[tokio::test]
+    async fn a_server_that_begins_with_another_state_is_no_founder() {
+        use founding_server::Founding;
+        let identity = Identity { cluster: 7, node: NodeId::new(1) };
+        let access = Access { application: ApplicationName::STORE, identity, tls: None };
+        let new = Reply::New { directory: 100, members: vec![1, 2] };
+        for reply in [new, Reply::Member(Arc::new([(NodeId::new(2), 101)].into()))] {
+            let service = Introductions { access: access.clone(), reply };
+            for first_state_version in [0, FIRST_STATE_VERSION] {
+                let hello = Some(proto::Hello { cluster: 7, from: 2, to: 1, ..proto::Hello::default() });
+                let request = proto::IntroduceRequest {
+                    hello,
+                    directory: 101,
+                    members: vec![1, 2],
+                    first_state_version,
+                };
+                let answer = service.introduce(Request::new(request)).await;
+                assert_eq!(answer.is_ok(), first_state_version == FIRST_STATE_VERSION, "{answer:?}");
+            }
+        }
     }
 }

@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
+use xxhash_rust::xxh3::xxh3_64;
 
 /// How long the TLS handshake may take, or without TLS the first bytes.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -50,14 +51,14 @@ pub(super) struct Caller {
 impl Caller {
     /// Identifies the caller on all its connections.
     pub(super) fn origin(&self) -> Origin {
-        match (&self.certificate, self.address.to_canonical()) {
-            (Some(certificate), _) => Origin::Certificate(xxhash_rust::xxh3::xxh3_64(certificate)),
-            (None, IpAddr::V4(address)) => Origin::Address(address.into()),
+        Origin(match (&self.certificate, self.address.to_canonical()) {
+            // Not the whole certificate: its holder can turn an ECDSA signature into a second valid one.
+            (Some(certificate), _) => webpki::EndEntityCert::try_from(certificate)
+                .map_or(0, |certificate| xxh3_64(&certificate.subject_public_key_info())),
+            (None, IpAddr::V4(address)) => xxh3_64(&address.octets()),
             // A host usually has a whole network of this size.
-            (None, IpAddr::V6(address)) => {
-                Origin::Address(IpAddr::V6((u128::from(address) >> 64 << 64).into()))
-            }
-        }
+            (None, IpAddr::V6(address)) => xxh3_64(&address.octets()[..8]),
+        })
     }
 }
 

@@ -1,16 +1,16 @@
 //! Limits how fast one caller opens sessions.
 //!
-//! The number of sessions is limited, and a new one takes the place of the one that was used least recently. So a caller
-//! that opens thousands of them at once would end those of all others. At the permitted rate, a session that is in use
-//! never becomes the least recently used one.
+//! The number of sessions is limited, and a new one takes the place of the one that was used least recently. The state
+//! machine limits those of each origin. This limit protects clients that share an origin, and clusters that ignore origins:
+//! a flood of new sessions does not end one whose client is still repeating a request.
 
 use crate::unpoisoned_lock::lock_unpoisoned;
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-/// How many sessions one caller may open at once: half of those that a cluster keeps by default.
+/// How many sessions one caller may open at once. It takes 16 seconds more to reach the limit of an origin, and a client
+/// tries an operation for 10.
 const BURST: u32 = 2_048;
 
 /// How long it takes until a caller may open one more.
@@ -19,13 +19,9 @@ const INTERVAL: Duration = Duration::from_millis(16);
 /// The most callers that are remembered.
 const ORIGINS_MAX: usize = 4_096;
 
-/// One caller, as far as the server can tell callers apart.
+/// One caller, as far as the server can tell callers apart: the hash of a public key or of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Origin {
-    /// The hash of a certificate.
-    Certificate(u64),
-    Address(IpAddr),
-}
+pub(super) struct Origin(pub(super) u64);
 
 /// For each caller, when it will have the whole burst again.
 #[derive(Debug, Default)]
@@ -54,12 +50,11 @@ impl SessionRate {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::net::Ipv4Addr;
 
     #[test]
     fn a_caller_can_open_a_burst_of_sessions_and_then_one_per_interval() {
         let (rate, now) = (SessionRate::default(), Instant::now());
-        let [one, other] = [1, 2].map(|host| Origin::Address(Ipv4Addr::new(10, 0, 0, host).into()));
+        let [one, other] = [1, 2].map(Origin);
         let opened = |origin, now| (0..10_000).filter(|_| rate.allows(origin, now)).count();
         assert_eq!(opened(one, now), BURST as usize);
         assert_eq!(opened(other, now), BURST as usize, "callers do not affect each other");
@@ -70,7 +65,7 @@ mod tests {
     #[test]
     fn the_number_of_remembered_callers_is_limited() {
         let (rate, now) = (SessionRate::default(), Instant::now());
-        (0..10_000).for_each(|hash| assert!(rate.allows(Origin::Certificate(hash), now)));
+        (0..10_000).for_each(|hash| assert!(rate.allows(Origin(hash), now)));
         assert!(lock_unpoisoned(&rate.0).len() <= ORIGINS_MAX);
     }
 }

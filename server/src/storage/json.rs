@@ -14,12 +14,14 @@ use seaworthy_core::snapshot::Snapshot;
 use seaworthy_core::types::{Bytes, EntryId, NodeId, SessionId, Term};
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
+use std::num::NonZeroU64;
 use std::path::Path;
 
 const STATE: &str = "state.json";
 /// An empty file that says that the directory belongs to a server, so that the loss of the state is noticed.
 const CREATED: &str = "state.json.created";
-const FORMAT: u32 = 1;
+/// Since format 2, a request to open a session may have an origin.
+const FORMAT: u32 = 2;
 
 /// The state of a server in `state.json`, with the commands of its log as text.
 ///
@@ -64,9 +66,9 @@ impl JsonStorage {
     fn read(&self, text: &str) -> Result<DurableState, String> {
         // Check the version first: the other fields of a later version may differ.
         let versioned: Versioned = serde_json::from_str(text).map_err(|error| error.to_string())?;
-        if versioned.format != FORMAT {
+        if !(1..=FORMAT).contains(&versioned.format) {
             return Err(format!(
-                "the file has format {}, and this version of Seaworthy reads format {FORMAT}",
+                "the file has format {}, and this version of Seaworthy reads formats up to {FORMAT}",
                 versioned.format
             ));
         }
@@ -154,6 +156,8 @@ enum PayloadText {
     Membership(Membership),
     /// A request to open a session.
     Register {
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        origin: Option<NonZeroU64>,
         sequence: u64,
     },
     /// A request to run a command.
@@ -216,8 +220,8 @@ impl PayloadText {
             Payload::Noop => Self::Noop,
             Payload::Membership(membership) => Self::Membership((**membership).clone()),
             Payload::Data(data) => match Request::decode(data) {
-                Some(Request { session: SessionId::ZERO, sequence, operation: Operation::Register }) => {
-                    Self::Register { sequence }
+                Some(Request { session, sequence, operation: Operation::Register }) => {
+                    Self::Register { origin: NonZeroU64::new(session.0), sequence }
                 }
                 Some(Request { session, sequence, operation: Operation::Command(command) })
                     if Command::parse(&command.to_string()).as_ref() == Ok(&command) =>
@@ -237,8 +241,9 @@ impl PayloadText {
                 return Ok(Payload::Membership(Box::new(membership)));
             }
             Self::Bytes(text) => return Ok(Payload::Data(unhex(&text)?)),
-            Self::Register { sequence } => {
-                Request { session: SessionId::ZERO, sequence, operation: Operation::Register }
+            Self::Register { origin, sequence } => {
+                let session = SessionId(origin.map_or(0, NonZeroU64::get));
+                Request { session, sequence, operation: Operation::Register }
             }
             Self::Command { session, sequence, line } => {
                 let command = Command::parse(&line).map_err(|error| format!("{line}: {error}"))?;

@@ -148,6 +148,7 @@ mod tests {
         let limits = Limits {
             max_sessions: NonZeroU32::new(max_sessions).expect("not zero"),
             session_lifetime: NonZeroU64::new(lifetime).expect("not zero"),
+            max_sessions_per_origin: None,
         };
         let mut checker = SessionLifetime::new();
         let decide = |(index, session, sequence): &(u64, u64, u64)| {

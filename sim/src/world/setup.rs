@@ -64,6 +64,7 @@ pub(super) fn session_limits(scenario: &Scenario) -> state_machine::Limits {
     state_machine::Limits {
         max_sessions: NonZeroU32::new(max_sessions).expect("a valid scenario allows at least one session"),
         session_lifetime: NonZeroU64::new(session_lifetime).expect("a valid scenario has a session lifetime"),
+        max_sessions_per_origin: None,
     }
 }
 

@@ -11,7 +11,7 @@ impl<R: Clone + Encoding> Sessions<R> {
     pub(crate) fn distort(&mut self, bugs: impl Bugs, id: SessionId, sequence: u64, now: LogIndex) {
         self.expire_unused(now);
         if !self.open.contains_key(&id) && bugs.has(Bug::ExpiredSessionRecreated) {
-            self.open(id, now);
+            self.open(id, 0, now);
         }
         // The id of a session is the index of the entry that opened it.
         let age = now.0.saturating_sub(id.0);
@@ -42,7 +42,7 @@ impl<R: Clone + Encoding> Sessions<R> {
         for (id, session) in self.iter() {
             let last = session.last.as_ref();
             let last = last.map(|last| Arc::new(LastRequest::new(id, last.sequence, last.answer.clone())));
-            table.insert(id, Session { last_use: LogIndex(id.0), last });
+            table.insert(id, Session { origin: session.origin, last_use: LogIndex(id.0), last });
         }
         table
     }
