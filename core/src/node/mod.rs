@@ -57,14 +57,15 @@ use write_queue::WriteQueue;
 /// Messages of later terms are dropped, so that there is always a term left to campaign in.
 const TERM_MAX: Term = Term(u64::MAX / 2);
 
-/// By how much one message can raise the term. A first message that is further ahead is dropped: no cluster holds so many
-/// elections while a node is away (one per millisecond for 30 years), so its sender is faulty. A node that followed it
-/// would write the term to its disk and spread it. A second such message could then leave the whole cluster without a
-/// term to campaign in, also after restarts.
+/// By how much a single message can raise the term. One that is further ahead is dropped: no cluster holds so many
+/// elections while a node is away (one per millisecond for 30 years), so its sender is faulty. A node that followed any
+/// term would write it to its disk and spread it. That could leave the whole cluster without a term to campaign in, also
+/// after restarts.
 const TERM_INCREASE_MAX: u64 = 1 << 40;
 
-/// By how much a second such message can raise the term. One faulty message just within [`TERM_INCREASE_MAX`] takes the
-/// cluster beyond that bound, as seen from a node that was down or is new. That node must not ignore the cluster forever.
+/// By how much a message can raise the term after another was dropped. One faulty message just within
+/// [`TERM_INCREASE_MAX`] takes the cluster beyond that bound, as seen from a node that was down or is new. That node must
+/// not ignore the cluster forever.
 const REPEATED_TERM_INCREASE_MAX: u64 = 4 * TERM_INCREASE_MAX;
 
 /// One node of a Raft cluster: a synchronous state machine without clock, randomness or I/O.
