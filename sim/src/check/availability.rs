@@ -9,7 +9,7 @@
 //! - After that, each voter that responds has got a request, and has had time to answer it.
 //! - A quorum of every configuration in use **works**: its nodes run, their disks are fast enough, each lacks at most a
 //!   few committed entries, and every message between two of them arrives in time. So the one with the newest log can be
-//!   elected, and can commit.
+//!   elected, and can commit. This was also true when the requests arrived: a node may still have been catching up.
 //! - Each node that hears a quorum also reaches a quorum with disks that work. Otherwise a leader may stay that commits
 //!   nothing: those who answer it protect it (thesis §6.2), although their disks hang.
 //!
@@ -49,6 +49,8 @@ struct Progress {
     answered_at: Time,
     /// For each node, when it got the first one after the time that an election may take.
     asked_at: Vec<Time>,
+    /// When such a first one arrived for the last time while no quorum worked.
+    asked_without_quorum_at: Option<Time>,
 }
 
 /// A set of nodes: bit n - 1 stands for node n.
@@ -56,7 +58,11 @@ type Nodes = u32;
 
 impl Availability {
     pub(super) fn new(nodes: usize) -> Self {
-        let progress = Progress { answered_at: Time::ZERO, asked_at: vec![Time::ZERO; nodes] };
+        let progress = Progress {
+            answered_at: Time::ZERO,
+            asked_at: vec![Time::ZERO; nodes],
+            asked_without_quorum_at: None,
+        };
         Self { patience: None, reads: progress.clone(), writes: progress }
     }
 
@@ -99,6 +105,9 @@ impl Availability {
         let asked_at = &mut progress.asked_at[position(node)];
         if *asked_at < led_from {
             *asked_at = now;
+            if working_quorum(observed).is_none() {
+                progress.asked_without_quorum_at = Some(now);
+            }
         }
         let has_had_time = |node: &ObservedNode| {
             let asked_at = progress.asked_at[position(node.id)];
@@ -107,7 +116,8 @@ impl Availability {
         if !responding_voters(observed).all(has_had_time) {
             return Ok(());
         }
-        let Some(working) = working_quorum(observed) else {
+        let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < led_from);
+        let Some(working) = working_quorum(observed).filter(|_| has_worked_since_asked) else {
             // To ask again at each request would cost time, and the answer changes only with the logs.
             progress.answered_at = now;
             return Ok(());
