@@ -296,4 +296,6 @@ pub enum Bug {
     PartialSnapshotStored,
     /// A leader lowers the next index of a follower that is still receiving a snapshot.
     SnapshotReplyLowersNext,
+    /// A start relies on the files that it finds, before it has synced the directory.
+    DirectoryNotSyncedAtStart,
 }

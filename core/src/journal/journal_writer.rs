@@ -133,6 +133,11 @@ impl<F: Bugs> Journal<F> {
         if bugs.has(Bug::ReplacedFilesKept) {
             journal.obsolete.retain(|file| matches!(file, File::Latest(_)));
         }
+        // A process that was killed may have left its last segment under a name that is not durable yet. A crash could
+        // then lose that name and keep the name of the next segment, which needs it.
+        if 0 < journal.segment && !bugs.has(Bug::DirectoryNotSyncedAtStart) {
+            journal.sync_directory();
+        }
         journal.begin_segment(state.log.slice(start.continues.next(), usize::MAX));
         journal
     }

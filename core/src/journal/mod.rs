@@ -77,7 +77,8 @@
 //! without either.
 //!
 //! A file that a crash may have torn is never written to again: each start of a node begins a new segment. If a sync had
-//! failed, the last batch may be in a cache alone. So the new segment repeats its contents, and takes its place.
+//! failed, the last batch may be in a cache alone. So the new segment repeats its contents, and takes its place. If the
+//! process was killed, the name of the last segment may be in a cache alone. So each start first syncs the directory.
 //!
 //! The records of a **batch** become durable with one sync. A batch ends with a filler up to the end of a sector, so
 //! that no write touches a sector that holds durable records.

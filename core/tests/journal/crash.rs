@@ -154,6 +154,43 @@ fn a_second_crash_during_recovery_changes_nothing() {
     }
 }
 
+/// Kills the process at each operation of `steps`, and then crashes the host at each operation of the next start, in every
+/// possible way.
+fn kill_and_crash_everywhere<F: Bugs + Default>(bugs: F, steps: &[Step]) -> Result<(), String> {
+    for before_kill in 0.. {
+        let (mut disk, journal) = formatted(bugs);
+        let mut killed = JournalRun::new(journal, founding(), before_kill);
+        let was_killed = killed.execute(&mut disk, steps);
+        for before_crash in 0.. {
+            let (journal, state) = killed.recover(&disk, bugs)?;
+            let mut disk = disk.clone();
+            let mut restarted = JournalRun::new(journal, state, before_crash);
+            let interrupted = restarted.execute(&mut disk, &[]);
+            // A node that has started relies on all that it has recovered.
+            let last_started = if interrupted { &killed } else { &restarted };
+            every_combination(|choose| {
+                let mut disk = disk.clone();
+                disk.crash(choose);
+                last_started.recover(&disk, bugs).map(|_| ()).map_err(|why| {
+                    format!("kill after {before_kill} operations, crash after {before_crash} more: {why}")
+                })
+            })?;
+            if !interrupted {
+                break;
+            }
+        }
+        if !was_killed {
+            break;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_crash_during_the_start_after_a_kill_loses_no_durable_record() {
+    kill_and_crash_everywhere(NoBugs, &LONG).expect("the invariant holds");
+}
+
 #[test]
 fn a_failed_operation_loses_no_durable_record() {
     for operations in 0.. {
@@ -298,6 +335,13 @@ fn deleting_the_log_before_the_snapshot_is_durable_loses_both() {
 fn without_a_sync_of_the_directory_a_whole_file_is_lost() {
     let why = found_by_a_small_script(Bug::DirectoryNotSynced);
     assert!(why.ends_with("there is no journal"), "{why}");
+}
+
+#[test]
+fn without_a_sync_of_the_directory_at_the_start_a_kill_and_a_crash_lose_a_segment() {
+    let bugs = InjectedBugs::new([Bug::DirectoryNotSyncedAtStart]);
+    let why = kill_and_crash_everywhere(bugs, &LONG).expect_err("the bug breaks the invariant");
+    assert!(why.ends_with("0000000000000002.segment is missing"), "{why}");
 }
 
 #[test]
