@@ -19,13 +19,16 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Creates the directory unless it exists, and opens it.
+    /// Creates the directory and its parents unless they exist, and opens it. Afterwards its name and the names in it are
+    /// durable, also those that a killed process has left.
     pub(super) fn create(path: &Path) -> Result<Self, StorageError> {
+        let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.exists();
+        let created = path.ancestors().take_while(is_missing).count();
         let mut builder = DirBuilder::new();
         builder.recursive(true).mode(0o700).create(path).map_err(StorageError::io("create", path))?;
         let directory = Self::open(path)?;
-        // The entry in the parent directory must survive a crash, too.
-        if let Some(parent) = directory.path.parent() {
+        directory.sync()?;
+        for parent in directory.path.ancestors().skip(1).take(created.max(1)) {
             let synced = File::open(parent).and_then(|parent| parent.sync_all());
             synced.map_err(StorageError::io("sync", parent))?;
         }
