@@ -188,9 +188,9 @@ impl FileSystem {
             }
             2 => inode.cut(draw(inode.durable as u64) as usize),
             _ => {
-                self.names.remove(&file);
-                self.durable_names.remove(&file);
-                self.inodes.remove(&number);
+                // The name may not be durable yet, if the process was killed.
+                self.carry_out(DiskOperation::Delete(file));
+                self.carry_out(DiskOperation::SyncDirectory);
             }
         }
         Some(file)

@@ -137,6 +137,15 @@ fn a_file_without_a_name_is_removed() {
 }
 
 #[test]
+fn a_file_that_corruption_deletes_stays_deleted_even_if_its_name_was_not_durable() {
+    let mut files = durable(b"1234");
+    files.carry_out(DiskOperation::Rename { from: SEGMENT, to: File::Segment(2) });
+    assert_eq!(files.corrupt(&mut |bound| bound - 1), Some(File::Segment(2)));
+    files.crash(false, &mut |_| 0);
+    assert_eq!(contents(&mut files), []);
+}
+
+#[test]
 fn corruption_changes_what_recovery_can_check() {
     let mut random = Randomness::seeded(7);
     let (mut bits, mut sectors, mut cut, mut deleted) = (0, 0, 0, 0);
