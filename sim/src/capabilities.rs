@@ -155,9 +155,11 @@ impl Capabilities {
             FaultKind::StepDown => self.has(Feature::StepDown),
             FaultKind::TakeSnapshot => self.has(Feature::Snapshots),
             FaultKind::Wipe | FaultKind::RestoreBackup => self.has(Feature::LostDisks),
-            FaultKind::CrashAt | FaultKind::FailSync | FaultKind::FillDisk | FaultKind::CorruptDisk => {
-                self.has(Feature::Files)
-            }
+            FaultKind::CrashAt
+            | FaultKind::KillAt
+            | FaultKind::FailSync
+            | FaultKind::FillDisk
+            | FaultKind::CorruptDisk => self.has(Feature::Files),
             FaultKind::Duplicate | FaultKind::Duplication => !self.assumes_no_duplicates,
             _ => true,
         };

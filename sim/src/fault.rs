@@ -19,7 +19,7 @@
 //! - `scenario/model/retarget_action.rs`: its targets;
 //! - `scenario/validation/actions_and_faults.rs`: its validation;
 //! - `scenario/possible_faults.rs`: the kind under which it is counted, which may need a row in the table of [`FaultKind`];
-//! - `world/action.rs`: its effect.
+//! - `world/apply_action.rs`: its effect.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -133,6 +133,9 @@ faults! {
     Wipe { min_nodes: 3, counted_as: &[FaultKind::Wipe, FaultKind::ChangeMembership] },
     /// Crashes a random node at a random kind of disk operation, while it runs or while it starts.
     CrashAt { needs_files: true, counted_as: &[FaultKind::CrashAt] },
+    /// Kills the process of a random node at a random kind of disk operation, while it runs and again while it starts.
+    /// Its host often crashes during the start after a kill.
+    KillAt { needs_files: true, counted_as: &[FaultKind::KillAt] },
     /// Makes the next sync of a random node fail, which stops the node.
     FailSync { needs_files: true, counted_as: &[FaultKind::FailSync] },
     /// Fills the disk of a random node for a while.
@@ -198,6 +201,8 @@ fault_kinds! {
     CrashMidStep = "crash_mid_step",
     /// A node crashed at a point of its disk operations.
     CrashAt = "crash_at",
+    /// The process of a node was killed at a point of its disk operations, and its host kept running.
+    KillAt = "kill_at",
     /// A crash lost writes that were not durable.
     LostWrites = "lost_writes",
     /// A crash left a sector with neither its old nor its new content.

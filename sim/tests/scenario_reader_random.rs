@@ -223,7 +223,7 @@ impl Draw {
 
     fn action(&mut self, nodes: u64, leases: bool) -> Action {
         let (target, other) = (self.target(nodes), Target::Node(1 + self.below(nodes)));
-        match self.below(29) {
+        match self.below(30) {
             0 => Action::Partition { groups: vec![vec![other], vec![Target::Any]] },
             1 => Action::Cut { from: vec![target], to: vec![Target::Any] },
             2 => Action::Sever { between: vec![other], and: vec![Target::AMinority] },
@@ -252,14 +252,12 @@ impl Draw {
             20 => Action::Wipe(target),
             21 => Action::Clog(target),
             22 => Action::Unclog {},
-            23 => {
-                let point = CRASH_POINTS[self.below(CRASH_POINTS.len() as u64) as usize];
-                Action::CrashAt { node: target, point }
-            }
+            23 => Action::CrashAt { node: target, point: self.crash_point() },
             24 => Action::FailSync(target),
             25 => Action::FillDisk(target),
             26 => Action::FreeDisk(target),
             27 => Action::CorruptDisk(target),
+            28 => Action::KillAt { node: target, point: self.crash_point() },
             _ => Action::Invoke {
                 client: 65 + self.below(136) as u32,
                 command: "SET k \"a\\nb\"".into(),
@@ -268,6 +266,10 @@ impl Draw {
                 read: self.maybe(|draw| draw.read_mode(leases)),
             },
         }
+    }
+
+    fn crash_point(&mut self) -> CrashPoint {
+        CRASH_POINTS[self.below(CRASH_POINTS.len() as u64) as usize]
     }
 
     fn rule(&mut self, nodes: u64) -> Rule {

@@ -15,6 +15,8 @@ use std::fmt;
 pub enum DiskFailure {
     /// The host crashed at this point.
     Crash(CrashPoint),
+    /// The process was killed at this point. Its host keeps running.
+    Kill(CrashPoint),
     /// A sync failed. Its writes may never become durable.
     Sync,
     /// A write failed half-way, because the disk is full.
@@ -25,6 +27,7 @@ impl From<DiskFailure> for FaultKind {
     fn from(failure: DiskFailure) -> Self {
         match failure {
             DiskFailure::Crash(_) => Self::CrashAt,
+            DiskFailure::Kill(_) => Self::KillAt,
             DiskFailure::Sync => Self::FailSync,
             DiskFailure::Full => Self::FillDisk,
         }
@@ -35,6 +38,7 @@ impl fmt::Display for DiskFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Crash(point) => write!(f, "crash {}", point.to_string().replace('_', " ")),
+            Self::Kill(point) => write!(f, "killed {}", point.to_string().replace('_', " ")),
             Self::Sync => f.write_str("sync failed"),
             Self::Full => f.write_str("disk full"),
         }
@@ -70,6 +74,8 @@ pub(super) struct FaultyStorage<R: Replica> {
     pub(super) sync_fails: bool,
     /// The host crashes when an operation reaches this point.
     pub(super) crash_at: Option<CrashPoint>,
+    /// The process is killed when an operation reaches this point.
+    pub(super) kill_at: Option<CrashPoint>,
 }
 
 impl<R: Replica> FaultyStorage<R> {
@@ -84,6 +90,7 @@ impl<R: Replica> FaultyStorage<R> {
             full: false,
             sync_fails: false,
             crash_at: None,
+            kill_at: None,
         };
         storage.carry_out().expect("a new disk has no faults");
         storage
@@ -159,7 +166,7 @@ impl<R: Replica> FaultyStorage<R> {
         let points = Points::of(&operation);
         self.check_crash_point(points.before)?;
         let full = self.full && matches!(operation, DiskOperation::Create(_) | DiskOperation::Write { .. });
-        if full || points.middle.is_some() && points.middle == self.crash_at {
+        if full || points.middle.is_some() && [self.crash_at, self.kill_at].contains(&points.middle) {
             if let DiskOperation::Write { file, offset, bytes } = operation {
                 self.files.carry_out(DiskOperation::Write { file, offset, bytes: bytes.half() });
             }
@@ -175,9 +182,8 @@ impl<R: Replica> FaultyStorage<R> {
     }
 
     fn check_crash_point(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
-        match self.crash_at.take_if(|at| Some(*at) == point) {
-            Some(point) => Err(DiskFailure::Crash(point)),
-            None => Ok(()),
-        }
+        let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
+        let crash = take(&mut self.crash_at).map(DiskFailure::Crash);
+        crash.or_else(|| take(&mut self.kill_at).map(DiskFailure::Kill)).map_or(Ok(()), Err)
     }
 }

@@ -26,9 +26,11 @@
 //! So a later write may survive although an earlier one was lost. Recovery decides which writes still count, and
 //! checkers verify at the start of the node that these are a prefix of the queue with all writes that were reported.
 //!
-//! Three faults interrupt a sync, and the node stops before it can acknowledge anything:
+//! Four faults interrupt a sync, and the node stops before it can acknowledge anything:
 //!
 //! - a **crash point**: the host crashes before, after or in the middle of an operation;
+//! - a **kill** at such a point: the process stops, but the host does not. At its next start the node sees files and names
+//!   that a later crash may still undo;
 //! - a **failed sync**: the process stops, but the host does not. At its next start the node reads data from the cache
 //!   that may never have reached the disk, and loses it if it relies on it and the host crashes then;
 //! - a **full disk**: a write ends half-way, the process stops, and it cannot restart until there is space.
@@ -337,11 +339,17 @@ impl<R: Replica> Disk<R> {
         self.storage.as_mut().is_some_and(|storage| storage.crash_at.replace(point) != Some(point))
     }
 
-    /// Cancels a failing sync and a crash point that have not happened yet.
+    /// Kills the process when it reaches this point. Returns whether this changed anything.
+    pub fn kill_at(&mut self, point: CrashPoint) -> bool {
+        self.storage.as_mut().is_some_and(|storage| storage.kill_at.replace(point) != Some(point))
+    }
+
+    /// Cancels a failing sync, a crash and a kill that have not happened yet.
     pub fn disarm(&mut self) {
         if let Some(storage) = &mut self.storage {
             storage.sync_fails = false;
             storage.crash_at = None;
+            storage.kill_at = None;
         }
     }
 }

@@ -141,6 +141,25 @@ fn every_crash_point_is_reached_while_a_node_runs_and_while_it_starts() {
 }
 
 #[test]
+fn a_kill_at_any_point_reports_nothing_and_a_crash_in_the_next_start_loses_no_reported_write() {
+    let mut lost_names = 0;
+    for (seed, point) in (0..20).flat_map(|seed| CRASH_POINTS.map(|point| (seed, point))) {
+        let mut random = Randomness::seeded(seed);
+        let mut node = TestNode::new(2_000);
+        assert!(node.disk.kill_at(point) && !node.disk.kill_at(point));
+        let failure = (0..1_000).find_map(|_| node.write(&mut random).and_then(|()| node.sync()).err());
+        assert_eq!(failure, Some(DiskFailure::Kill(point)));
+        node.disk.stop();
+        let first = CrashPoint::BeforeDirectorySync;
+        node.disk.crash_at(first);
+        assert_eq!(node.recover(), Err(StartFailure::Failed(DiskFailure::Crash(first))));
+        lost_names += u32::from(node.disk.crash(&mut random, STREAM).names);
+        node.recover().expect("a node starts after a kill and a crash");
+    }
+    assert!(50 < lost_names, "{lost_names} crashes undid a change of the directory from before the kill");
+}
+
+#[test]
 fn a_failed_sync_reports_nothing() {
     let mut random = Randomness::seeded(1);
     for host_crashes_later in [false, true] {
@@ -224,5 +243,5 @@ fn a_disk_of_whole_records_keeps_any_prefix_of_the_pending_writes() {
         (0..100).map(|_| node.disk.draw_surviving_writes(&mut random, STREAM)).collect();
     assert_eq!(kept, (0..4).collect());
     assert!(!node.disk.corrupt(&mut random, STREAM) && !node.disk.fail_sync() && !node.disk.fill(true));
-    assert!(!node.disk.crash_at(CrashPoint::BeforeSync));
+    assert!(!node.disk.crash_at(CrashPoint::BeforeSync) && !node.disk.kill_at(CrashPoint::BeforeSync));
 }

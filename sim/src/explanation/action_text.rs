@@ -20,6 +20,7 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         Action::Isolate(node) => format!("{} isolated", name(node)),
         Action::CrashMidStep(node) => format!("{} will crash in its next step", name(node)),
         Action::CrashAt { node, point } => format!("{} will {}", name(node), DiskFailure::Crash(*point)),
+        Action::KillAt { node, point } => format!("{} will be {}", name(node), DiskFailure::Kill(*point)),
         Action::FailSync(node) => format!("{} will fail its next sync", name(node)),
         Action::SlowDisk { node, sync } => format!("{} syncs take {}", name(node), durations(sync)),
         Action::Loss(share) => format!("message loss {}", percent(*share)),

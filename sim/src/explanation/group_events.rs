@@ -134,6 +134,7 @@ impl<'a> Grouping<'a> {
             Record::Cut { .. }
             | Record::WillCrashMidStep { .. }
             | Record::CrashPointSet { .. }
+            | Record::KillPointSet { .. }
             | Record::SyncWillFail { .. }
             | Record::DiskLatencyChanged { .. }
             | Record::LossChanged { .. }

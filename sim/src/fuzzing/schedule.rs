@@ -385,6 +385,9 @@ impl PlannedAction {
             25 => Action::TransferLeadership(first),
             26 => Action::StepDown {},
             27 => Action::TakeSnapshot(first),
+            28 if 128 <= self.first => {
+                Action::KillAt { node: first, point: one_of(self.second, CRASH_POINTS) }
+            }
             28 => Action::CrashAt { node: first, point: one_of(self.second, CRASH_POINTS) },
             29 => Action::FailSync(first),
             30 if self.second.is_multiple_of(2) => Action::FillDisk(first),

@@ -6,7 +6,7 @@ use super::normal_settings::Baseline;
 use super::reconfigure;
 use super::target::{ClusterStatus, resolve, sample, targets, without};
 use crate::randomness::{Randomness, Stream};
-use crate::scenario::model::{Action, CRASH_POINTS, Distribution, Fault};
+use crate::scenario::model::{Action, CRASH_POINTS, CrashPoint, Distribution, Fault};
 use crate::scenario::scalar::{Ppm, Target};
 use crate::time::Span;
 use seaworthy_core::types::NodeId;
@@ -87,6 +87,7 @@ impl Baseline {
                 FaultPlan::new(actions, Undo::Nothing)
             }
             Fault::CrashAt => crash_at(one(Target::Any)?, random, stream),
+            Fault::KillAt => self.kill_at(one(Target::Any)?, random, stream),
             Fault::FailSync => fail_sync(one(Target::Any)?),
             Fault::FillDisk => fill_disk(one(Target::Any)?),
         };
@@ -131,6 +132,22 @@ impl Baseline {
             }
             _ => unreachable!("the caller has looked"),
         }
+    }
+
+    /// Kills the process of a node at a random point of its disk operations, and then in up to twelve of its starts. Its
+    /// host often crashes during the start after a kill.
+    fn kill_at(&self, node: NodeId, random: &mut Randomness, stream: Stream) -> FaultPlan {
+        let kill = |point| vec![Action::KillAt { node: Target::from(node), point }];
+        let first = crash_point(random, stream);
+        let mut starts = crash_after_kill(node, first, random, stream);
+        for _ in 0..random.between(stream, 0, 12) {
+            let point = crash_point(random, stream);
+            starts.extend(during_start(node, kill(point)));
+            starts.extend(crash_after_kill(node, point, random, stream));
+        }
+        let mut plan = FaultPlan::new(kill(first), Undo::RestartAfterCrash(node));
+        plan.then = Some((self.election_timeout_min, starts));
+        plan
     }
 
     fn slow_disk(&self, node: NodeId) -> FaultPlan {
@@ -204,13 +221,38 @@ fn crash(nodes: &[NodeId]) -> FaultPlan {
 
 /// Crashes a node at a random point of its disk operations, in one of three cases while it starts.
 fn crash_at(node: NodeId, random: &mut Randomness, stream: Stream) -> FaultPlan {
-    let point = CRASH_POINTS[random.below(stream, CRASH_POINTS.len() as u64) as usize];
-    let mut actions = vec![Action::CrashAt { node: Target::from(node), point }];
+    let mut actions = vec![Action::CrashAt { node: Target::from(node), point: crash_point(random, stream) }];
     if random.chance(stream, 333_333) {
-        actions.insert(0, Action::Crash(targets(&[node])));
-        actions.push(Action::Restart(targets(&[node])));
+        actions = during_start(node, actions);
     }
     FaultPlan::new(actions, Undo::RestartAfterCrash(node))
+}
+
+/// In three of four cases restarts a node that was killed, and crashes its host during this start. A start repeats the
+/// operations that were interrupted, so the crash mostly comes at the same point as the kill.
+fn crash_after_kill(
+    node: NodeId,
+    killed_at: CrashPoint,
+    random: &mut Randomness,
+    stream: Stream,
+) -> Vec<Action> {
+    let point = match random.weighted(stream, &[1, 1, 2]) {
+        0 => return Vec::new(),
+        1 => crash_point(random, stream),
+        _ => killed_at,
+    };
+    vec![Action::CrashAt { node: Target::from(node), point }, Action::Restart(targets(&[node]))]
+}
+
+fn crash_point(random: &mut Randomness, stream: Stream) -> CrashPoint {
+    CRASH_POINTS[random.below(stream, CRASH_POINTS.len() as u64) as usize]
+}
+
+/// Puts `actions` between a crash of the node and its restart, so that they hit its recovery.
+fn during_start(node: NodeId, mut actions: Vec<Action>) -> Vec<Action> {
+    actions.insert(0, Action::Crash(targets(&[node])));
+    actions.push(Action::Restart(targets(&[node])));
+    actions
 }
 
 fn fail_sync(node: NodeId) -> FaultPlan {

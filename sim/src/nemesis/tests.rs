@@ -104,7 +104,10 @@ impl World {
                 }
                 self.armed = None;
             }
-            Action::CrashMidStep(node) | Action::CrashAt { node, .. } | Action::FailSync(node) => {
+            Action::CrashMidStep(node)
+            | Action::CrashAt { node, .. }
+            | Action::KillAt { node, .. }
+            | Action::FailSync(node) => {
                 self.armed = Some(self.node(node).node);
             }
             Action::Restart(nodes) => nodes.iter().for_each(|node| self.node(node).up = true),
@@ -175,7 +178,7 @@ fn a_nemesis_ends_every_fault_that_it_begins() {
                 continue;
             };
             let (mut count, mut actions, mut kinds) = (0, Vec::new(), BTreeSet::new());
-            let stages = if fault == Fault::RivalCampaign { 2 } else { 1 };
+            let stages = if matches!(fault, Fault::RivalCampaign | Fault::KillAt) { 2 } else { 1 };
             let mut stage = 0;
             for turn in 0..200 {
                 if turn % 3 > 0 && world.is_undisturbed() {

@@ -18,6 +18,7 @@ impl Action {
             Self::Crash(_) => FaultKind::Crash,
             Self::CrashMidStep(_) => FaultKind::CrashMidStep,
             Self::CrashAt { .. } => FaultKind::CrashAt,
+            Self::KillAt { .. } => FaultKind::KillAt,
             Self::FailSync(_) => FaultKind::FailSync,
             Self::FillDisk(_) => FaultKind::FillDisk,
             Self::CorruptDisk(_) => FaultKind::CorruptDisk,

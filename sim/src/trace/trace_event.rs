@@ -54,6 +54,8 @@ pub enum Record {
     WillCrashMidStep { node: NodeId },
     /// A node will crash when its disk reaches this point.
     CrashPointSet { node: NodeId, point: CrashPoint },
+    /// A node's process will be killed when its disk reaches this point.
+    KillPointSet { node: NodeId, point: CrashPoint },
     /// A node's next sync will fail.
     SyncWillFail { node: NodeId },
     /// A node's disk is full, or has space again.
@@ -138,6 +140,7 @@ impl Record {
             | Self::Crashed { node, .. }
             | Self::DiskFailed { node, .. }
             | Self::CrashPointSet { node, .. }
+            | Self::KillPointSet { node, .. }
             | Self::SyncWillFail { node }
             | Self::DiskSpaceChanged { node, .. }
             | Self::Rotted { node }
@@ -226,6 +229,7 @@ impl Record {
                     DiskFailure::Sync => 0,
                     DiskFailure::Full => 1,
                     DiskFailure::Crash(point) => 2 + point as u64,
+                    DiskFailure::Kill(point) => 1 << 8 | point as u64,
                 };
                 put(31, node, &[what]);
             }
@@ -238,6 +242,7 @@ impl Record {
             Self::Unclogged => put(38, no_node, &[]),
             Self::BackedUp { node } => put(39, node, &[]),
             Self::BackupRestored { node } => put(40, node, &[]),
+            Self::KillPointSet { node, point } => put(41, node, &[point as u64]),
         }
     }
 }
@@ -289,6 +294,7 @@ impl fmt::Display for Record {
             }
             Self::DiskFailed { node, failure } => write!(f, "{node} stops: {failure}"),
             Self::CrashPointSet { node, point } => write!(f, "{node} will {}", DiskFailure::Crash(point)),
+            Self::KillPointSet { node, point } => write!(f, "{node} will be {}", DiskFailure::Kill(point)),
             Self::SyncWillFail { node } => write!(f, "{node} will fail its next sync"),
             Self::DiskSpaceChanged { node, full: true } => write!(f, "{node} disk full"),
             Self::DiskSpaceChanged { node, full: false } => write!(f, "{node} disk has space"),

@@ -143,6 +143,7 @@ impl<R: Replica> World<'_, R> {
             }
             Action::CrashMidStep(target)
             | Action::CrashAt { node: target, .. }
+            | Action::KillAt { node: target, .. }
             | Action::FailSync(target)
             | Action::FillDisk(target)
             | Action::FreeDisk(target)
@@ -182,6 +183,9 @@ impl<R: Replica> World<'_, R> {
             }
             Action::CrashAt { point, .. } if host.disk.crash_at(*point) => {
                 self.note(Record::CrashPointSet { node, point: *point });
+            }
+            Action::KillAt { point, .. } if host.disk.kill_at(*point) => {
+                self.note(Record::KillPointSet { node, point: *point });
             }
             Action::FailSync(_) if up && host.disk.fail_sync() => {
                 self.note(Record::SyncWillFail { node });

@@ -77,7 +77,7 @@ impl<R: Replica> World<'_, R> {
         })
     }
 
-    /// Stops a node whose disk failed, before it can send anything. At a crash point its host crashes, too.
+    /// Stops a node whose disk operation was interrupted, before it can send anything. Only a crash stops its host, too.
     pub(super) fn on_disk_failure(&mut self, node: usize, failure: DiskFailure) -> Result<(), Stop> {
         let id = self.hosts[node].id;
         self.observers.note(Record::DiskFailed { node: id, failure });

@@ -82,6 +82,8 @@ fn bad_disks() -> Scenario {
              {"at": "900ms", "do": {"restart": [2]}},
              {"at": "1s", "do": {"fail_sync": 2}},
              {"at": "1300ms", "do": {"restart": [2]}},
+             {"at": "1350ms", "do": {"kill_at": {"node": 1, "point": "after_rename"}}},
+             {"at": "1450ms", "do": {"restart": [1]}},
              {"at": "1500ms", "do": {"fill_disk": 3}},
              {"at": "1800ms", "do": {"free_disk": 3}},
              {"at": "1800ms", "do": {"restart": [3]}},

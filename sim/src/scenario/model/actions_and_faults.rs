@@ -61,6 +61,14 @@ pub enum Action {
         /// The point at which it stops.
         point: CrashPoint,
     },
+    /// Like `crash_at`, but kills only the process, as `kill -9` does. The next start still sees all that was written, but a
+    /// later crash can undo the changes that were not synced.
+    KillAt {
+        /// The node.
+        node: Target,
+        /// The point at which its process is killed.
+        point: CrashPoint,
+    },
     /// Makes the next sync of a node fail, which stops the node.
     FailSync(Target),
     /// Fills the disk of a node. The next write fails and stops the node, which cannot restart until `free_disk`.

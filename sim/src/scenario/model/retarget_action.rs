@@ -61,6 +61,7 @@ impl Action {
             Self::Clog(target) => each(*target, aim, Self::Clog),
             Self::CrashMidStep(target) => each(*target, aim, Self::CrashMidStep),
             Self::CrashAt { node, point } => each(*node, aim, |node| Self::CrashAt { node, point: *point }),
+            Self::KillAt { node, point } => each(*node, aim, |node| Self::KillAt { node, point: *point }),
             Self::FailSync(target) => each(*target, aim, Self::FailSync),
             Self::FillDisk(target) => each(*target, aim, Self::FillDisk),
             Self::FreeDisk(target) => each(*target, aim, Self::FreeDisk),

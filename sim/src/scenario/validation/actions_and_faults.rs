@@ -62,6 +62,10 @@ impl Validator<'_> {
                 self.files(path);
                 self.target(&path.key("crash_at").key("node"), *node);
             }
+            Action::KillAt { node, .. } => {
+                self.files(path);
+                self.target(&path.key("kill_at").key("node"), *node);
+            }
             Action::FailSync(target) => self.disk_fault(path, "fail_sync", *target),
             Action::FillDisk(target) => self.disk_fault(path, "fill_disk", *target),
             Action::FreeDisk(target) => self.disk_fault(path, "free_disk", *target),
