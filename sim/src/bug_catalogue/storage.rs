@@ -39,6 +39,14 @@ pub const BUGS: &[InjectedBug] = &[
         1,
     ),
     bug(
+        "directory_not_synced_at_start",
+        &[Bug::DirectoryNotSyncedAtStart],
+        "after its process was killed, a node relies on a file whose name is not durable yet",
+        "an earlier version of Seaworthy's journal",
+        &[P::CrashConsistency],
+        1,
+    ),
+    bug(
         "replaced_files_kept",
         &[Bug::ReplacedFilesKept],
         "recovery does not delete the segments and snapshots that it has replaced",
