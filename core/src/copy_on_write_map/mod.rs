@@ -72,7 +72,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
         let mut node = self.root.as_deref()?;
         loop {
             match node {
-                Node::Branch(children) => node = &children[child_position(children, key)].1,
+                Node::Branch(children) => node = &children[floor_position(children, key)].1,
                 Node::Leaf(entries) => return Some(&entries[entry_position(entries, key).ok()?].1),
             }
         }
@@ -125,7 +125,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
         loop {
             match node {
                 Node::Branch(children) => {
-                    let position = child_position(children, key);
+                    let position = floor_position(children, key);
                     node = Arc::make_mut(&mut children[position].1);
                 }
                 Node::Leaf(entries) => {
@@ -192,7 +192,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
         while let Some(node) = below {
             below = match node {
                 Node::Branch(children) => {
-                    let position = child_position(children, first);
+                    let position = floor_position(children, first);
                     iter.branches.push(children[position + 1..].iter());
                     Some(&children[position].1)
                 }
@@ -253,18 +253,18 @@ impl BinarySearch {
     }
 }
 
-/// The position of the child that holds `key`, if any does.
-fn child_position<K: Ord, T>(children: &[(K, T)], key: &K) -> usize {
-    let mut search = BinarySearch::new(children.len());
+/// The position of the last item whose key is at most `key`; 0 if there is none. In a branch, only this child can hold it.
+fn floor_position<K: Ord, T>(items: &[(K, T)], key: &K) -> usize {
+    let mut search = BinarySearch::new(items.len());
     while search.low + 1 < search.high {
-        search.narrow(*key < children[search.middle()].0);
+        search.narrow(*key < items[search.middle()].0);
     }
     search.low
 }
 
 /// The position of `key` in a leaf, or that at which to insert it.
 fn entry_position<K: Ord, V>(entries: &[(K, V)], key: &K) -> Result<usize, usize> {
-    let position = child_position(entries, key);
+    let position = floor_position(entries, key);
     match key.cmp(&entries[position].0) {
         Ordering::Less => Err(position),
         Ordering::Equal => Ok(position),
@@ -319,7 +319,7 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
                 Err(position) => (None, insert_item(entries, position, (key, value)).map(Self::Leaf)),
             },
             Self::Branch(children) => {
-                let position = child_position(children, &key);
+                let position = floor_position(children, &key);
                 let (before, split) = Arc::make_mut(&mut children[position].1).insert(key, value);
                 let rest = split.and_then(|child| insert_item(children, position + 1, child));
                 (before, rest.map(Self::Branch))
@@ -332,7 +332,7 @@ impl<K: Ord + Clone, V: Clone> Node<K, V> {
         match self {
             Self::Leaf(entries) => Some(entries.remove(entry_position(entries, key).ok()?).1),
             Self::Branch(children) => {
-                let position = child_position(children, key);
+                let position = floor_position(children, key);
                 let child = Arc::make_mut(&mut children[position].1);
                 let removed = child.remove(key)?;
                 if child.len() <= SMALL_NODE {
