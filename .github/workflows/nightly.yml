@@ -34,3 +34,18 @@ jobs:
         with:
           name: failure
           path: seaworthy.out
+
+  property-tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup default 1.95
+      - name: Run the property tests with new seeds and many cases
+        env:
+          PROPTEST_CASES: "200000"
+        run: cargo test --locked -p seaworthy-core -p seaworthy-sim
