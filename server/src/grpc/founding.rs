@@ -222,6 +222,8 @@ impl founding_server::Founding for Introductions {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use seaworthy_core::kv::Store;
+    use seaworthy_core::state_machine::{Limits, StateMachine};
 
     /// Lets three servers found a cluster. `members` are those that each of them knows.
     async fn found(members: [&[u64]; 3]) -> Vec<Option<BTreeMap<NodeId, u64>>> {
@@ -264,6 +266,12 @@ mod tests {
         assert!(first.iter().all(|(node, directory)| *directory == 99 + node.get()), "{first:?}");
         assert_eq!(first.len(), 2);
         assert_eq!(found([all, all, &[2, 3]]).await, [None, None, None]);
+    }
+
+    #[test]
+    fn founders_compare_the_version_in_which_their_first_state_is_encoded() {
+        let state = StateMachine::<Store>::new(Limits::for_servers()).encode();
+        assert_eq!(u32::from(state[0]), FIRST_STATE_VERSION);
     }
 
     #[tokio::test]
