@@ -225,8 +225,8 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::CatchUpOutlivesVote],
         "a follower that has voted in a new term still acknowledges entries of the old leader",
         "nats-server#6072",
-        // The old leader also keeps the follower from campaigning, and never learns of its term.
-        &[P::LeaderCompleteness, P::CommitJustified, P::StateMachineSafety, P::Liveness],
+        // The old leader also keeps the follower from campaigning, never learns of its term, and extends its lease.
+        &[P::LeaderCompleteness, P::CommitJustified, P::StateMachineSafety, P::Liveness, P::LeaseExclusivity],
         3,
     ),
     bug(
