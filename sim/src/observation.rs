@@ -207,6 +207,8 @@ pub struct HostFacts {
     pub disk_works: bool,
     /// The nodes whose messages usually arrive here in time: bit n - 1 stands for node n.
     pub hears: u32,
+    /// The nodes whose messages can arrive here at all, however late, in the same form.
+    pub hears_eventually: u32,
 }
 
 /// A durable term and vote.

@@ -12,11 +12,13 @@
 //!   elected, and can commit. This was also true when the requests arrived: a node may still have been catching up.
 //! - Each node that hears a quorum also reaches a quorum with disks that work. Otherwise a leader may stay that commits
 //!   nothing: those who answer it protect it (thesis §6.2), although their disks hang.
+//! - A leader that hears a quorum also hears one in time. CheckQuorum counts late answers too, so that such a leader
+//!   stays, and each request takes as long as these answers.
 //!
-//! The last two are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
+//! The last three are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
 
 use super::observed_cluster::{ObservedCluster, ObservedNode, position};
-use crate::observation::RequestKind;
+use crate::observation::{HostFacts, RequestKind};
 use crate::property::{Property, Violation};
 use crate::time::{Span, Time};
 use seaworthy_core::membership::Membership;
@@ -146,7 +148,7 @@ fn responding_voters(observed: &ObservedCluster) -> impl Iterator<Item = &Observ
 }
 
 /// Nodes that work, reach each other, and are a quorum of every configuration in use. `None` if there are none, or if
-/// a leader may stay that cannot commit.
+/// a leader may stay that cannot commit in time.
 fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
     let hosts = &observed.environment.latest.hosts;
     let committed = observed.committed_log.end();
@@ -155,16 +157,21 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
         (0..hosts.len()).filter(|place| which(*place)).map(|place| 1 << place).sum()
     };
     let responding = nodes_where(&|place| hosts[place].responds);
-    let reach_each_other = |one: usize, other: usize| {
-        one == other || hosts[one].hears >> other & hosts[other].hears >> one & 1 == 1
+    let connected_to = |one: usize, hears: fn(&HostFacts) -> Nodes| {
+        let both_ways = |other: usize| hears(&hosts[one]) >> other & hears(&hosts[other]) >> one & 1 == 1;
+        responding & nodes_where(&|other| one == other || both_ways(other))
     };
-    let connected: Vec<Nodes> =
-        (0..hosts.len()).map(|one| responding & nodes_where(&|other| reach_each_other(one, other))).collect();
+    let connected: Vec<Nodes> = (0..hosts.len()).map(|one| connected_to(one, |host| host.hears)).collect();
     let nodes: Vec<&ObservedNode> = observed.nodes().collect();
     let persists = nodes_where(&|place| hosts[place].disk_works && !nodes[place].lost_disk_as_voter);
     for leader in responding_voters(observed) {
         let reached = connected[position(leader.id)];
-        if is_quorum(&leader.membership, reached) && !is_quorum(&leader.membership, reached & persists) {
+        let heard = if leader.leads() {
+            connected_to(position(leader.id), |host| host.hears_eventually)
+        } else {
+            reached
+        };
+        if is_quorum(&leader.membership, heard) && !is_quorum(&leader.membership, reached & persists) {
             return None;
         }
     }

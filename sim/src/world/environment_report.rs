@@ -38,22 +38,21 @@ impl<R: Replica> World<'_, R> {
         let timeout = self.scenario.cluster.election_timeout_min;
         // An election takes four messages and two syncs, which must end well before the next election timeout.
         let (latency, sync) = (Span(timeout.0 / 8), Span(timeout.0 / 5));
+        let now = self.observers.now;
+        let senders = |which: &dyn Fn(NodeId) -> bool| {
+            self.hosts.iter().map(|from| from.id).filter(|from| which(*from)).map(bit).sum()
+        };
         let host = |host: &Host<R>| HostFacts {
             responds: host.replica.is_some() && !host.paused,
             disk_works: host.disk.sync.usual_longest() <= sync,
-            hears: self
-                .hosts
-                .iter()
-                .filter(|from| self.network.is_usable(self.observers.now, from.id, host.id, latency))
-                .map(|from| bit(from.id))
-                .sum(),
+            hears: senders(&|from| self.network.is_usable(now, from, host.id, latency)),
+            hears_eventually: senders(&|from| !self.network.is_blocked(now, from, host.id)),
         };
         let environment = Environment {
             hosts: self.hosts.iter().map(host).collect(),
             undisturbed_since: self.is_undisturbed().then_some(self.disturbed_at),
         };
-        self.observers
-            .observe(&Fact::EnvironmentChanged { at: self.observers.now, environment: &environment })
+        self.observers.observe(&Fact::EnvironmentChanged { at: now, environment: &environment })
     }
 
     /// Whether no leader has a reason to lose its leadership. Slow disks are none: neither a leader nor its followers

@@ -24,16 +24,21 @@ fn disturbed(links: &[(usize, usize)], hanging: &[usize]) -> ScriptedCluster {
 }
 
 fn change_environment(cluster: &mut ScriptedCluster, links: &[(usize, usize)], hanging: &[usize]) {
-    let works = HostFacts { responds: true, disk_works: true, hears: 0 };
+    cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment(links, hanging) });
+}
+
+fn environment(links: &[(usize, usize)], hanging: &[usize]) -> Environment {
+    let works = HostFacts { responds: true, disk_works: true, ..HostFacts::default() };
     let mut environment = Environment { hosts: vec![works; 5], undisturbed_since: None };
     for (one, other) in links {
         environment.hosts[one - 1].hears |= 1 << (other - 1);
         environment.hosts[other - 1].hears |= 1 << (one - 1);
     }
+    environment.hosts.iter_mut().for_each(|host| host.hears_eventually = host.hears);
     for node in hanging {
         environment.hosts[node - 1].disk_works = false;
     }
-    cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment });
+    environment
 }
 
 /// A request arrives at each of the `nodes`, which do not answer it.
@@ -101,4 +106,22 @@ fn only_a_majority_that_can_commit_is_expected_to_answer() {
     let two_majorities = &[(1, 2), (1, 3), (3, 4), (3, 5), (4, 5)];
     assert!(is_accused(two_majorities, &[]));
     assert!(!is_accused(two_majorities, &[2]));
+}
+
+#[test]
+fn slow_links_excuse_a_cluster_only_if_they_give_its_leader_a_quorum() {
+    let is_accused_with = |slow: &[(usize, usize)]| {
+        let mut environment = environment(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+        for (one, other) in slow {
+            environment.hosts[one - 1].hears_eventually |= 1 << (other - 1);
+            environment.hosts[other - 1].hears_eventually |= 1 << (one - 1);
+        }
+        let mut cluster = disturbed(&[], &[]);
+        cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment });
+        ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+        ask(&mut cluster, 1_110, &[1], READ);
+        cluster.found().is_some()
+    };
+    assert!(!is_accused_with(&[(1, 3)]));
+    assert!(is_accused_with(&[(5, 2), (5, 3)]), "n5 does not lead");
 }
