@@ -37,7 +37,9 @@ pub(super) fn on_step(
     let (_, members) = observed.committed_log.configurations.latest();
     let removed_node_runs =
         observed.nodes().any(|node| node.up && !node.is_blank() && !members.contains(node.id));
-    if calm_for <= settling || removed_node_runs {
+    // It steps down when its removal is committed, which slow disks can delay for any time.
+    let leader_is_removed = !former.membership.voters.contains(leader);
+    if calm_for <= settling || removed_node_runs || leader_is_removed {
         return Ok(());
     }
     let (me, former) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
