@@ -91,6 +91,7 @@ impl<B: Bugs> Node<B> {
         last: EntryId,
         effects: &mut Effects,
     ) {
+        self.campaign_sooner_if_ahead_of(now, last);
         let granted = self.hard_state.term < term
             && self.may_vote()
             && self.is_up_to_date(last)
@@ -139,6 +140,7 @@ impl<B: Bugs> Node<B> {
         transfer: bool,
         effects: &mut Effects,
     ) {
+        self.campaign_sooner_if_ahead_of(now, last);
         let has_other_vote = self.hard_state.vote.is_some_and(|vote| vote != from);
         let lease_forbids = !transfer && self.lease_grant_excludes(now, from);
         if has_other_vote || lease_forbids || !self.may_vote() || !self.is_up_to_date(last) {
@@ -155,6 +157,14 @@ impl<B: Bugs> Node<B> {
         self.election_timer.reset(now, &self.config);
         // A crash must not take back a vote that another node has counted.
         self.send(from, self.queue.hard_state(), Body::VoteReply { granted: true }, effects);
+    }
+
+    /// A candidate whose log ends with `last` asks for a vote. If that log is older, this node may be the only one that can
+    /// be elected.
+    fn campaign_sooner_if_ahead_of(&mut self, now: Instant, last: EntryId) {
+        if !self.is_up_to_date(last) {
+            self.election_timer.shorten(now, &self.config);
+        }
     }
 
     pub(super) fn on_vote_reply(&mut self, now: Instant, from: NodeId, granted: bool, effects: &mut Effects) {

@@ -14,6 +14,8 @@ pub(super) struct ElectionTimer {
     pub(super) expires_at: Instant,
     /// How long the disk took for a recent write.
     write_time: Duration,
+    /// How long it took for the faster one of the last two measured writes.
+    repeated_write_time: Duration,
     /// The write that is measured now, and when it was first seen.
     measured_write: Option<(WriteSeq, Instant)>,
 }
@@ -24,6 +26,7 @@ impl ElectionTimer {
             random_state: seed,
             expires_at: Instant::default(),
             write_time: Duration::ZERO,
+            repeated_write_time: Duration::ZERO,
             measured_write: None,
         }
     }
@@ -34,16 +37,23 @@ impl ElectionTimer {
     /// much faster than the election timeouts, and than the differences between them (Raft §5.6). On slower disks each
     /// candidate would be followed by the next before it had its votes, and no leader would ever be elected.
     pub(super) fn reset(&mut self, now: Instant, config: &Config) {
-        let min = config.election_timeout_min;
-        // One slow write in an idle cluster must not delay the next election for long.
-        let write_time = self.write_time.min(4 * config.election_timeout_max);
-        let spread = config.election_timeout_max.saturating_sub(min) + 4 * write_time;
-        self.expires_at = now + min + write_time + self.random_below(spread);
+        let (min, spread) = timeouts(self.write_time, config);
+        self.expires_at = now + min + self.random_below(spread);
+    }
+
+    /// Shortens a long timeout, unless the last two writes were both slow. A single slow write, or a jump of the clock
+    /// during one, must not delay a node for which the cluster may be waiting.
+    pub(super) fn shorten(&mut self, now: Instant, config: &Config) {
+        let (min, spread) = timeouts(self.repeated_write_time + config.election_timeout_max, config);
+        if now + min + spread < self.expires_at {
+            self.expires_at = now + min + self.random_below(spread);
+        }
     }
 
     /// Measures how long writes take, one at a time.
     pub(super) fn measure_writes(&mut self, now: Instant, queue: &WriteQueue) {
         if let Some((_, since)) = self.measured_write.take_if(|(write, _)| queue.is_durable(*write)) {
+            self.repeated_write_time = self.write_time.min(now.since(since));
             self.write_time = now.since(since);
         }
         if self.measured_write.is_none() {
@@ -68,4 +78,12 @@ impl ElectionTimer {
         word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         word ^ (word >> 31)
     }
+}
+
+/// The shortest timeout for a disk whose writes take `write_time`, and by how much a timeout may exceed it.
+fn timeouts(write_time: Duration, config: &Config) -> (Duration, Duration) {
+    // The disk may be fast again, and an idle cluster has no write that would show it.
+    let write_time = write_time.min(4 * config.election_timeout_max);
+    let spread = config.election_timeout_max.saturating_sub(config.election_timeout_min);
+    (config.election_timeout_min + write_time, spread + 4 * write_time)
 }
