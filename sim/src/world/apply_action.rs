@@ -21,7 +21,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{EntryId, NodeId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 
 impl<R: Replica> World<'_, R> {
     /// Applies an action of the timeline, unless all faults have ended.
@@ -274,15 +274,20 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Shuts down servers permanently, in random order, as long as the others form a quorum of every configuration that
-    /// may be in force: those that a server uses now, and those to which it returns when it restarts from its disk.
+    /// may be in force: those that a server uses now, those to which it returns when it restarts from its disk, and those
+    /// that a message may still bring.
     fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
         let shown = self.hosts.iter().map(|host| Membership::clone(&host.view.membership));
         let on_disks = self.hosts.iter().filter_map(|host| membership_on::<R>(host.disk.durable()));
         let mut configurations: Vec<Membership> = shown.chain(on_disks).collect();
+        // A leader sends a configuration before it is durable, and may have lost it since.
+        let commit = self.hosts.iter().map(|host| host.view.commit).max();
+        let uncommitted = self.written_configurations.iter().filter(|(index, _)| commit < Some(*index));
+        configurations.extend(uncommitted.map(|(_, membership)| membership.clone()));
         // Such a node does not show a configuration that it is still writing, but may commit it later.
         if self.declaration.capabilities.activation == Activation::WhenApplied {
             let pending = self.hosts.iter().flat_map(|host| host.disk.pending());
-            configurations.extend(pending.flat_map(memberships_in::<R>));
+            configurations.extend(pending.flat_map(memberships_in::<R>).map(|(_, membership)| membership));
         }
         let keeps_quorum = |survivors: &[NodeId]| {
             let is_left = |voter| survivors.contains(&voter).then_some(true);
@@ -339,11 +344,11 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
-/// The configurations that a write appends to the log.
-fn memberships_in<R: Replica>(write: &R::Write) -> Vec<Membership> {
+/// The configurations that a write appends to the log, with their indexes.
+pub(super) fn memberships_in<R: Replica>(write: &R::Write) -> Vec<(LogIndex, Membership)> {
     let mut log = LogFacts::default();
     R::describe_write(write, &mut log);
-    log.memberships.into_iter().map(|(_, membership)| membership).collect()
+    log.memberships.into_iter().map(|(id, membership)| (id.index, membership)).collect()
 }
 
 /// The configuration that a node uses when it starts from this disk; `None` if the disk is blank.

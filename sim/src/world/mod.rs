@@ -54,7 +54,7 @@ use operator_requests_after_faults::RecoveryCheck;
 use seaworthy_core::Application;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{LogIndex, NodeId};
 use setup::{base_sync, host};
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -124,6 +124,8 @@ pub struct World<'a, R: Replica> {
     custom: Option<CustomCheckers<R::Application>>,
     unchecked: Unchecked,
     founders: Membership,
+    /// Every configuration that a node has written, with its index. Empty unless the scenario asks for a surviving quorum.
+    written_configurations: Vec<(LogIndex, Membership)>,
     /// The node that counts as leader of a system that shows no roles.
     answered_last_write: Option<NodeId>,
     phase: Phase,
@@ -233,6 +235,7 @@ impl<'a, R: Replica> World<'a, R> {
             custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
             unchecked,
             founders: membership,
+            written_configurations: Vec::new(),
             answered_last_write: None,
             phase: Phase::Faults,
             environment_changed: false,

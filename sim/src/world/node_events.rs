@@ -1,5 +1,6 @@
 //! Events at a node: the replica takes a step, and its effects go to the disk, the network and the clients.
 
+use super::apply_action::memberships_in;
 use super::setup::{config, session_limits};
 use super::{Stop, World};
 use crate::disk::StartFailure;
@@ -209,6 +210,9 @@ impl<R: Replica> World<'_, R> {
             effects.replies.truncate(left);
         }
         for (seq, write) in effects.writes.drain(..) {
+            if self.scenario.liveness.surviving_quorum {
+                self.written_configurations.extend(memberships_in::<R>(&write));
+            }
             host.disk.write(seq, write);
         }
         self.send_outgoing(node)?;
