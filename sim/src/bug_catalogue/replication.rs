@@ -52,7 +52,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::TruncatesAlways],
         "a follower truncates its log at every append, even where the entries are the same",
         "openraft 9540c904, RaftOS#26, CCF#5991",
-        &[P::Order, P::MatchSoundness, P::Durability, P::CommitJustified, P::LogMatching, P::BoundedResources, P::Liveness],
+        &[P::Order, P::MatchSoundness, P::Durability, P::CommitJustified, P::LogMatching, P::BoundedResources, P::Liveness, P::LostDisks],
         3,
     )
     .with_known_depth(9),
