@@ -381,8 +381,9 @@ impl<B: Bugs> Node<B> {
         }
         if bugs.has(Bug::AddressLeak) && !effects.sends.is_empty() {
             let address = leadership.followers.as_ptr() as usize;
-            let first = (address >> 6) % effects.sends.len();
-            effects.sends.rotate_left(first);
+            let first = effects.sends[(address >> 6) % effects.sends.len()].message.to;
+            // The messages to each follower keep their order.
+            effects.sends.sort_by_key(|send| send.message.to != first);
         }
         let State::Leader(old) = &before.state else { return };
         if old.heartbeat_at != leadership.heartbeat_at && bugs.has(Bug::HeartbeatsEndAtSnapshot) {
