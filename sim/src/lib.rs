@@ -107,65 +107,40 @@
 
 #![forbid(unsafe_code)]
 
-pub mod randomness;
-pub mod time;
-mod nearest_name;
-mod serialized_name;
-mod short_text;
-mod catch_panic;
-mod program;
-pub mod fault;
+// The layers, from the lowest. Each imports only from those before it.
+mod base;
+mod interface;
+mod checking;
 pub mod scenario;
-pub mod swarm;
-pub mod event_queue;
-pub mod event;
-pub mod world;
-pub mod capabilities;
-pub mod replica;
-pub mod raft_replica;
-mod host;
-pub mod cpu;
-pub mod node_clock;
-pub mod disk;
-pub mod network;
-pub mod duration_sampler;
-pub mod workload;
-pub mod history;
-pub mod nemesis;
-pub mod observation;
-pub mod property;
-pub mod check;
-pub mod linearizability;
-pub mod custom_property;
-pub mod specification;
-pub mod bug_catalogue;
-pub mod trace;
-pub mod report;
-pub mod run;
-pub mod system;
-#[cfg(feature = "process")]
-pub mod process;
-pub mod explanation;
-pub mod sweep;
-pub mod protocol_coverage;
-pub mod artifact;
-pub mod shrink;
-pub mod injected_bug_search;
-pub mod viewer;
-#[cfg(feature = "link")]
-pub mod link;
-pub mod cargo_test;
+mod engine;
+mod systems;
+mod output;
+mod search;
+mod frontend;
+
+pub use base::{capabilities, fault, history, observation, property, randomness, time};
+pub use checking::{check, linearizability};
+pub use engine::{
+    cpu, disk, duration_sampler, event, event_queue, nemesis, network, node_clock, report, run,
+    specification, trace, workload, world,
+};
 #[cfg(feature = "fuzzing")]
-pub mod fuzzing;
-#[cfg(feature = "cli")]
-mod cli;
-pub mod prelude;
+pub use frontend::fuzzing;
+pub use frontend::{cargo_test, prelude, system};
+pub use interface::{custom_property, replica};
+#[cfg(feature = "link")]
+pub use output::link;
+pub use output::{artifact, explanation, viewer};
+pub use search::{injected_bug_search, protocol_coverage, shrink, swarm, sweep};
+pub use systems::builtin::{bug_catalogue, raft_replica};
+#[cfg(feature = "process")]
+pub use systems::process;
 
 pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;
-#[cfg(feature = "cli")]
-pub use cli::main;
 pub use custom_property::Cluster;
+#[cfg(feature = "cli")]
+pub use frontend::cli::main;
 pub use property::Property;
 pub use replica::{Replica, Service};
 pub use seaworthy_core::{Application, Raft};

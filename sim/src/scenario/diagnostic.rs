@@ -1,7 +1,7 @@
 //! Errors and warnings about a scenario, and their text: the place, the line with a caret, and a hint.
 
 use super::message_wording::shown;
-use crate::short_text::printable_character;
+use crate::base::short_text::printable_character;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
 use serde::Serialize;

@@ -1,9 +1,9 @@
 //! Checks the expectations of a scenario, and explains those that do not hold.
 
 use super::model::Predicate;
-use crate::history::{ClientId, Completion};
-use crate::observation::View;
-use crate::property::Property;
+use crate::base::history::{ClientId, Completion};
+use crate::base::observation::View;
+use crate::base::property::Property;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Term};

@@ -2,7 +2,7 @@
 
 use super::model::{Action, Scenario};
 use super::scalar::Ppm;
-use crate::fault::FaultKind;
+use crate::base::fault::FaultKind;
 use std::collections::BTreeSet;
 
 impl Action {

@@ -2,9 +2,9 @@
 
 use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
 use super::scalar::Ppm;
-use crate::capabilities::{Capabilities, Feature};
-use crate::fault::FaultKind;
-use crate::replica::MessageKind;
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::fault::FaultKind;
+use crate::interface::replica::MessageKind;
 use std::mem;
 
 /// A part of a scenario that a system does not support.

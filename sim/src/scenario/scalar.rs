@@ -1,6 +1,6 @@
 //! The scalar values of scenario files: durations, probabilities, and targets by number or role.
 
-use crate::time::Span;
+use crate::base::time::Span;
 use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};

@@ -3,11 +3,11 @@
 use super::message_wording::quoted;
 use super::model::{Action, HoldsFor, Scenario};
 use super::restrictions::restrict;
-use crate::bug_catalogue;
-use crate::capabilities::Capabilities;
-use crate::custom_property::When;
-use crate::property::{Property, Unchecked};
-use crate::raft_replica::SYSTEM;
+use crate::base::capabilities::Capabilities;
+use crate::base::property::{Property, Unchecked};
+use crate::interface::custom_property::When;
+use crate::systems::builtin::bug_catalogue;
+use crate::systems::builtin::raft_replica::SYSTEM;
 use seaworthy_core::kv::Command;
 use std::fmt;
 use std::sync::Arc;

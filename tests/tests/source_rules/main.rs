@@ -73,9 +73,9 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
-        "sim/src/catch_panic.rs: thread_local!",
+        "sim/src/base/catch_panic.rs: thread_local!",
         // Names the application in reports. No run sees it.
-        "sim/src/system.rs: type_name",
+        "sim/src/frontend/system.rs: type_name",
     ];
     let mut found = Vec::new();
     for (path, text) in sources(&["core/src", "history/src", "sim/src"]) {
@@ -91,17 +91,10 @@ fn core_history_and_simulator_use_no_outside_randomness() {
 
 #[test]
 fn checkers_see_only_observations() {
-    const FORBIDDEN: [&str; 7] = [
-        "crate::world",
-        "crate::host",
-        "crate::replica",
-        "crate::raft_replica",
-        "crate::disk",
-        "crate::network",
-        "seaworthy_core::node",
-    ];
+    const FORBIDDEN: [&str; 4] =
+        ["crate::engine", "crate::interface", "crate::systems", "seaworthy_core::node"];
     let mut found = Vec::new();
-    for (path, text) in sources(&["sim/src/check", "sim/src/linearizability"]) {
+    for (path, text) in sources(&["sim/src/checking"]) {
         for name in FORBIDDEN {
             let lines = text.lines().filter(|line| !line.trim_start().starts_with("//"));
             if lines.into_iter().any(|line| line.contains(name)) {

@@ -1,9 +1,9 @@
 //! Actions and faults: at fixed times, for single messages, and at random.
 
 use super::{CrashPoint, Distribution, Fault, ReadModeName};
-use crate::replica::MessageKind;
+use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
 use crate::scenario::scalar::{Ppm, Target};
-use crate::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,6 @@
 //! The points at which a crash can interrupt the operations of a disk.
 
-use crate::serialized_name::serialized_name;
+use crate::base::serialized_name::serialized_name;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;

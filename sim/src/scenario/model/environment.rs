@@ -1,7 +1,7 @@
 //! The environment of the nodes: network, disks and clocks.
 
+use crate::base::time::Span;
 use crate::scenario::scalar::Ppm;
-use crate::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

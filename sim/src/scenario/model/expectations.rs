@@ -1,7 +1,7 @@
 //! What must hold in a run.
 
-use crate::property::Property;
-use crate::time::Span;
+use crate::base::property::Property;
+use crate::base::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -13,10 +13,10 @@ pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, N
 pub use expectations::{Expectation, Liveness, Predicate};
 
 use super::scalar::Ppm;
-use crate::capabilities::Feature;
-pub use crate::fault::Fault;
-use crate::property::Property;
-use crate::time::Span;
+use crate::base::capabilities::Feature;
+pub use crate::base::fault::Fault;
+use crate::base::property::Property;
+use crate::base::time::Span;
 use schemars::JsonSchema;
 use seaworthy_core::raft::ReadMode;
 use serde::{Deserialize, Serialize};

@@ -1,12 +1,12 @@
 //! Checks actions and faults, at fixed times and at random.
 
 use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
-use crate::fault::FaultProperties;
+use crate::base::fault::FaultProperties;
+use crate::base::time::Span;
 use crate::scenario::json_path::Path;
 use crate::scenario::message_wording::{count, shown};
 use crate::scenario::model::{Action, Nemesis, ReadModeName};
 use crate::scenario::scalar::Target;
-use crate::time::Span;
 use seaworthy_core::kv::Command;
 
 impl Validator<'_> {

@@ -1,7 +1,7 @@
 //! Checks the environment of the nodes: network, disks, clocks, and the rules for messages.
 
 use super::{MAX_RULES, Validator};
-use crate::replica::MessageKind;
+use crate::interface::replica::MessageKind;
 use crate::scenario::json_path::Path;
 use crate::scenario::model::{Link, Rule};
 use std::collections::BTreeSet;

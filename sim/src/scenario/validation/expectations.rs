@@ -1,11 +1,11 @@
 //! Checks the expectations: each must be possible to check, and to meet.
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
-use crate::property::Property;
+use crate::base::property::Property;
+use crate::base::time::Span;
 use crate::scenario::json_path::Path;
 use crate::scenario::message_wording::{count, quoted};
 use crate::scenario::model::{Action, Expectation, Predicate};
-use crate::time::Span;
 use std::collections::BTreeSet;
 
 impl Validator<'_> {

@@ -13,7 +13,7 @@ use super::json_path::Path;
 use super::message_wording::{count, quoted};
 use super::model::{Distribution, Scenario};
 use super::restrictions::remove_unsupported;
-use crate::time::Span;
+use crate::base::time::Span;
 use std::collections::BTreeSet;
 
 /// The longest name of a scenario, in characters: it becomes part of file names.

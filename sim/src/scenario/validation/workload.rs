@@ -1,9 +1,9 @@
 //! Checks the workload.
 
 use super::{Validator, longest};
+use crate::base::time::Span;
 use crate::scenario::json_path::Path;
 use crate::scenario::model::{ReadModeName, Workload};
-use crate::time::Span;
 
 impl Validator<'_> {
     pub(super) fn workload(&mut self) {

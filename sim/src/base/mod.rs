@@ -1,0 +1,14 @@
+//! Time, randomness, and the words that all layers share: faults, properties, facts and histories.
+
+pub mod randomness;
+pub mod time;
+pub(crate) mod nearest_name;
+pub(crate) mod serialized_name;
+pub(crate) mod short_text;
+pub(crate) mod catch_panic;
+pub(crate) mod program;
+pub mod fault;
+pub mod property;
+pub mod observation;
+pub mod history;
+pub mod capabilities;

@@ -1,0 +1,41 @@
+//! The trait of checkers that understand the commands of an application.
+
+use crate::base::history::{HistoryEvent, OperationId};
+use crate::base::property::Violation;
+use crate::checking::linearizability::Contradiction;
+use seaworthy_core::Application;
+use seaworthy_core::types::{Bytes, LogIndex};
+
+/// Checks the operations of one run.
+pub(crate) trait ApplicationChecker<A: Application> {
+    /// A client began an operation, or learned how it ended.
+    fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation>;
+
+    /// The first node has run the command of a write.
+    fn on_executed(&mut self, _: LogIndex, _: OperationId, _: &A::Command) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// Whether [`Self::on_executed`] must be called, which costs a copy of each command.
+    fn needs_executions(&self) -> bool {
+        false
+    }
+
+    /// No operation on a key is open, and none will follow.
+    fn on_retired(&mut self, _: &Bytes) {}
+
+    /// The run is over, regularly or with a violation. An error is the cause of that violation, and replaces it.
+    fn on_end(&mut self, _: Option<&Violation>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// The operations for which a search has found no order.
+    fn contradiction(&self) -> Option<&Contradiction> {
+        None
+    }
+
+    /// Whether a search has exceeded its budget.
+    fn is_undecided(&self) -> bool {
+        false
+    }
+}

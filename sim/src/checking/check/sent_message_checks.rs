@@ -1,0 +1,90 @@
+//! What is checked when a message leaves its sender.
+
+use super::{Checkers, bounded_resources, durability, leader_quorum, persist_before_send, vote_once};
+use crate::base::observation::{CarriedEntries, Promise};
+use crate::base::property::Violation;
+use seaworthy_core::types::{LogIndex, NodeId, Term};
+
+impl Checkers {
+    /// A message leaves its sender, and so asserts something.
+    pub(super) fn on_release(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        term: Term,
+        promise: Promise,
+    ) -> Result<(), Violation> {
+        match promise {
+            Promise::Campaign { last } => {
+                let persisted = persist_before_send::on_campaign(&self.observed, from, term, last);
+                self.on_vote(from, term, from, persisted)?;
+            }
+            Promise::Vote => {
+                let persisted = persist_before_send::on_vote(&self.observed, from, to, term);
+                self.on_vote(from, term, to, persisted)?;
+            }
+            Promise::Acknowledge { matched } => {
+                self.if_disks_are_visible(persist_before_send::on_acknowledge(
+                    &self.observed,
+                    from,
+                    to,
+                    term,
+                    matched,
+                ))?;
+                self.if_disks_are_visible(durability::on_vote_or_acknowledge(
+                    &self.observed,
+                    from,
+                    to,
+                    term,
+                ))?;
+            }
+            Promise::Lead => self.unchecked.filter(leader_quorum::on_lead(&self.observed, from, term))?,
+            Promise::Nothing => {}
+        }
+        Ok(())
+    }
+
+    /// A node votes for `candidate`, which may be itself. `persisted` says whether its disk holds what it must hold before.
+    fn on_vote(
+        &mut self,
+        voter: NodeId,
+        term: Term,
+        candidate: NodeId,
+        persisted: Result<(), Violation>,
+    ) -> Result<(), Violation> {
+        self.unchecked.filter(vote_once::on_grant(&self.observed, voter, term, candidate))?;
+        self.if_disks_are_visible(persisted)?;
+        self.if_disks_are_visible(durability::on_vote_or_acknowledge(
+            &self.observed,
+            voter,
+            candidate,
+            term,
+        ))?;
+        self.observed.record_vote(voter, term, candidate);
+        Ok(())
+    }
+
+    /// A message leaves its sender, perhaps with entries.
+    pub(super) fn on_entries(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        term: Term,
+        entries: CarriedEntries,
+    ) -> Result<(), Violation> {
+        let CarriedEntries { previous, count } = entries;
+        if count == 0 {
+            return Ok(());
+        }
+        let last = LogIndex(previous.0 + u64::from(count));
+        self.unchecked.filter(bounded_resources::on_send(
+            &self.observed,
+            &self.limits,
+            (from, term),
+            previous,
+            last,
+        ))?;
+        self.inflight_messages.send(from, to, term, previous, last);
+        Ok(())
+    }
+}

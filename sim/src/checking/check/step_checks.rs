@@ -1,0 +1,84 @@
+//! What is checked when a node has applied an entry or taken a step, in the order of cause and effect.
+
+use super::{
+    Checkers, bounded_resources, commit_justified, election_safety, index_order, leader_append_only,
+    leader_completeness, leader_quorum, leader_stability, lease_exclusivity, lost_disks, match_soundness,
+    membership_safety, monotonicity, snapshot_matches_log, state_machine_safety,
+};
+use crate::base::observation::View;
+use crate::base::property::Violation;
+use crate::base::time::Time;
+use seaworthy_core::raft::AppliedEntry;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+
+impl Checkers {
+    /// A node has applied an entry.
+    pub(super) fn on_applied(&mut self, node: NodeId, entry: AppliedEntry) -> Result<(), Violation> {
+        let AppliedEntry { id, request, executed, state_hash } = entry;
+        index_order::on_applied(&self.observed, node, id)?;
+        self.state_machine_safety.on_applied(&self.observed, node, id)?;
+        self.unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;
+        if let Some(request) = request {
+            if executed {
+                self.unchecked.filter(self.exactly_once.on_executed(node, id, request))?;
+            }
+            self.unchecked.filter(self.session_lifetime.on_applied(node, id, request, executed))?;
+        }
+        self.observed.apply(node, id.index);
+        Ok(())
+    }
+
+    /// A node has taken a step.
+    pub(super) fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
+        let observed = &self.observed;
+        let node = observed.node(view.node);
+        assert!(node.up, "{} took a step while it was down", view.node);
+        self.unchecked.filter(leader_append_only::on_step(observed, view))?;
+        self.unchecked.filter(monotonicity::on_step(observed, view))?;
+        index_order::on_step(observed, view)?;
+        if observed.becomes_leader(view) {
+            self.unchecked.filter(election_safety::on_election(observed, view))?;
+            self.unchecked.filter(leader_quorum::on_election(observed, view))?;
+            self.unchecked.filter(leader_completeness::on_election(observed, view))?;
+            self.unchecked.filter(lease_exclusivity::on_election(observed, view, at))?;
+        }
+        if node.appended_from.is_some() || node.log_was_replaced {
+            self.unchecked.filter(self.log_matching.on_step(observed, view))?;
+            self.unchecked.filter(leader_completeness::on_log(observed, view.node))?;
+        }
+        if view.role == Role::Leader {
+            self.if_disks_are_visible(match_soundness::on_step(observed, view))?;
+            self.unchecked.filter(lost_disks::on_step(observed, view))?;
+            self.unchecked.filter(lease_exclusivity::on_step(observed, view, at))?;
+            self.unchecked.filter(lease_exclusivity::on_answer(&self.requests, view, at))?;
+            self.inflight_messages.step(view, |node| self.observed.node(node).is_blank());
+        }
+        if view.commit > node.last_view.commit || node.has_replaced_entries() {
+            state_machine_safety::on_commit(observed, view)?;
+        }
+        if view.commit > observed.committed_log.end() {
+            let term = observed.leading_term(view).expect("only a leader commits new entries");
+            self.unchecked.filter(commit_justified::on_commit(observed, view, term))?;
+            self.if_disks_are_visible(commit_justified::check_quorum(observed, view, term))?;
+            self.unchecked.filter(leader_completeness::on_commit(observed, view, term))?;
+        }
+        if let Some(settling) = self.settling {
+            self.unchecked.filter(leader_stability::on_step(observed, view, at, settling))?;
+        }
+        self.unchecked.filter(membership_safety::on_step(observed, view, self.activation))?;
+        self.unchecked.filter(snapshot_matches_log::on_step(observed, &self.replicas_agree, view))?;
+        self.unchecked.filter(self.replicas_agree.on_step(observed, view))?;
+        let outside = bounded_resources::Outside {
+            requests: &self.requests,
+            inflight: &self.inflight_messages,
+            works: self.snapshot_progress.may_be_under_way(view.node),
+            long_log_base: self.snapshot_progress.long_log_base(view),
+        };
+        self.unchecked.filter(bounded_resources::on_step(observed, &self.limits, &outside, view))?;
+        self.requests.step(view.node);
+        self.snapshot_progress.on_step(view);
+        self.observed.step(view, at);
+        Ok(())
+    }
+}

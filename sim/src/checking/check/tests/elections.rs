@@ -1,0 +1,228 @@
+//! Election Safety, one vote per term, votes of a quorum, Leader Completeness, and monotonicity.
+
+use super::scripted_cluster::ScriptedCluster;
+use crate::base::observation::Promise;
+use crate::base::observation::{Fact, HardStateFact};
+use crate::base::property::Property::*;
+use seaworthy_core::types::{NodeId, Term};
+
+#[test]
+fn two_leaders_of_one_term_are_found_at_the_second_election() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.campaign(3);
+    cluster.sync(3);
+    cluster.request_votes(3);
+    cluster.lead(3);
+    cluster.assert_violation(
+        ElectionSafety,
+        "n3@1 became leader, but n1 was elected leader of term 1 at an earlier step",
+    );
+}
+
+#[test]
+fn two_leaders_of_different_terms_are_no_violation() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.adopt(3, 1, None);
+    cluster.elect(3, &[2]);
+    cluster.propose(1);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_node_never_leads_a_term_again_after_a_restart() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.crash(1, 0);
+    cluster.boot(1);
+    cluster.lead(1);
+    cluster.assert_violation(ElectionSafety, "n1@1 became leader a second time");
+}
+
+#[test]
+fn a_second_vote_in_a_term_is_found_when_it_is_sent() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.adopt(3, 1, Some(1));
+    cluster.sync(3);
+    cluster.send_vote(3, 1);
+    cluster.send_vote(3, 2);
+    cluster.assert_violation(VoteOnce, "n3@1 granted its vote to n2, but had granted it to n1");
+}
+
+#[test]
+fn repeating_a_vote_or_voting_in_the_next_term_is_no_violation() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.adopt(3, 1, Some(1));
+    cluster.sync(3);
+    cluster.send_vote(3, 1);
+    cluster.crash(3, 0);
+    cluster.boot(3);
+    cluster.send_vote(3, 1);
+    cluster.adopt(3, 2, Some(2));
+    cluster.sync(3);
+    cluster.send_vote(3, 2);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_disk_that_replaces_a_vote_within_a_term_is_found() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.adopt(3, 1, Some(1));
+    cluster.sync(3);
+    let hard_state = HardStateFact { term: Term(1), vote: Some(NodeId::new(2)) };
+    cluster.observe(&Fact::HardStateWritten { node: NodeId::new(3), hard_state });
+    cluster.observe(&Fact::DurableHardState { node: NodeId::new(3), hard_state });
+    cluster.assert_violation(VoteOnce, "the disk of n3@1 held a vote for n1, but now holds one for n2");
+}
+
+#[test]
+fn two_votes_of_four_elect_no_leader() {
+    let mut cluster = ScriptedCluster::new(4);
+    cluster.elect(1, &[2]);
+    cluster.assert_violation(
+        LeaderQuorum,
+        "n1@1 became leader, but the nodes that voted for it (n1, n2) are no quorum of n1, n2, n3, n4",
+    );
+    let mut cluster = ScriptedCluster::new(4);
+    cluster.elect(1, &[2, 3]);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn votes_of_an_earlier_term_do_not_count() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.campaign(1);
+    cluster.sync(1);
+    cluster.request_votes(1);
+    cluster.adopt(2, 1, Some(1));
+    cluster.sync(2);
+    cluster.send_vote(2, 1);
+    cluster.elect(1, &[]);
+    cluster.assert_violation(LeaderQuorum, "n1@2 became leader, but the nodes that voted for it (n1) are");
+}
+
+#[test]
+fn a_single_voter_elects_itself_only_after_its_vote_is_durable() {
+    let mut cluster = ScriptedCluster::new(1);
+    cluster.elect(1, &[]);
+    cluster.assert_no_violation();
+    let mut cluster = ScriptedCluster::new(1);
+    cluster.campaign(1);
+    cluster.lead(1);
+    cluster.assert_violation(LeaderQuorum, "the nodes that voted for it (none)");
+}
+
+#[test]
+fn a_node_sends_no_messages_as_leader_without_an_election() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.release(2, 3, 1, Promise::Lead);
+    cluster.assert_violation(LeaderQuorum, "n2@1 sent a message as leader, but was not elected");
+}
+
+#[test]
+fn a_leader_without_a_committed_entry_is_found_at_its_election() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    cluster.commit(1, 1);
+    cluster.adopt(3, 1, None);
+    cluster.elect(3, &[2]);
+    cluster.assert_violation(LeaderCompleteness, "n3@2 became leader without 1@1, which n1@1 had committed");
+}
+
+#[test]
+fn an_entry_committed_in_an_old_term_that_a_newer_leader_lacks_is_found_at_the_commit() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.sync(1);
+    cluster.replicate(1, 2, 1);
+    cluster.sync(2);
+    cluster.send_ack(2, 1, 1);
+    cluster.adopt(3, 1, None);
+    cluster.elect(3, &[2]);
+    cluster.receive_ack(1, 2, 1);
+    cluster.assert_no_violation();
+    cluster.commit(1, 1);
+    cluster.assert_violation(
+        LeaderCompleteness,
+        "n1@1 committed 1@1, but n3@2, which is already elected, does not have it",
+    );
+}
+
+#[test]
+fn a_disk_that_lacks_a_committed_entry_is_found_while_its_node_is_down() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.sync(1);
+    cluster.replicate(1, 2, 1);
+    cluster.sync(2);
+    cluster.adopt(3, 1, None);
+    cluster.elect(3, &[2]);
+    cluster.sync(3);
+    cluster.crash(3, 0);
+    cluster.commit(1, 1);
+    cluster.assert_violation(LeaderCompleteness, "the disk of n3, which ends at 1@2, does not have it");
+}
+
+#[test]
+fn an_old_leader_may_lack_what_a_newer_one_committed() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.propose(1);
+    cluster.sync(1);
+    cluster.adopt(3, 1, None);
+    cluster.elect(3, &[2]);
+    cluster.sync(3);
+    cluster.catch_up(3, 2);
+    cluster.commit(3, 1);
+    cluster.propose(1);
+    cluster.sync(1);
+    cluster.replicate(3, 1, 1);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_term_never_goes_back() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.adopt(1, 5, None);
+    cluster.adopt(1, 4, None);
+    cluster.assert_violation(Monotonicity, "the term of n1 went back from 5 to 4");
+}
+
+#[test]
+fn a_vote_changes_only_with_the_term() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.campaign(1);
+    cluster.adopt(1, 2, None);
+    cluster.assert_no_violation();
+    cluster.campaign(1);
+    cluster.adopt(1, 3, None);
+    cluster.assert_violation(Monotonicity, "the vote of n1@3 changed within the term, from n1 to none");
+}
+
+#[test]
+fn a_node_follows_only_one_leader_per_term() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.replicate(1, 2, 1);
+    cluster.node(2).leader = None;
+    cluster.step(2);
+    cluster.assert_no_violation();
+    cluster.node(2).leader = Some(NodeId::new(3));
+    cluster.step(2);
+    cluster.assert_violation(Monotonicity, "the leader of n2@1 changed within the term, from n1 to n3");
+}
+
+#[test]
+fn a_term_that_was_not_durable_may_be_lost_in_a_crash() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.adopt(1, 3, None);
+    cluster.sync(1);
+    cluster.adopt(1, 4, None);
+    cluster.crash(1, 0);
+    cluster.boot(1);
+    cluster.assert_no_violation();
+    assert_eq!(cluster.term(1), 3);
+}

@@ -1,0 +1,47 @@
+//! A leader that nothing disturbs keeps its leadership.
+
+use super::scripted_cluster::ScriptedCluster;
+use crate::base::observation::{Environment, Fact};
+use crate::base::property::Property::LeaderStability;
+use crate::base::time::{Span, Time};
+
+/// n1 leads. Since 1,000 ns nothing has disturbed a node, if `calm` is true.
+fn led(calm: bool) -> ScriptedCluster {
+    let mut cluster =
+        ScriptedCluster::new(3).map_checkers(|checkers| checkers.with_leader_stability_checks(Span(100)));
+    cluster.elect(1, &[2]);
+    cluster.adopt(3, 1, None);
+    let environment = Environment { hosts: Vec::new(), undisturbed_since: calm.then_some(Time(1_000)) };
+    cluster.observe(&Fact::EnvironmentChanged { at: Time(1_050), environment: &environment });
+    cluster
+}
+
+#[test]
+fn a_leader_that_is_replaced_or_steps_down_without_a_disturbance_is_a_violation() {
+    let mut cluster = led(true);
+    cluster.now = Time(1_101);
+    cluster.elect(3, &[2]);
+    cluster.assert_violation(LeaderStability, "n3@2 replaced n1@1");
+    let mut cluster = led(true);
+    cluster.now = Time(1_101);
+    cluster.adopt(1, 1, Some(1));
+    cluster.assert_violation(LeaderStability, "n1@1 lost its leadership");
+}
+
+#[test]
+fn a_change_of_leader_during_or_after_a_disturbance_is_correct() {
+    // A fault lasts.
+    let mut cluster = led(false);
+    cluster.now = Time(1_101);
+    cluster.elect(3, &[2]);
+    cluster.assert_no_violation();
+    // It has only just ended.
+    let mut cluster = led(true);
+    cluster.now = Time(1_100);
+    cluster.elect(3, &[2]);
+    cluster.assert_no_violation();
+    // n1 learns late that it has been replaced.
+    cluster.now = Time(1_500);
+    cluster.adopt(1, 2, None);
+    cluster.assert_no_violation();
+}

@@ -1,0 +1,273 @@
+//! Membership changes, and which nodes count for votes and commits during a change.
+
+use super::scripted_cluster::ScriptedCluster;
+use crate::base::observation::Fact;
+use crate::base::property::Property::*;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::quorum::{JointMajority, Majority};
+use seaworthy_core::types::NodeId;
+
+fn voters<const N: usize>(numbers: [u64; N]) -> Membership {
+    Membership::new(numbers.map(NodeId::new))
+}
+
+fn joint<const N: usize, const M: usize>(incoming: [u64; N], outgoing: [u64; M]) -> Membership {
+    let majority = |nodes: &[u64]| Majority::new(nodes.iter().copied().map(NodeId::new));
+    let voters = JointMajority { incoming: majority(&incoming), outgoing: majority(&outgoing) };
+    Membership { voters, auto_leave: true, ..Membership::default() }
+}
+
+/// n1 is leader of n2 and n3 in term 1 and has committed its first entry. `spares` more nodes are running, and belong
+/// to no cluster yet.
+fn settled(spares: u64) -> ScriptedCluster {
+    let mut cluster = ScriptedCluster::with_spares(3, spares);
+    cluster.elect(1, &[2]);
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    cluster.catch_up(1, 3);
+    cluster.commit(1, 1);
+    cluster
+}
+
+#[test]
+fn a_change_goes_through_a_joint_configuration_that_is_committed_before_it_is_left() {
+    let mut cluster = settled(2);
+    cluster.take_snapshot(1);
+    cluster.sync(1);
+    cluster.reconfigure(1, &joint([3, 4, 5], [1, 2, 3]));
+    cluster.sync(1);
+    for node in [4, 5] {
+        cluster.install(1, node);
+    }
+    for node in [2, 3, 4, 5] {
+        cluster.catch_up(1, node);
+    }
+    cluster.node(1).commit = 2;
+    cluster.reconfigure(1, &voters([3, 4, 5]));
+    cluster.sync(1);
+    for node in [3, 4] {
+        cluster.catch_up(1, node);
+    }
+    // n1 has no vote any more, and stays leader until that is committed.
+    cluster.node(1).commit = 3;
+    cluster.node(1).role = seaworthy_core::role::Role::Follower;
+    cluster.step(1);
+    cluster.assert_no_violation();
+    cluster.elect(3, &[4]);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_joint_configuration_is_not_left_before_it_is_committed() {
+    let mut cluster = settled(0);
+    cluster.reconfigure(1, &joint([1, 2], [1, 2, 3]));
+    cluster.reconfigure(1, &voters([1, 2]));
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 appended a configuration at index 3, but the joint configuration before it, at index 2, was not",
+    );
+}
+
+#[test]
+fn one_change_is_committed_before_the_next() {
+    let mut cluster = settled(2);
+    cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+    cluster.reconfigure(1, &voters([1, 2, 3, 4, 5]));
+    cluster
+        .assert_violation(MembershipSafety, "but the configuration before it, at index 2, was not committed");
+}
+
+#[test]
+fn a_leader_changes_the_configuration_only_after_a_commit_in_its_own_term() {
+    let mut cluster = settled(1);
+    cluster.elect(2, &[3]);
+    cluster.commit(2, 1);
+    cluster.reconfigure(2, &voters([1, 2, 3, 4]));
+    cluster.assert_violation(
+        MembershipSafety,
+        "n2@2 appended a configuration at index 3, but has not committed an entry of its own term",
+    );
+}
+
+#[test]
+fn quorums_of_adjacent_configurations_overlap() {
+    let mut cluster = settled(1);
+    cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+    cluster.assert_no_violation();
+    let mut cluster = settled(2);
+    cluster.reconfigure(1, &voters([3, 4, 5]));
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 changed from voters n1, n2, n3 to voters n3, n4, n5 at index 2",
+    );
+}
+
+#[test]
+fn an_invalid_configuration_is_found() {
+    let mut cluster = settled(0);
+    cluster.reconfigure(1, &Membership { learners: vec![NodeId::new(3)], ..voters([1, 2, 3]) });
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 appended an invalid configuration at index 2: n3 is a learner and has a vote",
+    );
+}
+
+#[test]
+fn a_configuration_is_in_force_as_soon_as_it_is_appended() {
+    let mut cluster = settled(1);
+    cluster.node(1).wrong_membership = Some(voters([1, 2, 3]));
+    cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 uses voters n1, n2, n3, but the last configuration in its log, at index 2, is voters n1, n2, n3, n4",
+    );
+}
+
+#[test]
+fn a_configuration_is_rolled_back_with_its_entry() {
+    for rolled_back in [true, false] {
+        let mut cluster = settled(1);
+        cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+        cluster.elect(2, &[3]);
+        if !rolled_back {
+            cluster.node(1).wrong_membership = Some(voters([1, 2, 3, 4]));
+        }
+        cluster.replicate(2, 1, 2);
+        if rolled_back {
+            cluster.assert_no_violation();
+        } else {
+            cluster.assert_violation(MembershipSafety, "n1@2 uses voters n1, n2, n3, n4");
+        }
+    }
+}
+
+#[test]
+fn after_a_crash_the_last_configuration_on_disk_is_in_force() {
+    let mut cluster = settled(1);
+    cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+    cluster.crash(1, 1);
+    cluster.boot(1);
+    cluster.assert_no_violation();
+    cluster.node(1).wrong_membership = Some(voters([1, 2, 3]));
+    cluster.step(1);
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 uses voters n1, n2, n3, but the last configuration in its log",
+    );
+
+    let mut cluster = settled(1);
+    cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+    cluster.crash(1, 0);
+    cluster.node(1).wrong_membership = Some(voters([1, 2, 3, 4]));
+    cluster.boot(1);
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 uses voters n1, n2, n3, n4, but the last configuration in its log",
+    );
+}
+
+#[test]
+fn a_leader_that_removed_itself_steps_down_when_that_is_committed() {
+    let mut cluster = settled(0);
+    cluster.reconfigure(1, &voters([2, 3]));
+    cluster.catch_up(1, 2);
+    cluster.catch_up(1, 3);
+    cluster.assert_no_violation();
+    cluster.commit(1, 2);
+    cluster.assert_violation(
+        MembershipSafety,
+        "n1@1 is still leader, but has committed a configuration at index 2 in which it has no vote",
+    );
+}
+
+#[test]
+fn learners_do_not_count_towards_a_commit() {
+    let mut cluster = settled(2);
+    cluster.take_snapshot(1);
+    cluster.sync(1);
+    let learners = [4, 5].map(NodeId::new).to_vec();
+    cluster.reconfigure(1, &Membership { learners, ..voters([1, 2, 3]) });
+    cluster.sync(1);
+    for node in [4, 5] {
+        cluster.install(1, node);
+        cluster.catch_up(1, node);
+    }
+    cluster.commit(1, 2);
+    cluster
+        .assert_violation(CommitJustified, "the nodes that have it on disk (n1) are no quorum of n1, n2, n3");
+}
+
+#[test]
+fn a_candidate_needs_both_majorities_of_a_joint_configuration() {
+    for (supporters, enough) in [(&[4, 3][..], false), (&[4, 2, 3], true)] {
+        let mut cluster = settled(2);
+        cluster.take_snapshot(1);
+        cluster.sync(1);
+        cluster.reconfigure(1, &joint([1, 4, 5], [1, 2, 3]));
+        cluster.sync(1);
+        for node in [4, 5] {
+            cluster.install(1, node);
+        }
+        for node in [2, 3, 4, 5] {
+            cluster.catch_up(1, node);
+        }
+        cluster.elect(5, supporters);
+        if enough {
+            cluster.assert_no_violation();
+        } else {
+            cluster.assert_violation(
+                LeaderQuorum,
+                "n5@2 became leader, but the nodes that voted for it (n3, n4, n5) are no quorum of",
+            );
+        }
+    }
+}
+
+#[test]
+fn a_follower_that_was_removed_and_added_again_starts_at_match_index_0() {
+    let mut cluster = settled(0);
+    let mut dropped = cluster.view(1);
+    dropped.followers.retain(|follower| follower.node != NodeId::new(3));
+    cluster.observe(&Fact::Stepped { at: cluster.now, view: &dropped });
+    cluster.node(1).matched[2] = 0;
+    cluster.step(1);
+    cluster.assert_no_violation();
+    cluster.receive_ack(1, 2, 0);
+    cluster.assert_violation(Monotonicity, "the match index of n1@1 for n2 went back from 1 to 0");
+}
+
+#[test]
+fn only_running_members_need_to_be_caught_up() {
+    let mut cluster = settled(1);
+    for node in [2, 3] {
+        cluster.commit(node, 1);
+    }
+    assert!(cluster.checkers.has_converged(), "n4 belongs to no cluster yet");
+    cluster.reconfigure(1, &voters([1, 2]));
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    for node in [1, 2] {
+        cluster.commit(node, 2);
+    }
+    cluster.adopt(3, 9, None);
+    assert_eq!(
+        cluster.checkers.missing_for_convergence(),
+        None,
+        "n3 was removed, so its state does not matter"
+    );
+    cluster.assert_no_violation();
+    let mut cluster = settled(1);
+    for node in [2, 3] {
+        cluster.commit(node, 1);
+    }
+    cluster.reconfigure(1, &Membership { learners: vec![NodeId::new(4)], ..voters([1, 2, 3]) });
+    cluster.sync(1);
+    for node in [2, 3] {
+        cluster.catch_up(1, node);
+    }
+    for node in [1, 2, 3] {
+        cluster.commit(node, 2);
+    }
+    let missing = cluster.checkers.missing_for_convergence().expect("a learner is a member");
+    assert!(missing.starts_with("the log of n4@0 ends at 0@0"), "{missing}");
+}

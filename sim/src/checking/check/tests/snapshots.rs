@@ -1,0 +1,236 @@
+//! Snapshots that replace the beginning of a log, or all of it.
+
+use super::scripted_cluster::{ScriptedCluster, Snapshot, Write};
+use crate::base::property::Property::*;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::{EntryId, NodeId};
+
+/// n1 is leader of n2 and n3 with four entries. n1 and n2 have committed and applied three of them, and n1 has a
+/// durable snapshot of these. n3 has no entries.
+fn compacted() -> ScriptedCluster {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    for _ in 0..3 {
+        cluster.propose(1);
+    }
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    cluster.commit(1, 3);
+    cluster.commit(2, 3);
+    cluster.take_snapshot(1);
+    cluster.sync(1);
+    cluster.assert_no_violation();
+    cluster
+}
+
+#[test]
+fn a_node_restarts_from_its_snapshot() {
+    let mut cluster = compacted();
+    cluster.crash(1, 0);
+    cluster.boot(1);
+    cluster.elect(1, &[2]);
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    cluster.commit(1, 5);
+    cluster.take_snapshot(1);
+    cluster.crash(1, 1);
+    cluster.boot(1);
+    assert_eq!(cluster.node(1).applied, 5);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_follower_that_installed_a_snapshot_counts_towards_quorums() {
+    let mut cluster = compacted();
+    cluster.install(1, 3);
+    cluster.sync(3);
+    cluster.send_ack(3, 1, 3);
+    cluster.receive_ack(1, 3, 3);
+    cluster.catch_up(1, 3);
+    cluster.commit(1, 4);
+    cluster.commit(3, 4);
+    cluster.assert_no_violation();
+    cluster.crash(2, 0);
+    cluster.elect(3, &[1]);
+    cluster.sync(3);
+    cluster.replicate(3, 1, 5);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_snapshot_is_acknowledged_only_after_it_is_durable() {
+    let mut cluster = compacted();
+    cluster.adopt(3, 1, None);
+    cluster.sync(3);
+    cluster.install(1, 3);
+    cluster.send_ack(3, 1, 3);
+    cluster.assert_violation(
+        PersistBeforeSend,
+        "n3@1 acknowledged the log up to index 3 to n1, but the log on its disk ended at 0@0",
+    );
+}
+
+#[test]
+fn a_snapshot_contains_only_committed_entries() {
+    let mut cluster = compacted();
+    let snapshot = Snapshot { last: EntryId::new(1, 4), ..cluster.node(1).snapshot.clone().unwrap() };
+    cluster.install_snapshot(1, 3, snapshot);
+    cluster.assert_violation(
+        SnapshotMatchesLog,
+        "n3 starts its log after 4@1, but the log is committed only up to index 3",
+    );
+
+    let mut cluster = compacted();
+    let snapshot = Snapshot { last: EntryId::new(9, 2), ..cluster.node(1).snapshot.clone().unwrap() };
+    cluster.install_snapshot(1, 3, snapshot);
+    cluster.assert_violation(
+        SnapshotMatchesLog,
+        "n3 starts its log after 2@9, but the committed entry there is 2@1",
+    );
+
+    let mut cluster = compacted();
+    cluster.apply(1, true);
+    cluster.take_snapshot(1);
+    cluster.assert_violation(Order, "n1@1 has applied up to 4, but committed only up to 3");
+    let mut cluster = compacted();
+    cluster.apply(1, true);
+    cluster.take_snapshot(1);
+    cluster.node(1).applied = 3;
+    cluster.step(1);
+    cluster.assert_violation(Order, "n1@1 has applied up to 4");
+}
+
+#[test]
+fn a_snapshot_contains_the_configuration_in_force_at_its_last_entry() {
+    for is_correct in [true, false] {
+        let mut cluster = compacted();
+        let next = Membership::new([1, 2].map(NodeId::new));
+        cluster.commit(1, 4);
+        cluster.reconfigure(1, &next);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.commit(1, 5);
+        cluster.take_snapshot(1);
+        let Some(Write::Snapshot(snapshot, _)) = cluster.node(1).queue.front().cloned() else {
+            panic!("it was taken")
+        };
+        assert_eq!(snapshot.membership, next);
+        cluster.sync(1);
+        cluster.adopt(3, 1, None);
+        let membership = if is_correct { next } else { Membership::new([1, 2, 3].map(NodeId::new)) };
+        cluster.install_snapshot(1, 3, Snapshot { membership, ..snapshot });
+        if is_correct {
+            cluster.assert_no_violation();
+        } else {
+            cluster.assert_violation(
+                SnapshotMatchesLog,
+                "the snapshot of n3 up to 5@1 has voters n1, n2, n3, \
+                 but the configuration in force there was voters n1, n2",
+            );
+        }
+    }
+}
+
+#[test]
+fn two_snapshots_at_one_index_are_equal() {
+    let mut cluster = compacted();
+    cluster.take_snapshot(2);
+    cluster.assert_no_violation();
+    let mut cluster = compacted();
+    cluster.node(2).state += 1;
+    cluster.take_snapshot(2);
+    cluster.assert_violation(
+        SnapshotMatchesLog,
+        "the snapshot of n2 up to 3@1 contains a different state than that of n1",
+    );
+}
+
+#[test]
+fn a_node_that_starts_from_a_snapshot_is_in_the_state_of_its_last_entry() {
+    let mut cluster = compacted();
+    let snapshot = cluster.node(1).snapshot.clone().unwrap();
+    cluster.adopt(3, 1, None);
+    cluster.install_snapshot(1, 3, snapshot.clone());
+    cluster.assert_no_violation();
+    cluster.crash(3, 2);
+    cluster.boot(3);
+    cluster.assert_no_violation();
+    cluster.crash(3, 0);
+    cluster.node(3).disk.snapshot = Some(Snapshot { state: 77, ..snapshot });
+    cluster.boot(3);
+    cluster.assert_violation(
+        SnapshotMatchesLog,
+        "the snapshot of n3 up to 3@1 contains a different state than that of n1",
+    );
+
+    // The snapshots are equal, but the node restores a different state from it.
+    let mut cluster = compacted();
+    cluster.install(1, 3);
+    cluster.sync(3);
+    cluster.crash(3, 0);
+    let disk = cluster.node(3).disk.clone();
+    cluster.boot(3);
+    cluster.assert_no_violation();
+    cluster.crash(3, 0);
+    cluster.boot_as(3, disk, 77);
+    cluster.assert_violation(
+        SnapshotMatchesLog,
+        "n3@1 is in state 000000000000004d after it installed a snapshot up to index 3, but n1 was in state",
+    );
+}
+
+#[test]
+fn a_request_that_is_repeated_after_a_snapshot_does_not_run_again() {
+    let mut cluster = compacted();
+    cluster.install(1, 3);
+    cluster.sync(3);
+    cluster.commit(1, 4);
+    let retried = cluster.node(1).log[1];
+    cluster.append_payload(1, retried.payload);
+    cluster.sync(1);
+    cluster.catch_up(1, 3);
+    cluster.catch_up(1, 2);
+    cluster.node(1).commit = 5;
+    cluster.apply(1, false);
+    cluster.step(1);
+    cluster.assert_no_violation();
+    cluster.node(3).commit = 5;
+    cluster.apply(3, true);
+    cluster.apply(3, true);
+    cluster.assert_violation(
+        ExactlyOnce,
+        "n3 ran request 2 of session 1 at 5@1, but it had already run at index 2",
+    );
+}
+
+#[test]
+fn a_snapshot_does_not_remove_later_entries_from_the_log() {
+    let mut cluster = compacted();
+    cluster.install(1, 2);
+    cluster.assert_violation(Order, "n2@1 reports a log that ends at 3@1, but its writes end at 4@1");
+}
+
+#[test]
+fn entries_covered_by_a_snapshot_are_never_replaced() {
+    let mut cluster = compacted();
+    let log = cluster.node(1).log.clone();
+    cluster.append(1, &log[3..]);
+    cluster.step(1);
+    cluster.assert_no_violation();
+    cluster.append(1, &log[2..]);
+    cluster
+        .assert_violation(LogMatching, "n1 appended 3@1 to a log that starts after 3@1, which is committed");
+}
+
+#[test]
+fn a_durable_snapshot_never_goes_back() {
+    let mut cluster = compacted();
+    cluster.commit(1, 4);
+    let old = cluster.node(1).snapshot.clone().unwrap();
+    let log = cluster.node(1).log[..3].to_vec();
+    cluster.take_snapshot(1);
+    cluster.sync(1);
+    cluster.node(1).queue.push_back(Write::Snapshot(old, log));
+    cluster.sync(1);
+    cluster.assert_violation(Monotonicity, "the durable snapshot of n1 went back from 4@1 to 3@1");
+}

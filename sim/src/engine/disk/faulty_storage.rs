@@ -1,0 +1,189 @@
+//! The files of a replica, written through its [`StorageFormat`], and their faults.
+
+use super::crash_point::Points;
+use super::file_system::{CrashLosses, Draw, FileSystem};
+use crate::base::fault::FaultKind;
+use crate::interface::replica::{Replica, StorageFormat};
+use crate::scenario::model::CrashPoint;
+use seaworthy_core::journal::{DiskOperation, File, RecoveryError};
+use seaworthy_core::types::WriteSeq;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// Why a disk operation failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiskFailure {
+    /// The host crashed at this point.
+    Crash(CrashPoint),
+    /// The process was killed at this point. Its host keeps running.
+    Kill(CrashPoint),
+    /// A sync failed. Its writes may never become durable.
+    Sync,
+    /// A write failed half-way, because the disk is full.
+    Full,
+}
+
+impl From<DiskFailure> for FaultKind {
+    fn from(failure: DiskFailure) -> Self {
+        match failure {
+            DiskFailure::Crash(_) => Self::CrashAt,
+            DiskFailure::Kill(_) => Self::KillAt,
+            DiskFailure::Sync => Self::FailSync,
+            DiskFailure::Full => Self::FillDisk,
+        }
+    }
+}
+
+impl fmt::Display for DiskFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Crash(point) => write!(f, "crash {}", point.to_string().replace('_', " ")),
+            Self::Kill(point) => write!(f, "killed {}", point.to_string().replace('_', " ")),
+            Self::Sync => f.write_str("sync failed"),
+            Self::Full => f.write_str("disk full"),
+        }
+    }
+}
+
+/// Why a node cannot start from its disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartFailure {
+    /// Recovery refused the content of the disk.
+    Refused {
+        /// The error of the recovery.
+        why: RecoveryError,
+        /// Whether durable data had been damaged, so that the refusal is right.
+        corrupted: bool,
+    },
+    /// Recovery writes to the disk, and that failed.
+    Failed(DiskFailure),
+}
+
+/// The storage of one node.
+#[derive(Debug)]
+pub(super) struct FaultyStorage<R: Replica> {
+    format: Box<dyn StorageFormat<R>>,
+    files: FileSystem,
+    /// Operations beside those of the write queue, by the id of the work that they belong to.
+    pub(super) beside: BTreeMap<u64, Vec<DiskOperation>>,
+    /// Whether durable data may be damaged.
+    corrupted: bool,
+    /// There is no space: every write fails.
+    pub(super) full: bool,
+    /// The next sync fails.
+    pub(super) sync_fails: bool,
+    /// The host crashes when an operation reaches this point.
+    pub(super) crash_at: Option<CrashPoint>,
+    /// The process is killed when an operation reaches this point.
+    pub(super) kill_at: Option<CrashPoint>,
+}
+
+impl<R: Replica> FaultyStorage<R> {
+    /// A new disk, formatted.
+    pub(super) fn new(format: Box<dyn StorageFormat<R>>, sector_size: usize) -> Self {
+        let files = FileSystem::new(sector_size);
+        let mut storage = Self {
+            format,
+            files,
+            beside: BTreeMap::new(),
+            corrupted: false,
+            full: false,
+            sync_fails: false,
+            crash_at: None,
+            kill_at: None,
+        };
+        storage.carry_out().expect("a new disk has no faults");
+        storage
+    }
+
+    pub(super) fn append(&mut self, write: R::Write) {
+        self.format.append(write);
+    }
+
+    pub(super) fn begin_sync(&mut self) {
+        self.format.sync();
+    }
+
+    /// Carries out all pending operations and returns the last durable write. After a failure the storage must be
+    /// recovered before its next use.
+    pub(super) fn carry_out(&mut self) -> Result<WriteSeq, DiskFailure> {
+        while let Some(operation) = self.format.next_operation() {
+            self.perform(operation)?;
+        }
+        Ok(self.format.durable())
+    }
+
+    /// Carries out the operations of the work with this id.
+    pub(super) fn carry_out_beside(&mut self, id: u64) -> Result<(), DiskFailure> {
+        let operations = self.beside.remove(&id).unwrap_or_default();
+        operations.into_iter().try_for_each(|operation| self.perform(operation))
+    }
+
+    /// The host crashes. Of a sync in progress, and of each work beside the queue, a random number of operations are
+    /// carried out first.
+    pub(super) fn crash(&mut self, syncs: bool, torn_sectors: bool, draw: Draw<'_>) -> CrashLosses {
+        // Most crashes come just before a sync, where most written data is not durable.
+        let weight = |operation: &DiskOperation| match operation {
+            DiskOperation::Sync(_) | DiskOperation::SyncDirectory => 4,
+            _ => 7,
+        };
+        for operations in std::mem::take(&mut self.beside).into_values() {
+            for operation in operations {
+                if weight(&operation) <= draw(8) || self.perform(operation).is_err() {
+                    break;
+                }
+            }
+        }
+        while syncs
+            && let Some(operation) = self.format.next_operation()
+            && draw(8) < weight(&operation)
+            && self.perform(operation).is_ok()
+        {}
+        self.files.crash(torn_sectors, draw)
+    }
+
+    /// Damages durable data while the node is down. Returns the damaged file, if there was one to damage.
+    pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<File> {
+        let file = self.files.corrupt(draw);
+        self.corrupted |= file.is_some();
+        file
+    }
+
+    pub(super) fn recover(&mut self) -> Result<R::DurableState, StartFailure> {
+        let recovered = self.format.recover(&self.files.list());
+        let durable = recovered.map_err(|why| StartFailure::Refused { why, corrupted: self.corrupted })?;
+        self.carry_out().map_err(StartFailure::Failed)?;
+        // Recovery has checked all that it still needs, and never reads the rest.
+        self.corrupted = false;
+        Ok(durable)
+    }
+
+    pub(super) fn unneeded_files(&mut self) -> Vec<File> {
+        self.format.unneeded_files(&self.files.list())
+    }
+
+    fn perform(&mut self, operation: DiskOperation) -> Result<(), DiskFailure> {
+        let points = Points::of(&operation);
+        self.check_crash_point(points.before)?;
+        let full = self.full && matches!(operation, DiskOperation::Create(_) | DiskOperation::Write { .. });
+        if full || points.middle.is_some() && [self.crash_at, self.kill_at].contains(&points.middle) {
+            if let DiskOperation::Write { file, offset, bytes } = operation {
+                self.files.carry_out(DiskOperation::Write { file, offset, bytes: bytes.half() });
+            }
+            self.check_crash_point(points.middle)?;
+            return Err(DiskFailure::Full);
+        }
+        if self.sync_fails && matches!(operation, DiskOperation::Sync(_)) {
+            self.sync_fails = false;
+            return Err(DiskFailure::Sync);
+        }
+        self.files.carry_out(operation);
+        self.check_crash_point(points.after)
+    }
+
+    fn check_crash_point(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
+        let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
+        let crash = take(&mut self.crash_at).map(DiskFailure::Crash);
+        crash.or_else(|| take(&mut self.kill_at).map(DiskFailure::Kill)).map_or(Ok(()), Err)
+    }
+}

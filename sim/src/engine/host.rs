@@ -1,0 +1,165 @@
+//! The simulated machine of one node: its disk, clock and timer, and the messages that wait for the disk.
+
+use crate::base::history::ClientId;
+use crate::base::observation::View;
+use crate::base::time::Time;
+use crate::engine::cpu::Cpu;
+use crate::engine::disk::Disk;
+use crate::engine::event::Event;
+use crate::engine::node_clock::Clock;
+use crate::interface::replica::Replica;
+use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
+use std::collections::{BTreeMap, VecDeque};
+
+/// The machine on which a node runs. It stays when the node crashes and restarts.
+pub(crate) struct Host<R: Replica> {
+    pub(crate) id: NodeId,
+    /// `None` while the node is down.
+    pub(crate) replica: Option<R>,
+    /// Frozen: events that arrive wait in `backlog`.
+    pub(crate) paused: bool,
+    /// The node crashes in the middle of its next step that has effects.
+    pub(crate) crash_mid_step: bool,
+    /// Events that arrived during a pause and are not handled yet, in order.
+    pub(crate) backlog: VecDeque<Event<R>>,
+    pub(crate) disk: Disk<R>,
+    /// When the current or the latest sync ends.
+    pub(crate) sync_due: Time,
+    pub(crate) cpu: Cpu,
+    /// The node works on its latest step until then. What arrives meanwhile waits in `backlog`, and the effects of the
+    /// step follow at its end.
+    pub(crate) busy_until: Time,
+    pub(crate) clock: Clock,
+    pub(crate) timer: Timer,
+    /// Messages whose write is not durable yet, oldest first.
+    pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
+    /// The last index of its log when it last became leader. Entries after it are of its own term.
+    pub(crate) log_end_when_elected: LogIndex,
+    /// The replica's state after its last step.
+    pub(crate) view: View,
+    /// The incarnation and the applied index that custom properties have seen last.
+    pub(crate) checked_state: (u32, LogIndex),
+    /// The requests that the replica has not answered yet.
+    pub(crate) pending_requests: BTreeMap<Token, PendingRequest>,
+    /// The number of pieces of work that the node does beside its steps.
+    pub(crate) background_work: usize,
+    /// The number of starts of the node.
+    pub(crate) incarnation: u32,
+    /// Its disk has lost durable data at some time, so that the node must not count as a member under its id.
+    pub(crate) wiped: bool,
+    /// It never starts again: it was shut down after its removal from the cluster, or its disk was refused.
+    pub(crate) shut_down: bool,
+}
+
+/// A request of a client that has no reply yet.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PendingRequest {
+    pub(crate) client: ClientId,
+    /// The session and the sequence number of the request; `None` for a read.
+    pub(crate) writes: Option<(SessionId, u64)>,
+}
+
+/// The timer of a node. When the deadline moves to a later time the timer is left as it is: it fires too early once,
+/// and is armed again.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Timer {
+    armed: Option<Time>,
+    timer_id: u32,
+    /// The time and the applied index of the last timeout, and the number of timeouts with both.
+    repeated: ((Time, LogIndex), u32),
+}
+
+impl<R: Replica> Host<R> {
+    /// Whether new events must wait: the node is frozen or busy, or older events are still waiting.
+    pub(crate) fn queues_events(&self, now: Time) -> bool {
+        now < self.busy_until || self.has_waiting_events()
+    }
+
+    /// Whether the node is frozen, or events are waiting that arrived while it was frozen or busy.
+    pub(crate) fn has_waiting_events(&self) -> bool {
+        self.paused || !self.backlog.is_empty()
+    }
+
+    /// Whether the node can no longer be a member under its id.
+    pub(crate) fn is_unusable(&self) -> bool {
+        self.wiped || self.shut_down
+    }
+
+    /// Stops the replica. The disk keeps its content, and faults that were to happen in the next step are cancelled.
+    pub(crate) fn go_down(&mut self) {
+        self.replica = None;
+        self.busy_until = Time::ZERO;
+        self.paused = false;
+        self.crash_mid_step = false;
+        self.disk.disarm();
+        self.timer.disarm();
+        self.held.clear();
+        self.pending_requests.clear();
+        self.background_work = 0;
+    }
+}
+
+impl Timer {
+    /// Makes the timer fire at `at` or earlier. Returns the id for the event to schedule; `None` if the timer is
+    /// already armed early enough.
+    pub(crate) fn arm(&mut self, at: Time) -> Option<u32> {
+        if self.armed.is_some_and(|armed| armed <= at) {
+            return None;
+        }
+        self.armed = Some(at);
+        self.timer_id += 1;
+        Some(self.timer_id)
+    }
+
+    /// Disarms the timer if `timer_id` is its newest id. Returns whether it was armed with that id.
+    pub(crate) fn fire(&mut self, timer_id: u32) -> bool {
+        let counts = self.armed.is_some() && timer_id == self.timer_id;
+        if counts {
+            self.armed = None;
+        }
+        counts
+    }
+
+    /// Counts a timeout. Returns whether there were too many without any progress of time or of the applied index.
+    pub(crate) fn is_stuck(&mut self, now: Time, applied: LogIndex) -> bool {
+        let (last, count) = self.repeated;
+        self.repeated = ((now, applied), if last == (now, applied) { count + 1 } else { 1 });
+        10_000 < self.repeated.1
+    }
+
+    pub(crate) fn disarm(&mut self) {
+        self.armed = None;
+    }
+}
+
+/// The index of a node in a list of all nodes: nodes are numbered from 1.
+pub(crate) fn position(node: NodeId) -> usize {
+    usize::try_from(node.get() - 1).expect("a cluster is small")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_timer_is_armed_again_only_when_the_deadline_moves_earlier() {
+        let mut timer = Timer::default();
+        let first = timer.arm(Time(10)).expect("not armed");
+        assert_eq!(timer.arm(Time(20)), None);
+        let second = timer.arm(Time(5)).expect("earlier");
+        assert!(!timer.fire(first));
+        assert!(timer.fire(second));
+        assert!(!timer.fire(second));
+        assert!(timer.arm(Time(20)).is_some());
+    }
+
+    #[test]
+    fn a_disarmed_timer_never_fires() {
+        let mut timer = Timer::default();
+        let timer_id = timer.arm(Time(10)).expect("not armed");
+        timer.disarm();
+        assert!(!timer.fire(timer_id));
+        let later = timer.arm(Time(20)).expect("not armed");
+        assert!(!timer.fire(timer_id) && timer.fire(later));
+    }
+}

@@ -1,0 +1,17 @@
+//! One run: the event loop with its hosts, disks, network and clients, and the trace and report that result.
+
+pub mod event_queue;
+pub mod event;
+pub mod world;
+pub(crate) mod host;
+pub mod cpu;
+pub mod node_clock;
+pub mod disk;
+pub mod network;
+pub mod duration_sampler;
+pub mod workload;
+pub mod nemesis;
+pub mod specification;
+pub mod trace;
+pub mod report;
+pub mod run;

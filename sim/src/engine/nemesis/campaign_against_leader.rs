@@ -1,0 +1,72 @@
+//! A campaign against a running leader, at a time at which another node is disturbed.
+//!
+//! Many rare bugs need three nodes: a leader, a voter that does not hear it and so may campaign, and another voter that
+//! decides the election and restarts, has a slow disk or loses the leader, too, within the same election timeout. By
+//! chance alone this happens in one run of thousands.
+
+use super::actions_of_one_fault::FaultPlan;
+use super::normal_settings::Baseline;
+use super::target::{ClusterStatus, sample, targets};
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::time::Span;
+use crate::scenario::model::Action;
+use crate::scenario::scalar::Target;
+use seaworthy_core::types::NodeId;
+
+/// Cuts the link between the leader and one voter. After a while that voter campaigns, at the same time as another
+/// fault of the leader or of the other voters.
+pub(super) fn rival_campaign(
+    baseline: &Baseline,
+    status: &ClusterStatus,
+    random: &mut Randomness,
+    stream: Stream,
+) -> Option<FaultPlan> {
+    let leader = status.leader()?;
+    let voters = status.nodes_where(|node| {
+        node.up && !node.paused && node.node != leader && status.membership.voters.contains(node.node)
+    });
+    let rival = *sample(voters.clone(), 1, random, stream).first()?;
+    let mut others: Vec<NodeId> = voters.into_iter().filter(|voter| *voter != rival).collect();
+    if others.is_empty() {
+        return None;
+    }
+    if random.chance(stream, 500_000) {
+        others = sample(others, 1, random, stream);
+    }
+    let apart = |nodes: &[NodeId]| Action::Sever { between: targets(&[leader]), and: targets(nodes) };
+    let mut actions = vec![apart(&[rival])];
+    let mut undo = vec![Action::Heal {}];
+    if random.chance(stream, 400_000) {
+        for [slow, usual] in others.iter().map(|other| baseline.slow_disk_and_usual(*other)) {
+            actions.push(slow);
+            undo.push(usual);
+        }
+    }
+    // The other voters may lose the leader, too: in one direction, in both, or, in half of the cases, not at all.
+    let mut then = match random.below(stream, 4) {
+        0 => vec![Action::Cut { from: targets(&[leader]), to: targets(&others) }],
+        1 => vec![apart(&others)],
+        _ => Vec::new(),
+    };
+    match random.weighted(stream, &[3, 3, 1, 1, 1, 1]) {
+        0 => {}
+        1 => then.extend(restart(&others)),
+        2 => then.extend(restart(&[leader])),
+        3 => {
+            then.push(Action::Pause(Target::from(leader)));
+            undo.push(Action::Resume(Target::from(leader)));
+        }
+        4 => then.push(Action::TransferLeadership(Target::from(rival))),
+        _ => then.push(Action::TakeSnapshot(Target::from(others[0]))),
+    }
+    then.push(Action::Campaign(Target::from(rival)));
+    // At first the rival still has the whole log. After a while it lacks entries, and would campaign anyway.
+    let longest = if random.chance(stream, 500_000) { 0 } else { baseline.election_timeout_min.0 * 2 };
+    let wait = Span(random.between(stream, 0, longest));
+    Some(FaultPlan::in_two_stages(actions, (wait, then), undo))
+}
+
+/// A crash and an immediate restart.
+fn restart(nodes: &[NodeId]) -> [Action; 2] {
+    [Action::Crash(targets(nodes)), Action::Restart(targets(nodes))]
+}

@@ -1,0 +1,121 @@
+//! Random changes of the membership, such as an operator may safely request.
+//!
+//! A voter with an intact disk always remains, and no server is added that has ever lost its disk: it must come back
+//! under a new id.
+
+use super::target::{ClusterStatus, sample, targets, without};
+use crate::base::randomness::{Randomness, Stream};
+use crate::scenario::model::Action;
+use crate::scenario::scalar::Target;
+use seaworthy_core::types::NodeId;
+
+/// The largest number of voters after a change. More voters make runs slower and find no more bugs.
+const MOST_VOTERS: usize = 7;
+
+/// Adds, removes, replaces, promotes or demotes one or several members; `None` if the change that was drawn is not
+/// possible now.
+pub(super) fn change(status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Option<Action> {
+    let roles = Roles::of(status);
+    let style = random.weighted(stream, &[3, 3, 4, 2, 2, 1]);
+    let mut add = Vec::new();
+    let mut learn = Vec::new();
+    let mut remove = Vec::new();
+    match style {
+        0 => add = sample(roles.eligible(), 1, random, stream),
+        1 => remove = sample(roles.voters.clone(), 1, random, stream),
+        // Replaces one server or all at once: joint consensus allows both (thesis §4.3).
+        2 => {
+            let most = roles.eligible().len().min(roles.voters.len());
+            let size = random.between(stream, most.min(1) as u64, most as u64) as usize;
+            add = sample(roles.eligible(), size, random, stream);
+            remove = sample(roles.voters.clone(), size, random, stream);
+        }
+        3 => learn = sample(roles.voters.clone(), 1, random, stream),
+        4 => learn = sample(roles.non_members.clone(), 1, random, stream),
+        _ => {
+            let size = random.between(stream, 1, roles.voters.len() as u64) as usize;
+            remove = sample(roles.voters.clone(), size, random, stream);
+        }
+    }
+    let going = remove.len() + learn.iter().filter(|node| roles.voters.contains(node)).count();
+    let voters = roles.voters.len() + add.len();
+    let sensible =
+        going < voters && voters - going <= MOST_VOTERS && !(add.is_empty() && going + learn.len() == 0);
+    sensible.then(|| membership_change(&add, &learn, &remove, None))
+}
+
+/// Sends a change to a node that leads or believes so, and cuts all its links but one, or all. So its entry reaches
+/// hardly any other node, and two leaders may each have a change in progress.
+pub(super) fn change_and_isolate(
+    status: &ClusterStatus,
+    random: &mut Randomness,
+    stream: Stream,
+) -> Option<Vec<Action>> {
+    let leaders = status.nodes_where(|node| node.up && node.leads.is_some());
+    let leader = *sample(leaders, 1, random, stream).first()?;
+    let roles = Roles::of(status);
+    let add = sample(roles.learners.clone(), 1, random, stream);
+    let remove = sample(roles.voters.clone(), 1, random, stream);
+    let change = match random.below(stream, 4) {
+        0 if !add.is_empty() => membership_change(&add, &[], &[], Some(leader)),
+        1 if !add.is_empty() => membership_change(&add, &[], &remove, Some(leader)),
+        2 if 2 < roles.voters.len() => membership_change(&[], &[], &[leader], Some(leader)),
+        _ if 1 < roles.voters.len() => membership_change(&[], &[], &remove, Some(leader)),
+        _ => return None,
+    };
+    let mut others = without(&status.all(), &[leader]);
+    let spared = sample(others.clone(), random.below(stream, 2) as usize, random, stream);
+    others = without(&others, &spared);
+    Some(vec![change, Action::Sever { between: targets(&[leader]), and: targets(&others) }])
+}
+
+/// Makes a voter lose its disk, and replaces it by another server. Only one voter at a time: with a second lost disk a
+/// majority could be gone.
+pub(super) fn lose_disk_and_replace(
+    lose: impl FnOnce(Target) -> Action,
+    status: &ClusterStatus,
+    random: &mut Randomness,
+    stream: Stream,
+) -> Option<Vec<Action>> {
+    let roles = Roles::of(status);
+    if roles.voters.len() < 3 || !status.settled || status.membership.is_joint() || roles.has_lost_members {
+        return None;
+    }
+    let lost = sample(roles.voters.clone(), 1, random, stream);
+    let substitute = sample(roles.non_members.clone(), 1, random, stream);
+    let change = membership_change(&substitute, &[], &lost, None);
+    Some(vec![lose(Target::from(*lost.first()?)), change])
+}
+
+/// The nodes by their part in the cluster.
+struct Roles {
+    voters: Vec<NodeId>,
+    learners: Vec<NodeId>,
+    /// Servers that are no members and can become members.
+    non_members: Vec<NodeId>,
+    /// Whether a server that lost its disk is still a member.
+    has_lost_members: bool,
+}
+
+impl Roles {
+    fn of(status: &ClusterStatus) -> Self {
+        let membership = &status.membership;
+        let learners = &membership.learners;
+        Self {
+            voters: membership.voters.incoming.voters().to_vec(),
+            learners: status.nodes_where(|node| learners.contains(&node.node) && !node.unusable),
+            non_members: status.nodes_where(|node| !membership.contains(node.node) && !node.unusable),
+            has_lost_members: status.nodes.iter().any(|node| node.unusable && membership.contains(node.node)),
+        }
+    }
+
+    /// The nodes that can become voters.
+    fn eligible(&self) -> Vec<NodeId> {
+        self.learners.iter().chain(&self.non_members).copied().collect()
+    }
+}
+
+fn membership_change(add: &[NodeId], learn: &[NodeId], remove: &[NodeId], node: Option<NodeId>) -> Action {
+    let node: Option<Target> = node.map(Target::from);
+    Action::ChangeMembership { add: targets(add), learn: targets(learn), remove: targets(remove), node }
+}

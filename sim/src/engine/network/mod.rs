@@ -1,0 +1,329 @@
+//! The simulated network. It decides for each message when it arrives, or that it is lost.
+
+pub mod rule;
+
+#[cfg(test)]
+mod tests;
+
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::time::{Span, Time};
+use crate::engine::duration_sampler::Sampler;
+use crate::engine::host::position;
+use crate::interface::replica::MessageFacts;
+use crate::scenario::model::{self, Distribution, Scenario, Verdict};
+use crate::scenario::scalar::Ppm;
+use rule::Rules;
+use seaworthy_core::types::NodeId;
+
+/// All links: between nodes, and between clients and nodes.
+#[derive(Clone, Debug)]
+pub struct Network {
+    nodes: usize,
+    latency: Sampler,
+    loss: Ppm,
+    duplicate: Ppm,
+    fifo: bool,
+    capacity: u32,
+    /// For each node, the owners that hold back its messages.
+    clogs: Vec<Vec<Owner>>,
+    /// By sender, then receiver.
+    links: Vec<Link>,
+    rules: Rules,
+    client_latency: Sampler,
+    client_loss: Ppm,
+}
+
+/// One direction between two nodes. A setting that is `None` has the value of the whole network.
+#[derive(Clone, Debug, Default)]
+struct Link {
+    latency: Option<Sampler>,
+    loss: Option<Ppm>,
+    duplicate: Option<Ppm>,
+    /// The owners that have cut it. It carries messages only if there are none.
+    cuts: Vec<Owner>,
+    /// The latest arrival so far.
+    busy_until: Time,
+    /// The number of messages in flight.
+    in_flight: u32,
+}
+
+/// The source of an action. A nemesis ends only its own faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Owner {
+    /// The scenario's timeline. When it restores links it restores all of them.
+    Timeline,
+    /// The nemesis at this position in the scenario.
+    Nemesis(usize),
+    /// The recovery check after all faults, which only sends operators' requests.
+    RecoveryCheck,
+}
+
+/// Why a message was lost.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LossCause {
+    /// At random.
+    Random,
+    /// The link was cut.
+    Cut,
+    /// A rule dropped it.
+    Rule,
+    /// The link was at its capacity.
+    Full,
+    /// The receiver was down.
+    Down,
+}
+
+/// The decision about one message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Route {
+    /// The time of its arrival, or why it is lost.
+    pub arrival: Result<Time, LossCause>,
+    /// The time at which it arrives again; `None` if it arrives once.
+    pub second_arrival: Option<Time>,
+    /// Whether a rule applied to it.
+    pub decided_by_rule: bool,
+}
+
+impl Network {
+    /// The network of `scenario`, without cuts.
+    pub fn new(scenario: &Scenario) -> Self {
+        let model::Network { latency, loss, duplicate, fifo, capacity, client_latency, client_loss, links } =
+            &scenario.network;
+        let nodes = usize::try_from(scenario.cluster.servers()).expect("a cluster is small");
+        let mut network = Self {
+            nodes,
+            latency: Sampler::from(latency),
+            loss: *loss,
+            duplicate: *duplicate,
+            fifo: *fifo,
+            capacity: capacity.unwrap_or(u32::MAX),
+            clogs: vec![Vec::new(); nodes],
+            links: vec![Link::default(); nodes * nodes],
+            rules: Rules::new(&scenario.rules),
+            client_latency: Sampler::from(client_latency),
+            client_loss: *client_loss,
+        };
+        for own in links {
+            let ends = NodeId::try_new(own.from).zip(NodeId::try_new(own.to));
+            let (from, to) = ends.expect("a valid scenario numbers nodes from 1");
+            let link = network.link(from, to);
+            link.latency = own.latency.as_ref().map(Sampler::from);
+            link.loss = own.loss;
+            link.duplicate = own.duplicate;
+        }
+        network
+    }
+
+    /// Makes all links deliver in order, whatever the scenario says.
+    pub fn order_links(&mut self) {
+        self.fifo = true;
+    }
+
+    /// Decides about a message that is sent now.
+    ///
+    /// The random numbers are drawn even if a cut or a rule decides, so that removing one of these from a scenario does
+    /// not change the link's later draws.
+    pub fn route(&mut self, now: Time, message: &MessageFacts, random: &mut Randomness) -> Route {
+        let stream = Stream::Link(message.from, message.to);
+        let (latency, loss, duplicate) = (self.latency, self.loss, self.duplicate);
+        let (fifo, capacity) = (self.fifo, self.capacity);
+        let verdict = self.rules.decide(now, message);
+        let link = self.link(message.from, message.to);
+
+        let sampler = link.latency.unwrap_or(latency);
+        let delay = sampler.draw(random, stream);
+        let lost = random.chance(stream, link.loss.unwrap_or(loss).get());
+        let twice = random.chance(stream, link.duplicate.unwrap_or(duplicate).get());
+        let further = if twice { Some(sampler.draw(random, stream)) } else { None };
+
+        let decided_by_rule = verdict.is_some();
+        if !link.cuts.is_empty() {
+            return Route { arrival: Err(LossCause::Cut), second_arrival: None, decided_by_rule };
+        }
+        if capacity <= link.in_flight {
+            return Route { arrival: Err(LossCause::Full), second_arrival: None, decided_by_rule };
+        }
+        let route = match verdict {
+            Some(Verdict::Drop) => {
+                Route { arrival: Err(LossCause::Rule), second_arrival: None, decided_by_rule }
+            }
+            // An exact delay ignores the order of the link's other messages.
+            Some(Verdict::Delay(delay)) => {
+                Route { arrival: Ok(now + delay), second_arrival: None, decided_by_rule }
+            }
+            Some(Verdict::Duplicate(later)) => Route {
+                arrival: Ok(link.arrive(now + delay, fifo)),
+                second_arrival: Some(now + later),
+                decided_by_rule,
+            },
+            None if lost => Route { arrival: Err(LossCause::Random), second_arrival: None, decided_by_rule },
+            Some(Verdict::Deliver) => {
+                Route { arrival: Ok(link.arrive(now + delay, fifo)), second_arrival: None, decided_by_rule }
+            }
+            None => {
+                let arrival = link.arrive(now + delay, fifo);
+                let second_arrival = further.map(|further| link.arrive(arrival + further, fifo));
+                Route { arrival: Ok(arrival), second_arrival, decided_by_rule }
+            }
+        };
+        link.in_flight += u32::from(route.arrival.is_ok()) + u32::from(route.second_arrival.is_some());
+        route
+    }
+
+    /// A message arrived, and no longer counts for the capacity of its link.
+    pub fn arrived(&mut self, from: NodeId, to: NodeId) {
+        let link = self.link(from, to);
+        link.in_flight = link.in_flight.checked_sub(1).expect("a message that arrives was sent");
+    }
+
+    /// Whether messages of this link are held back at the receiver.
+    pub fn is_clogged(&self, from: NodeId, to: NodeId) -> bool {
+        !(self.clogs[position(from)].is_empty() && self.clogs[position(to)].is_empty())
+    }
+
+    /// Holds back the messages from and to `node`, for `owner`. Returns false if `owner` does so already.
+    pub fn clog(&mut self, owner: Owner, node: NodeId) -> bool {
+        let clogs = &mut self.clogs[position(node)];
+        let is_new = !clogs.contains(&owner);
+        if is_new {
+            clogs.push(owner);
+        }
+        is_new
+    }
+
+    /// Stops holding back messages for `owner`, or for all owners if that is the timeline.
+    pub fn unclog(&mut self, owner: Owner) {
+        for clogs in &mut self.clogs {
+            clogs.retain(|other| owner != Owner::Timeline && *other != owner);
+        }
+    }
+
+    /// The arrival of a message between a client and a node, in either direction; `None` if it is lost.
+    pub fn route_client(&self, now: Time, client: u32, random: &mut Randomness) -> Option<Time> {
+        let stream = Stream::ClientLink(client);
+        let delay = self.client_latency.draw(random, stream);
+        let lost = random.chance(stream, self.client_loss.get());
+        (!lost).then_some(now + delay)
+    }
+
+    /// Whether the link is cut.
+    pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
+        !self.links[position(from) * self.nodes + position(to)].cuts.is_empty()
+    }
+
+    /// Whether no message at all passes this link.
+    pub fn is_blocked(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let loss = self.links[position(from) * self.nodes + position(to)].loss.unwrap_or(self.loss);
+        self.is_cut(from, to)
+            || self.is_clogged(from, to)
+            || loss == Ppm::ONE
+            || self.rules.drop_all(now, from, to)
+    }
+
+    /// Whether messages of this link usually arrive within `limit`: few are lost or late, and none is held back.
+    pub fn is_usable(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
+        /// The greatest probability of loss at which a message arrives after a few attempts.
+        const LOSS: Ppm = Ppm::new(200_000);
+        let link = &self.links[position(from) * self.nodes + position(to)];
+        let stops_messages = |verdict: &Verdict| matches!(verdict, Verdict::Drop | Verdict::Delay(_));
+        link.cuts.is_empty()
+            && !self.is_clogged(from, to)
+            && link.loss.unwrap_or(self.loss) <= LOSS
+            && link.latency.unwrap_or(self.latency).usual_longest() <= limit
+            // On an ordered link, one late message delays all others.
+            && (!self.fifo || link.busy_until <= now + limit)
+            && self.capacity == u32::MAX
+            && !self.rules.verdicts().any(stops_messages)
+    }
+
+    /// Whether every message between nodes arrives within `limit`.
+    pub fn is_undisturbed(&self, now: Time, limit: Span) -> bool {
+        let on_time = |link: &Link| {
+            link.cuts.is_empty()
+                && link.loss.unwrap_or(self.loss) == Ppm::ZERO
+                && link.latency.unwrap_or(self.latency).longest() <= limit
+                && (!self.fifo || link.busy_until <= now + limit)
+        };
+        self.links.iter().all(on_time)
+            && self.clogs.iter().all(Vec::is_empty)
+            && self.capacity == u32::MAX
+            && self.rules.verdicts().next().is_none()
+    }
+
+    /// Cuts one direction of a link, for `owner`. Returns false if `owner` has cut it already, or if `from` is `to`.
+    pub fn cut(&mut self, owner: Owner, from: NodeId, to: NodeId) -> bool {
+        let cuts = &mut self.link(from, to).cuts;
+        let is_new = from != to && !cuts.contains(&owner);
+        if is_new {
+            cuts.push(owner);
+        }
+        is_new
+    }
+
+    /// Ends the cuts of `owner`, or all cuts if that is the timeline. Returns how many links carry messages again.
+    pub fn heal(&mut self, owner: Owner) -> u64 {
+        let mut restored = 0;
+        for link in &mut self.links {
+            let was_cut = !link.cuts.is_empty();
+            link.cuts.retain(|other| owner != Owner::Timeline && *other != owner);
+            restored += u64::from(was_cut && link.cuts.is_empty());
+        }
+        restored
+    }
+
+    /// Changes the probability of message loss on links without a setting of their own.
+    pub fn set_loss(&mut self, loss: Ppm) {
+        self.loss = loss;
+    }
+
+    /// Changes the probability of duplicated messages on links without a setting of their own.
+    pub fn set_duplicate(&mut self, duplicate: Ppm) {
+        self.duplicate = duplicate;
+    }
+
+    /// Changes the latency of links without a setting of their own.
+    pub fn set_latency(&mut self, latency: &Distribution) {
+        self.latency = Sampler::from(latency);
+    }
+
+    /// Ends all faults: cuts, rules, limits and losses. Latency and duplicates return to the scenario's settings.
+    pub fn end_faults(&mut self, scenario: &Scenario) {
+        self.heal(Owner::Timeline);
+        self.unclog(Owner::Timeline);
+        self.rules.clear();
+        self.capacity = u32::MAX;
+        self.set_latency(&scenario.network.latency);
+        self.set_duplicate(scenario.network.duplicate);
+        self.loss = Ppm::ZERO;
+        self.client_loss = Ppm::ZERO;
+        for link in &mut self.links {
+            link.loss = None;
+        }
+    }
+
+    fn link(&mut self, from: NodeId, to: NodeId) -> &mut Link {
+        &mut self.links[position(from) * self.nodes + position(to)]
+    }
+}
+
+impl Link {
+    fn arrive(&mut self, at: Time, fifo: bool) -> Time {
+        // Messages that arrive at the same time are handled in the order in which they were sent.
+        let at = if fifo { at.max(self.busy_until) } else { at };
+        self.busy_until = self.busy_until.max(at);
+        at
+    }
+}
+
+impl LossCause {
+    /// The cause as shown in traces.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Random => "lost",
+            Self::Cut => "cut",
+            Self::Rule => "rule",
+            Self::Full => "link full",
+            Self::Down => "down",
+        }
+    }
+}

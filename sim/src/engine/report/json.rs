@@ -1,0 +1,114 @@
+//! A run as a JSON object.
+
+use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict};
+use crate::systems::builtin::raft_replica::SYSTEM;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+/// The version of the JSON that this crate writes. It increases when a field is removed or changes its meaning.
+pub const SCHEMA_VERSION: u32 = 1;
+
+/// The version of the simulator. Only the same version repeats the run of a seed.
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// A run as one JSON object.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunRecord {
+    /// [`SCHEMA_VERSION`].
+    pub schema_version: u32,
+    /// The system under test, such as `raft-rs 0.7`.
+    #[serde(default = "own_system")]
+    pub system: String,
+    /// The scenario's name.
+    pub scenario: String,
+    /// The seed.
+    pub seed: u64,
+    /// How the run ended.
+    pub verdict: Verdict,
+    /// The violation that was found, also if the scenario expects it.
+    pub violation: Option<FoundViolation>,
+    /// The expectation that was not met, in words.
+    pub missed: Option<String>,
+    /// The limit that the run reached, if the verdict is `cutoff`.
+    pub cutoff: Option<Cutoff>,
+    /// A hash of all trace records.
+    pub fingerprint: Fingerprint,
+    /// The number of checked steps.
+    pub steps: u64,
+    /// Virtual time, in seconds.
+    pub virtual_seconds: f64,
+    /// Real time, in seconds, if it was measured. The only field that differs between equal runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wall_seconds: Option<f64>,
+    /// The messages between nodes.
+    pub messages: MessageCounts,
+    /// The clients' operations.
+    pub operations: OperationCounts,
+    /// The number of elections that a node won.
+    pub elections: u64,
+    /// How often each kind of fault happened.
+    pub faults: BTreeMap<String, u64>,
+}
+
+impl RunRecord {
+    /// The record of `report`. `wall` is the real time that the run took, if it is to be included.
+    pub fn new(report: &RunReport, wall: Option<Duration>) -> Self {
+        Self {
+            schema_version: SCHEMA_VERSION,
+            system: report.system.clone(),
+            scenario: report.scenario.clone(),
+            seed: report.seed,
+            verdict: report.verdict,
+            violation: report.violation.clone(),
+            missed: report.missed.clone(),
+            cutoff: report.cutoff,
+            fingerprint: Fingerprint(report.fingerprint),
+            steps: report.steps,
+            virtual_seconds: Duration::from(report.virtual_time).as_secs_f64(),
+            wall_seconds: wall.map(|wall| wall.as_secs_f64()),
+            messages: report.messages,
+            operations: report.operations,
+            elections: report.elections,
+            faults: report.faults.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect(),
+        }
+    }
+}
+
+/// Files of earlier versions do not name the system.
+fn own_system() -> String {
+    SYSTEM.to_owned()
+}
+
+/// A run's fingerprint: 16 hexadecimal digits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Fingerprint(pub u64);
+
+impl fmt::Display for Fingerprint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+impl std::str::FromStr for Fingerprint {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let right = text.len() == 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let number = if right { u64::from_str_radix(text, 16).ok() } else { None };
+        number.map(Self).ok_or_else(|| format!("a fingerprint has 16 hexadecimal digits, unlike {text:?}"))
+    }
+}
+
+impl Serialize for Fingerprint {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Fingerprint {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+    }
+}

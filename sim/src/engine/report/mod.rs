@@ -1,0 +1,142 @@
+//! The result of a run: verdict and figures, as data, as JSON and as text.
+
+mod json;
+mod text;
+
+#[cfg(test)]
+pub(crate) mod tests;
+
+use crate::base::fault::FaultKind;
+use crate::base::property::{Property, Violation};
+use crate::base::time::{Span, Time};
+pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
+use seaworthy_core::types::NodeId;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+pub use text::{headline, property_name, run_identity};
+
+/// How a run ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// All properties and expectations hold, or the violation that the scenario expects was found.
+    Ok,
+    /// A property does not hold.
+    Violation,
+    /// An expectation of the scenario was not met.
+    Expectation,
+    /// The run reached a limit, so that its result is unknown. [`Cutoff`] says which.
+    Cutoff,
+}
+
+/// The limit that a run reached before its result was known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cutoff {
+    /// The number of steps.
+    Steps,
+    /// The number of future events: messages kept causing more messages.
+    Pending,
+    /// The search budget of the linearizability checker.
+    Linearizability,
+}
+
+impl Cutoff {
+    /// The limit in words, as in `too many steps`.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Steps => "too many steps",
+            Self::Pending => "too many future events",
+            Self::Linearizability => "the search for a linearizable order took too long",
+        }
+    }
+}
+
+/// The result of a run. Equal for equal binary, scenario and seed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunReport {
+    /// The system under test, with its application unless that is the key-value store.
+    pub system: String,
+    /// The scenario's name.
+    pub scenario: String,
+    /// The seed.
+    pub seed: u64,
+    /// How the run ended.
+    pub verdict: Verdict,
+    /// The violation that was found, also if the scenario expects it.
+    pub violation: Option<FoundViolation>,
+    /// The expectation that was not met, in words.
+    pub missed: Option<String>,
+    /// The limit that the run reached, if the verdict is [`Verdict::Cutoff`].
+    pub cutoff: Option<Cutoff>,
+    /// A hash of all trace records.
+    pub fingerprint: u64,
+    /// The number of checked steps: events that had an effect.
+    pub steps: u64,
+    /// The virtual time from start to end.
+    pub virtual_time: Span,
+    /// The messages between nodes.
+    pub messages: MessageCounts,
+    /// The clients' operations.
+    pub operations: OperationCounts,
+    /// The number of elections that a node won.
+    pub elections: u64,
+    /// How often each kind of fault happened, by [`FaultKind::name`].
+    pub faults: BTreeMap<&'static str, u64>,
+    /// The kinds of faults that the scenario enables, whether they happened or not.
+    pub enabled_faults: BTreeSet<FaultKind>,
+}
+
+impl RunReport {
+    /// The property that was violated, if any.
+    pub fn violated(&self) -> Option<Property> {
+        self.violation.as_ref().map(|found| found.property)
+    }
+}
+
+/// A [`Violation`], with the point of the run at which a checker found it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FoundViolation {
+    /// The property that does not hold.
+    pub property: Property,
+    /// The virtual time.
+    pub at: Time,
+    /// The number of checked steps so far.
+    pub step: u64,
+    /// The node that broke the property, if it was a single one.
+    pub node: Option<NodeId>,
+    /// The facts that contradict each other.
+    pub detail: String,
+}
+
+impl FoundViolation {
+    /// Adds time and step to what a checker reported.
+    pub fn new(violation: Violation, at: Time, step: u64) -> Self {
+        let Violation { property, node, detail } = violation;
+        Self { property, at, step, node, detail }
+    }
+}
+
+/// Messages between nodes, by what happened to them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct MessageCounts {
+    /// Messages that a node sent.
+    pub sent: u64,
+    /// Messages that arrived at a running node.
+    pub delivered: u64,
+    /// Messages that were lost: at random, by a cut link, by a rule, or because the receiver was down.
+    pub dropped: u64,
+    /// Messages that the network delivered twice.
+    pub duplicated: u64,
+}
+
+/// The clients' operations, by how they ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct OperationCounts {
+    /// Operations that were answered.
+    pub ok: u64,
+    /// Operations that certainly had no effect.
+    pub fail: u64,
+    /// Operations whose outcome is unknown.
+    pub info: u64,
+}

@@ -1,0 +1,47 @@
+//! The result of a run as text.
+
+use super::{Cutoff, Fingerprint, FoundViolation, RunReport, VERSION, Verdict};
+use crate::base::property::Property;
+use std::fmt;
+
+/// The line that says how a run ended, as its first word and the rest, so that the word can be coloured: `VIOLATION`
+/// and `election_safety at 3.39s (step 1247): …`. Further lines of the rest are indented.
+pub fn headline(report: &RunReport) -> (&'static str, String) {
+    let violation = |found: &FoundViolation| found.to_string().replace('\n', "\n  ");
+    match (report.verdict, &report.violation, &report.missed) {
+        (Verdict::Ok, Some(found), _) => ("ok", format!("expected violation: {}", violation(found))),
+        (Verdict::Ok, None, _) => ("ok", String::new()),
+        (Verdict::Violation, Some(found), _) => ("VIOLATION", violation(found)),
+        (Verdict::Violation, None, _) => ("VIOLATION", "unknown property".to_owned()),
+        (Verdict::Expectation, _, missed) => {
+            ("EXPECTATION", format!("missed: {}", missed.as_deref().unwrap_or("unknown")))
+        }
+        (Verdict::Cutoff, ..) => {
+            let why = report.cutoff.map_or("unknown limit", Cutoff::words);
+            ("UNDECIDED", format!("stopped after {} steps: {why}", report.steps))
+        }
+    }
+}
+
+impl fmt::Display for FoundViolation {
+    /// `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { property, at, step, detail, .. } = self;
+        write!(f, "{} at {} (step {step}): {detail}", property_name(*property), at.since_start())
+    }
+}
+
+/// The line that identifies a run: `seed 7 · scenario x · fingerprint 00c0ffee00c0ffee · seaworthy 0.1.0`.
+pub fn run_identity(report: &RunReport) -> String {
+    format!(
+        "seed {} · scenario {} · fingerprint {} · seaworthy {VERSION}",
+        report.seed,
+        report.scenario,
+        Fingerprint(report.fingerprint)
+    )
+}
+
+/// The name of a property in files and reports, as in `election_safety`. That of a custom property is quoted.
+pub fn property_name(property: Property) -> String {
+    property.to_string()
+}

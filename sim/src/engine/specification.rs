@@ -1,0 +1,149 @@
+//! How an application is tested: the commands that clients send, their text form, and what must hold.
+
+use crate::base::capabilities::Shows;
+use crate::base::history::key_text;
+use crate::base::property::Property;
+use crate::checking::check::{
+    ApplicationChecker, ApplicationMistakes, LinearizableBySearch, LinearizableInAppliedOrder,
+    LinearizableStore,
+};
+use crate::checking::linearizability::ApplicationModel;
+use crate::engine::workload::{ApplicationCommands, CommandSource, Generate, StoreCommands, mostly_small};
+use crate::interface::custom_property::CustomProperty;
+use crate::scenario::{Scenario, json_text};
+use arbitrary::{Arbitrary, Unstructured};
+use seaworthy_core::Application;
+use seaworthy_core::encoding::{ByHand, BySerde, Encoding};
+use seaworthy_core::kv::{Command, Store};
+use seaworthy_history::Model;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+/// An [`Application`] that the simulator can test: the key-value store, and every application with these derives.
+///
+/// | type | derives |
+/// |---|---|
+/// | the application | `Clone`, `Default`, `PartialEq`, `Serialize`, `Deserialize` |
+/// | its commands | `Clone`, `Debug`, `Serialize`, `Deserialize`, `Arbitrary` |
+/// | its answers | `Clone`, `Debug`, `Serialize`, `Deserialize` |
+///
+/// If commands have an [`Encoding`] of their own instead, implement [`DefaultSpecification`].
+pub trait TestedApplication: Application {
+    /// How it is tested unless a [`System`](crate::System) says otherwise.
+    fn specification() -> Specification<Self>;
+}
+
+impl<A: Application> TestedApplication for A
+where
+    <A::Command as Encoding>::Method: DefaultSpecification<A>,
+{
+    fn specification() -> Specification<A> {
+        <A::Command as Encoding>::Method::specification()
+    }
+}
+
+/// Provides the specification of `A`. The trait is implemented for the [`Encoding::Method`] of its commands, so that
+/// `impl DefaultSpecification<Mine> for ByHand` does not conflict with the implementation for all types with derives.
+pub trait DefaultSpecification<A: Application> {
+    /// See [`Specification::new`].
+    fn specification() -> Specification<A>;
+}
+
+type MakeCommands<A> = dyn Fn(&Scenario) -> Box<dyn CommandSource<A>> + Send + Sync;
+type MakeChecker<A> = dyn Fn(&Scenario, Shows) -> Box<dyn ApplicationChecker<A>> + Send + Sync;
+
+/// How an application is tested.
+#[derive(Clone)]
+pub struct Specification<A: Application> {
+    pub(crate) text: TextForm<A>,
+    /// The key of a command, for histories; empty if the application has no keys.
+    pub(crate) key: fn(&A::Command) -> String,
+    pub(crate) commands: Arc<MakeCommands<A>>,
+    pub(crate) linearizability: Arc<MakeChecker<A>>,
+    pub(crate) mistakes: Option<Arc<MakeChecker<A>>>,
+    pub(crate) properties: Vec<CustomProperty<A>>,
+    pub(crate) unchecked: Vec<Property>,
+}
+
+/// Commands and answers in scenario files, traces and histories.
+#[derive(Clone)]
+pub struct TextForm<A: Application> {
+    /// Reads a command. The error says what would be right.
+    pub parse: fn(&str) -> Result<A::Command, String>,
+    /// Writes a command so that `parse` reads it.
+    pub command: fn(&A::Command) -> String,
+    /// Writes an answer.
+    pub answer: fn(&A::Answer) -> String,
+}
+
+impl<A: Application> Specification<A> {
+    /// The specification of an application that is its own model. `generate` makes a command from random bytes.
+    pub fn new(
+        text: TextForm<A>,
+        generate: fn(&mut Unstructured<'_>) -> arbitrary::Result<A::Command>,
+    ) -> Self
+    where
+        A: PartialEq,
+    {
+        Self {
+            text,
+            key: |_| String::new(),
+            commands: commands_from(Arc::new(move |random, _| generate(random))),
+            linearizability: checker_of(ApplicationModel::<A>(PhantomData)),
+            mistakes: Some(Arc::new(|_, _| Box::new(ApplicationMistakes::new()))),
+            properties: Vec::new(),
+            unchecked: Vec::new(),
+        }
+    }
+}
+
+pub(crate) fn commands_from<A: Application>(generate: Arc<Generate<A>>) -> Arc<MakeCommands<A>> {
+    Arc::new(move |_| Box::new(ApplicationCommands::new(Arc::clone(&generate))))
+}
+
+pub(crate) fn checker_of<A: Application, M>(model: M) -> Arc<MakeChecker<A>>
+where
+    M: Model<Command: From<A::Command>, Answer: From<A::Answer>> + Clone + Send + Sync + 'static,
+{
+    Arc::new(move |scenario, shows| match shows {
+        Shows::Answers => Box::new(LinearizableBySearch::new(model.clone())),
+        Shows::AppliedEntries | Shows::RaftState => {
+            Box::new(LinearizableInAppliedOrder::new(model.clone(), scenario.has_stale_reads()))
+        }
+    })
+}
+
+impl<A: Application + PartialEq> DefaultSpecification<A> for BySerde
+where
+    A::Command: Serialize + DeserializeOwned + for<'a> Arbitrary<'a>,
+    A::Answer: Serialize,
+{
+    fn specification() -> Specification<A> {
+        let text =
+            TextForm::<A> { parse: json_text::parse, command: json_text::write, answer: json_text::write };
+        Specification::new(text, mostly_small)
+    }
+}
+
+impl DefaultSpecification<Store> for ByHand {
+    fn specification() -> Specification<Store> {
+        Specification {
+            text: TextForm {
+                parse: |text| Command::parse(text).map_err(|error| error.to_string()),
+                command: ToString::to_string,
+                answer: ToString::to_string,
+            },
+            key: key_text,
+            commands: Arc::new(|scenario| Box::new(StoreCommands::new(scenario))),
+            linearizability: Arc::new(|scenario, _| {
+                Box::new(LinearizableStore::new(scenario.has_stale_reads()))
+            }),
+            // Its model is written without its code, and finds such mistakes.
+            mistakes: None,
+            properties: Vec::new(),
+            unchecked: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Messages between nodes, as arrows of the timeline. Combines the line of the trace at which a message is sent with
+//! the line at which it arrives or is lost.
+
+use super::{Record, TraceLine};
+use crate::base::time::Time;
+use crate::engine::network::LossCause;
+use crate::interface::replica::MessageFacts;
+use seaworthy_core::types::NodeId;
+use serde::{Serialize, Serializer};
+use std::collections::BTreeMap;
+
+/// The outcome of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum MessageOutcome {
+    /// The message was in transit when the run ended.
+    InTransit,
+    /// The message arrived.
+    Arrived,
+    /// The message was lost when it was sent.
+    LostAtStart,
+    /// The message was lost when it should have arrived.
+    LostAtEnd,
+}
+
+/// A message.
+#[derive(Clone, Debug)]
+pub(crate) struct Arrow {
+    message: MessageFacts,
+    sent: Time,
+    /// When the message arrives, or should have arrived.
+    arrival: Time,
+    /// The line at which it is sent, or is lost at once.
+    pub(crate) line: usize,
+    /// The line at which it arrives or is lost; `None` if there is no separate line.
+    pub(crate) end: Option<usize>,
+    outcome: MessageOutcome,
+}
+
+/// Serializes as an array, since a run has many messages: sender, receiver, time of sending, time of arrival, the two
+/// lines, the outcome and the kind of message.
+impl Serialize for Arrow {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self { message, sent, arrival, line, end, outcome } = self;
+        let (from, to) = (message.from.get(), message.to.get());
+        (from, to, sent.0, arrival.0, line, end, outcome, message.kind.to_string()).serialize(serializer)
+    }
+}
+
+/// The messages of a trace, in the order in which they were sent.
+pub(crate) fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
+    let mut all = Arrows::default();
+    for (line, TraceLine { at, record, .. }) in trace.iter().enumerate() {
+        match *record {
+            Some(Record::Sent { message, arrival } | Record::Duplicated { message, arrival }) => {
+                all.sent(line, *at, message, arrival)
+            }
+            Some(Record::Delivered { message }) => all.delivered(line, *at, message),
+            Some(Record::Lost { message, cause }) => all.lost(line, *at, message, cause),
+            _ => {}
+        }
+    }
+    all.arrows
+}
+
+/// All arrows so far.
+#[derive(Debug, Default)]
+struct Arrows {
+    arrows: Vec<Arrow>,
+    /// By sender and receiver, the positions of the messages in transit.
+    in_transit: BTreeMap<(NodeId, NodeId), Vec<usize>>,
+}
+
+impl Arrows {
+    /// Adds a message that was sent and will arrive.
+    fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
+        self.in_transit.entry((message.from, message.to)).or_default().push(self.arrows.len());
+        self.arrows.push(Arrow {
+            message,
+            sent: at,
+            arrival,
+            line,
+            end: None,
+            outcome: MessageOutcome::InTransit,
+        });
+    }
+
+    /// Notes that a message arrived.
+    fn delivered(&mut self, line: usize, at: Time, message: MessageFacts) {
+        self.end(line, at, message, |arrival| arrival <= at, MessageOutcome::Arrived);
+    }
+
+    /// Notes that a message was lost, when it was sent or when it should have arrived.
+    fn lost(&mut self, line: usize, at: Time, message: MessageFacts, cause: LossCause) {
+        let was_in_transit = match cause {
+            // The message may have waited for a paused node that then crashed, or the link may have been cut while the
+            // message was in transit.
+            LossCause::Down | LossCause::Cut => {
+                self.end(line, at, message, |arrival| arrival <= at, MessageOutcome::LostAtEnd)
+            }
+            LossCause::Random | LossCause::Rule | LossCause::Full => false,
+        };
+        if !was_in_transit {
+            let outcome = MessageOutcome::LostAtStart;
+            self.arrows.push(Arrow { message, sent: at, arrival: at, line, end: None, outcome });
+        }
+    }
+
+    /// Sets the outcome of the equal message in transit that was due first. Returns false if there is none.
+    fn end(
+        &mut self,
+        line: usize,
+        at: Time,
+        message: MessageFacts,
+        is_due: impl Fn(Time) -> bool,
+        outcome: MessageOutcome,
+    ) -> bool {
+        let arrows = &mut self.arrows;
+        let Some(in_transit) = self.in_transit.get_mut(&(message.from, message.to)) else { return false };
+        let equal =
+            |position: &usize| arrows[*position].message == message && is_due(arrows[*position].arrival);
+        let first = in_transit.iter().copied().filter(equal).min_by_key(|position| arrows[*position].arrival);
+        let Some(position) = first else { return false };
+        in_transit.retain(|other| *other != position);
+        let arrow = &mut arrows[position];
+        (arrow.arrival, arrow.end, arrow.outcome) = (at, Some(line), outcome);
+        true
+    }
+}

@@ -1,0 +1,153 @@
+//! The trace of a run: records of plain integers. Each goes into the fingerprint and, if the run is recorded, onto a
+//! line of text.
+//!
+//! The notation: `n1@3` is node 1 in term 3, `7@2` the log entry at index 7 with term 2, `→` sent, `←` arrived, `⇥`
+//! lost, `⇨` became.
+
+pub mod fingerprint_hasher;
+mod trace_event;
+mod line;
+mod recorded_run;
+mod details;
+mod written_log;
+pub(crate) mod arrows;
+pub(crate) mod cut_links;
+
+pub(crate) use details::{Detail, PlacedDetail, Write};
+pub use line::TraceLine;
+pub use recorded_run::{AppliedAction, Recording};
+pub(crate) use trace_event::write_content;
+pub use trace_event::{InstructionName, Record};
+pub(crate) use written_log::{WrittenLog, entries_text};
+
+use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
+use crate::base::short_text::{printable, short_debug};
+use crate::base::time::Time;
+use crate::interface::replica::MessageKind;
+use fingerprint_hasher::FingerprintHasher;
+use seaworthy_core::encoding::Encoding;
+use seaworthy_core::types::NodeId;
+use std::fmt::Debug;
+
+/// The most lines that the nodes of a run can log, and the most characters in each.
+const LOGGED_LINES_MAX: usize = 500_000;
+const LOGGED_LENGTH_MAX: usize = 500;
+
+/// The trace of a run. Unless it is recorded, only its fingerprint is computed.
+#[derive(Clone, Debug, Default)]
+pub struct Trace {
+    fingerprint: FingerprintHasher,
+    /// A buffer for encoded commands and answers.
+    bytes: Vec<u8>,
+    lines: Option<Vec<TraceLine>>,
+    logged_lines: usize,
+}
+
+impl Trace {
+    /// An empty trace. It keeps its lines if it is `recorded`.
+    pub fn new(recorded: bool) -> Self {
+        Self { lines: recorded.then(Vec::new), ..Self::default() }
+    }
+
+    /// Adds a record.
+    pub fn note(&mut self, at: Time, step: u64, record: Record) {
+        self.fingerprint.word(at.0);
+        record.hash_into(&mut self.fingerprint);
+        if self.lines.is_some() && !record.is_fingerprint_only() {
+            let (node, text) = (record.node(), record.to_string());
+            self.line(TraceLine { at, step, node, text, record: Some(record) });
+        }
+    }
+
+    /// Adds the start or the end of a client's operation. `recorded` is the same as text, if the run is recorded.
+    pub fn note_client(
+        &mut self,
+        step: u64,
+        event: &HistoryEvent<impl Encoding, impl Encoding>,
+        recorded: Option<&RecordedEvent>,
+    ) {
+        self.bytes.clear();
+        let (at, words) = match event {
+            HistoryEvent::Invoked { operation, client, command, at, .. } => {
+                command.encode(&mut self.bytes);
+                (*at, [operation.0, u64::from(client.0), 0])
+            }
+            HistoryEvent::Completed { operation, client, completion, at } => {
+                let outcome = match completion {
+                    Completion::Ok(answer) => {
+                        answer.encode(&mut self.bytes);
+                        1
+                    }
+                    Completion::Failed => 2,
+                    Completion::Unknown => 3,
+                };
+                (*at, [operation.0, u64::from(client.0), outcome])
+            }
+        };
+        self.fingerprint.bytes(&self.bytes);
+        self.fingerprint.word(at.0);
+        words.into_iter().for_each(|word| self.fingerprint.word(word));
+        if let Some(event) = recorded {
+            self.line(TraceLine { at, step, node: None, text: client_text(event), record: None });
+        }
+    }
+
+    /// Adds a line that a node has logged.
+    pub(crate) fn note_logged(&mut self, at: Time, step: u64, node: NodeId, text: &str) {
+        if self.lines.is_some() && !text.trim().is_empty() && self.logged_lines < LOGGED_LINES_MAX {
+            self.logged_lines += 1;
+            let text =
+                if self.logged_lines < LOGGED_LINES_MAX { text } else { "(further lines are left out)" };
+            let text = format!("{node} logs: {}", printable(text, LOGGED_LENGTH_MAX));
+            self.line(TraceLine { at, step, node: Some(node), text, record: None });
+        }
+    }
+
+    /// Adds the content of a message to the line of its arrival, if Raft does not have its kind.
+    #[inline]
+    pub(crate) fn add_content(&mut self, content: &impl Debug) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
+            && let Some(Record::Delivered { message }) = line.record
+            && let MessageKind::Other(name) = message.kind
+        {
+            let content = short_debug(content);
+            line.text +=
+                &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
+        }
+    }
+
+    /// The number of lines so far.
+    pub(crate) fn line_count(&self) -> usize {
+        self.lines.as_ref().map_or(0, Vec::len)
+    }
+
+    /// The hash of all records so far.
+    pub fn fingerprint(&self) -> u64 {
+        self.fingerprint.value()
+    }
+
+    /// The lines; empty unless the trace was recorded.
+    pub fn into_lines(self) -> Vec<TraceLine> {
+        self.lines.unwrap_or_default()
+    }
+
+    fn line(&mut self, line: TraceLine) {
+        self.lines.as_mut().expect("only a recorded trace has lines").push(line);
+    }
+}
+
+fn client_text(event: &RecordedEvent) -> String {
+    match event {
+        HistoryEvent::Invoked { operation, client, command, .. } => {
+            format!("c{} #{} asks {}", client.0, operation.0, command.text)
+        }
+        HistoryEvent::Completed { operation, client, completion, .. } => {
+            let end = match completion {
+                Completion::Ok(answer) => answer.clone(),
+                Completion::Failed => "refused".into(),
+                Completion::Unknown => "unknown".into(),
+            };
+            format!("c{} #{} ⇨ {end}", client.0, operation.0)
+        }
+    }
+}

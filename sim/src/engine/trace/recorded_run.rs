@@ -1,0 +1,35 @@
+//! The full recording of a run.
+
+use super::{PlacedDetail, TraceLine};
+use crate::base::history::RecordedEvent;
+use crate::base::time::Time;
+use crate::checking::linearizability::Contradiction;
+use crate::engine::network::Owner;
+use crate::scenario::model::{Action, Expectation};
+
+/// All events of a run. Empty unless recording was requested.
+#[derive(Clone, Debug, Default)]
+pub struct Recording {
+    /// The trace, one line per record.
+    pub trace: Vec<TraceLine>,
+    /// The operations of the clients.
+    pub history: Vec<RecordedEvent>,
+    /// The applied actions in order, with roles such as `leader` replaced by node numbers.
+    pub actions: Vec<AppliedAction>,
+    /// The expectation that was not met.
+    pub missed: Option<Expectation>,
+    pub(crate) details: Vec<PlacedDetail>,
+    /// The operations for which a search has found no order.
+    pub(crate) contradiction: Option<Contradiction>,
+}
+
+/// An action that was applied to the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AppliedAction {
+    /// The virtual time.
+    pub at: Time,
+    /// Where the action came from.
+    pub owner: Owner,
+    /// The action.
+    pub action: Action,
+}

@@ -1,0 +1,91 @@
+//! The commands of any application, made from random bytes.
+
+use super::command_source::{CommandSource, Wanted};
+use crate::base::history::{ClientId, Completion};
+use crate::base::randomness::{Randomness, Stream};
+use arbitrary::{Arbitrary, Unstructured};
+use seaworthy_core::Application;
+use std::sync::Arc;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// Makes a command from random bytes and from the latest answers, the newest last.
+pub(crate) type Generate<A> = dyn Fn(&mut Unstructured<'_>, &[<A as Application>::Answer]) -> arbitrary::Result<<A as Application>::Command>
+    + Send
+    + Sync;
+
+/// The number of random bytes for one command.
+const BYTES: usize = 128;
+
+/// The number of answers that a generator sees.
+const ANSWERS: usize = 16;
+
+/// How often a command is drawn to get a read or a write. An application may have only one of the two.
+const ATTEMPTS: u64 = 32;
+
+/// Calls a generator for each command.
+pub(crate) struct ApplicationCommands<A: Application> {
+    generate: Arc<Generate<A>>,
+    answers: Vec<A::Answer>,
+}
+
+impl<A: Application> ApplicationCommands<A> {
+    pub(crate) fn new(generate: Arc<Generate<A>>) -> Self {
+        Self { generate, answers: Vec::new() }
+    }
+}
+
+impl<A: Application> CommandSource<A> for ApplicationCommands<A> {
+    fn next(&mut self, client: ClientId, number: u64, wanted: Wanted, random: &mut Randomness) -> A::Command {
+        // The number keeps commands apart when the input of a fuzzer has run out.
+        let seed = random.word(Stream::Client(client.0)) ^ number;
+        let mut last = None;
+        for attempt in 0..ATTEMPTS {
+            let bytes = random_bytes(seed, attempt);
+            let Ok(command) = (self.generate)(&mut Unstructured::new(&bytes), &self.answers) else {
+                continue;
+            };
+            if wanted == Wanted::Any || A::is_read(&command) == (wanted != Wanted::LastWrite) {
+                return command;
+            }
+            last = Some(command);
+        }
+        last.expect("the generator of commands must not fail each time, not even before the first answer")
+    }
+
+    fn ended(&mut self, _: ClientId, _: &A::Command, completion: &Completion<A::Answer>) {
+        if let Completion::Ok(answer) = completion {
+            if self.answers.len() == ANSWERS {
+                self.answers.remove(0);
+            }
+            self.answers.push(answer.clone());
+        }
+    }
+}
+
+fn random_bytes(seed: u64, attempt: u64) -> [u8; BYTES] {
+    let mut bytes = [0; BYTES];
+    for (number, word) in (attempt << 32..).zip(bytes.as_chunks_mut().0) {
+        *word = xxh3_64_with_seed(&number.to_le_bytes(), seed).to_le_bytes();
+    }
+    bytes
+}
+
+/// A value whose numbers are mostly small. With uniform bytes, two commands would hardly ever name the same account or
+/// key, and so could not conflict.
+pub(crate) fn mostly_small<T: for<'a> Arbitrary<'a>>(random: &mut Unstructured<'_>) -> arbitrary::Result<T> {
+    /// `derive(Arbitrary)` chooses a variant by the first four bytes, which stay uniform.
+    const VARIANT: usize = 4;
+    let style = random.int_in_range(0..=15_u8)?;
+    let mut bytes = random.bytes(random.len())?.to_vec();
+    for (place, byte) in bytes.iter_mut().skip(VARIANT).enumerate() {
+        *byte = match style {
+            0 | 1 => *byte,
+            2 => [0, u8::MAX][usize::from(32 <= *byte)],
+            3..10 => *byte % 4,
+            // A wide number is only small if its higher bytes are zero.
+            _ if place == 0 || *byte < 48 => *byte % 4,
+            _ => 0,
+        };
+    }
+    Unstructured::new(&bytes).arbitrary()
+}

@@ -1,0 +1,458 @@
+//! One client: its session, its open operation, and the node that it contacts.
+
+use super::command_source::Wanted;
+use super::{ClientEffect, Context, MIN_PAUSE};
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::randomness::Stream;
+use crate::base::time::{Span, Time};
+use seaworthy_core::Application;
+use seaworthy_core::raft::{ReadMode, Refusal};
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::types::{NodeId, SessionId, Token};
+use std::collections::VecDeque;
+
+pub(super) struct Client<A: Application> {
+    id: ClientId,
+    kind: ClientKind,
+    session: Option<SessionId>,
+    /// The number of the last request within the session.
+    sequence: u64,
+    /// The number of operations begun.
+    begun: u64,
+    /// The node to ask first: the presumed leader, or for a sticky client the node with which it stays.
+    contact: Option<NodeId>,
+    /// The time at which it wants to be woken.
+    wake_at: Option<Time>,
+    open: Option<OpenOperation<A>>,
+    /// Operations of the timeline that are still to be invoked, in order.
+    scripts: VecDeque<ScriptedOperation<A>>,
+    /// The last operations, after the end of the workload.
+    probes: VecDeque<Probe>,
+    /// Whether the workload has ended, so that it begins no more random operations.
+    stopped: bool,
+    /// An answered request that is to be sent again, late and without need.
+    late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
+}
+
+/// The source of a client's operations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ClientKind {
+    /// The workload, with any command.
+    Workload,
+    /// The workload, with any command, sent to the same node for as long as it answers.
+    StickyWriter,
+    /// Like `StickyWriter`, but with reads only.
+    StickyReader,
+    /// The timeline only.
+    Timeline,
+}
+
+impl ClientKind {
+    fn is_sticky(self) -> bool {
+        matches!(self, Self::StickyWriter | Self::StickyReader)
+    }
+}
+
+/// An operation of the timeline.
+pub(crate) struct ScriptedOperation<A: Application> {
+    /// The command.
+    pub(crate) command: A::Command,
+    /// How it is to be answered if it is a read.
+    pub(crate) mode: ReadMode,
+    /// The node to ask first; `None` for the presumed leader.
+    pub(crate) node: Option<NodeId>,
+    /// Whether the client asks only that node.
+    pub(crate) stay: bool,
+}
+
+/// An operation that checks that the cluster answers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Probe {
+    Read,
+    Write,
+}
+
+/// An operation about to begin.
+struct Task<A: Application> {
+    command: A::Command,
+    mode: ReadMode,
+    node: Option<NodeId>,
+    stay: bool,
+    probe: Option<Probe>,
+}
+
+/// The operation that is in progress.
+struct OpenOperation<A: Application> {
+    operation: OperationId,
+    command: A::Command,
+    mode: ReadMode,
+    probe: Option<Probe>,
+    /// Whether it asks only one node, and ignores hints.
+    stay: bool,
+    /// Whether it stays with a node until that names another leader. False for the last operations, because the node
+    /// may have been removed.
+    sticky: bool,
+    /// The time at which the client gives up.
+    deadline: Time,
+    stage: Stage<A>,
+    /// The node that it asks.
+    target: NodeId,
+    /// The node that it tried last without a hint. Initially the last node, so that founding members are tried before
+    /// spares.
+    last_scanned: NodeId,
+    /// The first token of this stage. Replies with older tokens belong to earlier requests.
+    first_token: Token,
+    /// The first token of the newest attempt while it waits for a reply; `None` between attempts.
+    waiting: Option<Token>,
+    /// The attempts of this stage that may still take effect: all but those that were refused.
+    undecided: Vec<Token>,
+    /// The number of refusals so far.
+    refusals: u32,
+    /// Whether any node has replied.
+    heard: bool,
+}
+
+/// The stage of an operation.
+enum Stage<A: Application> {
+    /// It opens a session first, without which a write could be executed twice.
+    Registering,
+    /// It sends this request, always the same.
+    Asking(Request<A::Command>),
+}
+
+impl<A: Application> Client<A> {
+    pub(super) fn new(id: ClientId, kind: ClientKind) -> Self {
+        Self {
+            id,
+            kind,
+            session: None,
+            sequence: 0,
+            begun: 0,
+            contact: None,
+            wake_at: None,
+            open: None,
+            scripts: VecDeque::new(),
+            probes: VecDeque::new(),
+            stopped: false,
+            late_duplicate: None,
+        }
+    }
+
+    pub(super) fn stream(&self) -> Stream {
+        Stream::Client(self.id.0)
+    }
+
+    /// The number of operations that are open or still to be invoked.
+    pub(super) fn open(&self) -> usize {
+        usize::from(self.open.is_some()) + self.scripts.len() + self.probes.len()
+    }
+
+    /// Asks to be woken at `at`, which replaces an earlier wake.
+    pub(super) fn sleep(&mut self, at: Time, effects: &mut Vec<ClientEffect<A>>) {
+        self.wake_at = Some(at);
+        effects.push(ClientEffect::Wake { client: self.id, at });
+    }
+
+    pub(super) fn wake(&mut self, context: &mut Context<'_, A>) {
+        if self.wake_at != Some(context.now) {
+            return;
+        }
+        self.wake_at = None;
+        match &mut self.open {
+            None => self.begin_next(context),
+            Some(open) if open.deadline <= context.now => self.give_up(context),
+            Some(open) => {
+                // No reply: the node may be down or cut off. A sticky client asks it again.
+                if open.waiting.is_some() && !open.stay && !open.sticky {
+                    self.try_next_node(context);
+                }
+                self.attempt(context);
+            }
+        }
+    }
+
+    pub(super) fn invoke(&mut self, script: ScriptedOperation<A>, context: &mut Context<'_, A>) {
+        self.scripts.push_back(script);
+        if self.open.is_none() {
+            self.begin_next(context);
+        }
+    }
+
+    pub(super) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) {
+        self.stopped = true;
+        self.probes = match self.kind {
+            // First a read: it needs a committed entry of the leader's term, and the leader must not rely on a write
+            // for it.
+            ClientKind::Workload | ClientKind::StickyWriter => {
+                VecDeque::from([Probe::Read, Probe::Write, Probe::Read])
+            }
+            ClientKind::StickyReader => VecDeque::from([Probe::Read]),
+            ClientKind::Timeline => VecDeque::new(),
+        };
+        if self.open.is_none() && !self.probes.is_empty() {
+            self.sleep(now + MIN_PAUSE, effects);
+        }
+    }
+
+    pub(super) fn reply(
+        &mut self,
+        from: NodeId,
+        token: Token,
+        result: &Result<Outcome<A::Answer>, Refusal>,
+        context: &mut Context<'_, A>,
+    ) {
+        let Some(open) = self.open.as_mut().filter(|open| open.first_token <= token) else {
+            return;
+        };
+        open.heard = true;
+        match (result, &open.stage) {
+            (Ok(Outcome::Registered(session)), Stage::Registering) => {
+                (self.session, self.sequence) = (Some(*session), 0);
+                self.contact = Some(from);
+                open.target = if open.stay { open.target } else { from };
+                self.begin_request(context);
+            }
+            (Ok(Outcome::Answer(answer)), Stage::Asking(_)) => {
+                self.contact = Some(from);
+                self.complete(Completion::Ok(answer.clone()), context);
+            }
+            (Ok(Outcome::UnknownSession | Outcome::Superseded | Outcome::Malformed), Stage::Asking(_)) => {
+                // This attempt had no effect, but an earlier one may have had, while the session existed.
+                self.session = self.session.filter(|_| !matches!(result, Ok(Outcome::UnknownSession)));
+                let completion = open.without_answer();
+                self.complete(completion, context);
+            }
+            // Not a reply to this request. A correct server does not send it; the client waits for its timeout.
+            (Ok(_), _) => {}
+            (Err(refusal), _) => {
+                if !matches!(refusal, Refusal::Unknown { .. }) {
+                    open.undecided.retain(|undecided| *undecided != token);
+                }
+                if open.waiting.is_some_and(|newest| newest <= token) {
+                    let leader = match *refusal {
+                        Refusal::NotLeader { leader } | Refusal::Unknown { leader } => leader,
+                        // The node is overloaded.
+                        _ => None,
+                    };
+                    self.on_refusal(leader, context);
+                }
+            }
+        }
+    }
+
+    /// The node refused: tries the leader that it named, or another node, after a pause.
+    fn on_refusal(&mut self, leader: Option<NodeId>, context: &mut Context<'_, A>) {
+        let stream = self.stream();
+        let open = self.open.as_mut().expect("an operation was refused");
+        // Ignores every second hint: two servers that take each other for the leader would otherwise send the client
+        // back and forth.
+        let trusts = open.refusals.is_multiple_of(2);
+        let hint =
+            leader.filter(|leader| trusts && *leader != open.target && leader.get() <= context.shared.nodes);
+        if !open.stay {
+            match hint {
+                Some(leader) => (open.target, self.contact) = (leader, Some(leader)),
+                // It names no leader, but it answers.
+                None if open.sticky => {}
+                None => self.try_next_node(context),
+            }
+        }
+        let open = self.open.as_mut().expect("the operation is still open");
+        open.waiting = None;
+        // The pause starts at a sixteenth of the timeout and doubles: short enough to follow a hint, long enough for an
+        // election.
+        let most = Span((context.shared.attempt_timeout.0 >> 4) << open.refusals.min(4)).max(MIN_PAUSE);
+        open.refusals += 1;
+        let pause = Span(context.random.between(stream, most.0.div_ceil(2), most.0));
+        // An attempt that leaves no time for a refusal could only turn a certain failure into an unknown outcome.
+        let room = Span(context.shared.attempt_timeout.0 / 4);
+        let again = context.now + pause;
+        let at =
+            if again + room <= open.deadline { again } else { open.deadline.max(context.now + MIN_PAUSE) };
+        self.sleep(at, context.effects);
+    }
+
+    /// Selects the next node, so that in the end all nodes are asked.
+    fn try_next_node(&mut self, context: &Context<'_, A>) {
+        let open = self.open.as_mut().expect("an open operation needs a server");
+        open.last_scanned = context.shared.next_node(open.last_scanned);
+        if open.last_scanned == open.target {
+            open.last_scanned = context.shared.next_node(open.last_scanned);
+        }
+        (open.target, self.contact) = (open.last_scanned, None);
+    }
+
+    /// Begins the next operation, if there is one.
+    fn begin_next(&mut self, context: &mut Context<'_, A>) {
+        assert!(self.open.is_none(), "a client has one operation at a time");
+        let Some(task) = self.next_task(context) else {
+            return;
+        };
+        self.begun += 1;
+        let stream = self.stream();
+        let misdirects =
+            self.kind == ClientKind::Workload && context.random.chance(stream, context.shared.misdirected);
+        // Any node may answer these reads.
+        let any_node = matches!(task.mode, ReadMode::Follower | ReadMode::Stale);
+        let known = task.node.or(self.contact.filter(|_| !misdirects && !any_node));
+        let target = known.unwrap_or_else(|| context.shared.any_node(context.random, stream));
+        if let Some((node, request, mode)) = self.late_duplicate.take() {
+            let token = context.shared.token();
+            context.effects.push(ClientEffect::Send { client: self.id, to: node, token, request, mode });
+        }
+        let operation = context.shared.operation();
+        context.effects.push(ClientEffect::History(HistoryEvent::Invoked {
+            operation,
+            client: self.id,
+            command: task.command.clone(),
+            mode: task.mode,
+            at: context.now,
+        }));
+        context.retire_keys();
+        self.open = Some(OpenOperation {
+            operation,
+            command: task.command,
+            mode: task.mode,
+            probe: task.probe,
+            stay: task.stay,
+            sticky: self.kind.is_sticky() && task.probe.is_none(),
+            // The client never gives up its last operations. The liveness checker sets their deadline.
+            deadline: task.probe.map_or(context.now + context.shared.operation_timeout, |_| Time(u64::MAX)),
+            stage: Stage::Registering,
+            target,
+            last_scanned: NodeId::new(context.shared.nodes),
+            first_token: context.shared.next_token,
+            waiting: None,
+            undecided: Vec::new(),
+            refusals: 0,
+            heard: false,
+        });
+        self.begin_request(context);
+    }
+
+    fn next_task(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
+        if let Some(ScriptedOperation { command, mode, node, stay }) = self.scripts.pop_front() {
+            return Some(Task { command, mode, node, stay, probe: None });
+        }
+        if let Some(probe) = self.probes.pop_front() {
+            let wanted = if probe == Probe::Write { Wanted::LastWrite } else { Wanted::LastRead };
+            let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
+            let mode = ReadMode::Leader;
+            return Some(Task { command, mode, node: None, stay: false, probe: Some(probe) });
+        }
+        let over = self.stopped || context.shared.stop.is_some_and(|stop| stop <= context.now);
+        if over || self.kind == ClientKind::Timeline {
+            return None;
+        }
+        let wanted = if self.kind == ClientKind::StickyReader { Wanted::Read } else { Wanted::Any };
+        let command = context.shared.commands.next(self.id, self.begun, wanted, context.random);
+        let mode = if A::is_read(&command) {
+            context.shared.read_mode(context.random, self.stream())
+        } else {
+            ReadMode::Leader
+        };
+        Some(Task { command, mode, node: None, stay: false, probe: None })
+    }
+
+    /// Sends the request of the open operation, or opens a session first if it needs one.
+    fn begin_request(&mut self, context: &mut Context<'_, A>) {
+        let open = self.open.as_mut().expect("there is an open operation");
+        if self.session.is_some() || A::is_read(&open.command) {
+            self.sequence += 1;
+            open.stage = Stage::Asking(Request {
+                session: self.session.unwrap_or(SessionId::ZERO),
+                sequence: self.sequence,
+                operation: Operation::Command(open.command.clone()),
+            });
+            open.first_token = context.shared.next_token;
+            open.undecided.clear();
+        }
+        self.attempt(context);
+    }
+
+    /// Sends the current request to its target, sometimes twice.
+    fn attempt(&mut self, context: &mut Context<'_, A>) {
+        let stream = self.stream();
+        let open = self.open.as_mut().expect("there is an open operation");
+        let request = match &open.stage {
+            Stage::Asking(request) => request.clone(),
+            Stage::Registering => {
+                let number = u64::from(self.id.0);
+                Request { session: SessionId::ZERO, sequence: number, operation: Operation::Register }
+            }
+        };
+        open.waiting = Some(context.shared.next_token);
+        let twice = self.kind != ClientKind::Timeline && context.random.chance(stream, context.shared.resend);
+        let copies = if twice { 2 } else { 1 };
+        for _ in 0..copies {
+            let token = context.shared.token();
+            open.undecided.push(token);
+            let request = request.clone();
+            let (client, to, mode) = (self.id, open.target, open.mode);
+            context.effects.push(ClientEffect::Send { client, to, token, request, mode });
+        }
+        let at =
+            (context.now + context.shared.attempt_timeout).min(open.deadline.max(context.now + MIN_PAUSE));
+        self.sleep(at, context.effects);
+    }
+
+    /// The deadline of the open operation passed.
+    fn give_up(&mut self, context: &mut Context<'_, A>) {
+        let open = self.open.as_ref().expect("there is an open operation");
+        let completion = open.without_answer();
+        self.contact = match self.kind {
+            ClientKind::StickyWriter | ClientKind::StickyReader if open.heard => self.contact,
+            ClientKind::StickyWriter | ClientKind::StickyReader => {
+                Some(context.shared.next_node(open.target))
+            }
+            ClientKind::Workload | ClientKind::Timeline => None,
+        };
+        self.complete(completion, context);
+    }
+
+    /// Ends the open operation.
+    fn complete(&mut self, completion: Completion<A::Answer>, context: &mut Context<'_, A>) {
+        let open = self.open.take().expect("there is an open operation");
+        context.shared.commands.ended(self.id, &open.command, &completion);
+        let answered = matches!(completion, Completion::Ok(_));
+        if let Stage::Asking(request) = open.stage
+            && answered
+            && self.kind != ClientKind::Timeline
+            && context.random.chance(self.stream(), context.shared.resend)
+        {
+            self.late_duplicate = Some((open.target, request, open.mode));
+        }
+        // Without an answer, as after the loss of the session, the probe is repeated.
+        if let Some(probe) = open.probe.filter(|_| !answered) {
+            self.probes.push_front(probe);
+        }
+        context.effects.push(ClientEffect::History(HistoryEvent::Completed {
+            operation: open.operation,
+            client: self.id,
+            completion,
+            at: context.now,
+        }));
+        context.retire_keys();
+        let over = self.stopped || self.kind == ClientKind::Timeline;
+        let pause = if !self.scripts.is_empty() {
+            MIN_PAUSE
+        } else if !self.probes.is_empty() {
+            // No think time between the last operations.
+            if answered { MIN_PAUSE } else { context.shared.attempt_timeout }
+        } else if !over {
+            context.shared.think.draw(context.random, self.stream())
+        } else {
+            return;
+        };
+        self.sleep(context.now + pause.max(MIN_PAUSE), context.effects);
+    }
+}
+
+impl<A: Application> OpenOperation<A> {
+    /// How the operation ends without an answer. Reads have no effect, nor has a write that was never sent or whose
+    /// attempts were all refused.
+    fn without_answer(&self) -> Completion<A::Answer> {
+        let never = self.undecided.is_empty() || matches!(self.stage, Stage::Registering);
+        if never || A::is_read(&self.command) { Completion::Failed } else { Completion::Unknown }
+    }
+}

@@ -1,0 +1,111 @@
+//! Follows each operation from its client into the log, for the checkers that understand commands.
+
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::property::{Property, Unchecked, Violation};
+use crate::checking::check::ApplicationChecker;
+use seaworthy_core::Application;
+use seaworthy_core::state_machine::{Operation, Request};
+use seaworthy_core::types::{LogIndex, SessionId};
+use std::collections::BTreeMap;
+
+/// The operations of a run, and their checkers.
+pub(super) struct ClientOperations<A: Application> {
+    pub(super) checkers: Vec<Box<dyn ApplicationChecker<A>>>,
+    unchecked: Unchecked,
+    /// Whether the fields below are filled.
+    keeps_commands: bool,
+    open: BTreeMap<ClientId, OpenOperation<A>>,
+    /// The writes that were sent and have not run, by session and number.
+    sent: BTreeMap<(SessionId, u64), (OperationId, A::Command)>,
+    /// The commands that have run, in order.
+    executed: Vec<A::Command>,
+    /// The index of each of them.
+    indexes: Vec<LogIndex>,
+    pub(super) answered: Vec<(A::Command, A::Answer)>,
+}
+
+struct OpenOperation<A: Application> {
+    id: OperationId,
+    command: A::Command,
+    is_sent: bool,
+}
+
+impl<A: Application> ClientOperations<A> {
+    pub(super) fn new(
+        checkers: Vec<Box<dyn ApplicationChecker<A>>>,
+        unchecked: Unchecked,
+        has_custom_properties: bool,
+    ) -> Self {
+        Self {
+            keeps_commands: has_custom_properties
+                || checkers.iter().any(|checker| checker.needs_executions()),
+            checkers,
+            unchecked,
+            open: BTreeMap::new(),
+            sent: BTreeMap::new(),
+            executed: Vec::new(),
+            indexes: Vec::new(),
+            answered: Vec::new(),
+        }
+    }
+
+    pub(super) fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
+        match event {
+            _ if !self.keeps_commands => {}
+            HistoryEvent::Invoked { operation, client, command, .. } => {
+                self.open.insert(
+                    *client,
+                    OpenOperation { id: *operation, command: command.clone(), is_sent: false },
+                );
+            }
+            HistoryEvent::Completed { client, completion, .. } => {
+                if let (Some(open), Completion::Ok(answer)) = (self.open.remove(client), completion) {
+                    self.answered.push((open.command, answer.clone()));
+                }
+            }
+        }
+        self.check(|checker| checker.on_client(event))
+    }
+
+    pub(super) fn on_sent(&mut self, client: ClientId, request: &Request<A::Command>) {
+        if let Some(open) = self.open.get_mut(&client).filter(|open| !open.is_sent)
+            && let Operation::Command(command) = &request.operation
+            && !A::is_read(command)
+        {
+            open.is_sent = true;
+            self.sent.insert((request.session, request.sequence), (open.id, command.clone()));
+        }
+    }
+
+    /// A node has run the command of a request. Only the first node counts.
+    pub(super) fn on_executed(
+        &mut self,
+        index: LogIndex,
+        request: (SessionId, u64),
+    ) -> Result<(), Violation> {
+        let Some((operation, command)) = self.sent.remove(&request) else { return Ok(()) };
+        self.check(|checker| checker.on_executed(index, operation, &command))?;
+        self.executed.push(command);
+        self.indexes.push(index);
+        Ok(())
+    }
+
+    /// See [`ApplicationChecker::on_end`]. After a panic the checkers may be half way through an event.
+    pub(super) fn on_end(&mut self, violation: Option<&Violation>) -> Result<(), Violation> {
+        if violation.is_some_and(|violation| violation.property == Property::NoPanic) {
+            return Ok(());
+        }
+        self.check(|checker| checker.on_end(violation))
+    }
+
+    pub(super) fn executed_up_to(&self, applied: LogIndex) -> &[A::Command] {
+        &self.executed[..self.indexes.partition_point(|index| *index <= applied)]
+    }
+
+    fn check(
+        &mut self,
+        each: impl Fn(&mut dyn ApplicationChecker<A>) -> Result<(), Violation>,
+    ) -> Result<(), Violation> {
+        self.checkers.iter_mut().try_for_each(|checker| self.unchecked.filter(each(checker.as_mut())))
+    }
+}

@@ -1,0 +1,81 @@
+//! Tells the checkers what faults have left of the environment.
+
+use super::{Stop, World};
+use crate::base::observation::{Environment, Fact, HostFacts};
+use crate::base::time::Span;
+use crate::checking::check::Patience;
+use crate::engine::host::Host;
+use crate::interface::replica::{Replica, Work};
+use crate::scenario::Scenario;
+use crate::scenario::model::Clock;
+use seaworthy_core::types::NodeId;
+
+/// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
+/// longest election timeouts. Nodes measure them by their own clocks.
+pub(super) fn patience(scenario: &Scenario) -> Patience {
+    let slowest = scenario.clocks.iter().map(|clock| clock.drift_ppm).min().unwrap_or(0).min(0);
+    let rate = 1_000_000_u64.saturating_add_signed(slowest);
+    let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
+    Patience { election: timeouts(10), answer: timeouts(4) }
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Notes a fault, a repair or an instruction of an operator that may be the reason for a change of leader.
+    pub(super) fn disturb(&mut self) {
+        self.environment_changed = true;
+        self.disturbed_at = self.observers.now;
+    }
+
+    /// Reports the environment if it has changed since the last report.
+    pub(super) fn report_environment_if_changed(&mut self) -> Result<(), Stop> {
+        if std::mem::take(&mut self.environment_changed) { self.report_environment() } else { Ok(()) }
+    }
+
+    fn report_environment(&mut self) -> Result<(), Stop> {
+        if self.observers.checkers.is_none() {
+            return Ok(());
+        }
+        let timeout = self.scenario.cluster.election_timeout_min;
+        // An election takes four messages and two syncs, which must end well before the next election timeout.
+        let (latency, sync) = (Span(timeout.0 / 8), Span(timeout.0 / 5));
+        let now = self.observers.now;
+        let senders = |which: &dyn Fn(NodeId) -> bool| {
+            self.hosts.iter().map(|from| from.id).filter(|from| which(*from)).map(bit).sum()
+        };
+        let host = |host: &Host<R>| HostFacts {
+            responds: host.replica.is_some() && !host.paused,
+            disk_works: host.disk.sync.usual_longest() <= sync,
+            hears: senders(&|from| self.network.is_usable(now, from, host.id, latency)),
+            hears_eventually: senders(&|from| !self.network.is_blocked(now, from, host.id)),
+        };
+        let environment = Environment {
+            hosts: self.hosts.iter().map(host).collect(),
+            undisturbed_since: self.is_undisturbed().then_some(self.disturbed_at),
+        };
+        self.observers.observe(&Fact::EnvironmentChanged { at: now, environment: &environment })
+    }
+
+    /// Whether no leader has a reason to lose its leadership. Slow disks are none: neither a leader nor its followers
+    /// need a disk to hear each other.
+    fn is_undisturbed(&self) -> bool {
+        let cluster = &self.scenario.cluster;
+        // A heartbeat arrives before the shortest election timeout has passed, also if the clock of the follower runs 10 %
+        // fast and that of the leader 10 % slow.
+        let time = cluster.election_timeout_min.0 * 9 / 11;
+        let limit = Span(time.saturating_sub(cluster.heartbeat_interval.0) / 2);
+        // A host that takes longer for a hundred steps than a heartbeat interval is too slow for this cluster.
+        let is_fast =
+            |host: &Host<R>| 100 * host.cpu.duration(Work::default()).0 <= cluster.heartbeat_interval.0;
+        let works =
+            |host: &Host<R>| host.replica.is_some() && !host.paused && !host.is_unusable() && is_fast(host);
+        let drifts_little = |clock: &Clock| clock.drift_ppm.abs() <= 100_000;
+        self.operators.are_idle()
+            && self.hosts.iter().all(works)
+            && self.scenario.clocks.iter().all(drifts_little)
+            && self.network.is_undisturbed(self.observers.now, limit)
+    }
+}
+
+fn bit(node: NodeId) -> u32 {
+    1 << (node.get() - 1)
+}

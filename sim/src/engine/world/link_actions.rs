@@ -1,0 +1,119 @@
+//! Applies actions on links: cuts, held messages, loss, duplicates and latency.
+
+use super::World;
+use crate::base::fault::FaultKind;
+use crate::engine::event::Event;
+use crate::engine::network::Owner;
+use crate::engine::trace::Record;
+use crate::interface::replica::Replica;
+use crate::scenario::model::Action;
+use crate::scenario::scalar::Target;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    /// Cuts or restores links, or holds messages back.
+    pub(super) fn apply_link_action(&mut self, owner: Owner, action: &Action) {
+        match action {
+            Action::Partition { groups } => self.partition(owner, groups),
+            Action::Cut { from, to } => {
+                let (from, to) = (self.resolve_targets(owner, from), self.resolve_targets(owner, to));
+                let is_new = self.cut(owner, &from, &to);
+                self.count_fault_if(FaultKind::Cut, is_new);
+            }
+            Action::Sever { between, and } => {
+                let (between, and) = (self.resolve_targets(owner, between), self.resolve_targets(owner, and));
+                let is_new = self.cut(owner, &between, &and) | self.cut(owner, &and, &between);
+                self.count_fault_if(FaultKind::Sever, is_new);
+            }
+            Action::Isolate(target) => {
+                for node in self.resolve_target(owner, *target) {
+                    let others = self.all_nodes_except(&[node]);
+                    let is_new = self.cut(owner, &[node], &others) | self.cut(owner, &others, &[node]);
+                    self.count_fault_if(FaultKind::Isolate, is_new);
+                }
+            }
+            Action::Clog(target) => {
+                for node in self.resolve_target(owner, *target) {
+                    let is_new = self.network.clog(owner, node);
+                    self.note(Record::Clogged { node });
+                    self.count_fault_if(FaultKind::Clog, is_new);
+                }
+            }
+            Action::Unclog {} => {
+                self.network.unclog(owner);
+                self.note(Record::Unclogged);
+                self.release_clogged();
+            }
+            Action::Heal {} => {
+                let links = self.network.heal(owner);
+                self.note(Record::LinksHealed { links, owner });
+                self.count_fault_if(FaultKind::Heal, links > 0);
+            }
+            _ => unreachable!("the caller passes only these actions"),
+        }
+    }
+
+    /// Changes loss, duplicates or latency of the whole network.
+    pub(super) fn change_network(&mut self, action: &Action) {
+        let base = &self.scenario.network;
+        match action {
+            Action::Loss(loss) => {
+                self.network.set_loss(*loss);
+                self.note(Record::LossChanged { ppm: loss.get() });
+                self.count_fault_if(FaultKind::Loss, *loss != base.loss);
+            }
+            Action::Duplicate(duplicate) => {
+                self.network.set_duplicate(*duplicate);
+                self.note(Record::DuplicateChanged { ppm: duplicate.get() });
+                self.count_fault_if(FaultKind::Duplication, *duplicate != base.duplicate);
+            }
+            Action::Latency(latency) => {
+                self.network.set_latency(latency);
+                self.note(Record::LatencyChanged);
+                self.count_fault_if(FaultKind::Latency, *latency != base.latency);
+            }
+            _ => unreachable!("the caller passes only these actions"),
+        }
+    }
+
+    fn partition(&mut self, owner: Owner, groups: &[Vec<Target>]) {
+        let mut taken = Vec::new();
+        let mut sides: Vec<Vec<NodeId>> = Vec::new();
+        for group in groups {
+            let mut side = self.resolve_targets(owner, group);
+            // Two roles may stand for the same node, which then belongs to the first of its groups.
+            side.retain(|node| !taken.contains(node));
+            taken.extend_from_slice(&side);
+            sides.push(side);
+        }
+        sides.push(self.all_nodes_except(&taken));
+        let mut is_new = false;
+        for (number, side) in sides.iter().enumerate() {
+            for other in &sides[number + 1..] {
+                is_new |= self.cut(owner, side, other) | self.cut(owner, other, side);
+            }
+        }
+        self.count_fault_if(FaultKind::Partition, is_new);
+    }
+
+    /// Cuts all links from some nodes to others. Returns whether `owner` had not cut one of them yet.
+    fn cut(&mut self, owner: Owner, senders: &[NodeId], receivers: &[NodeId]) -> bool {
+        let mut any = false;
+        for from in senders {
+            for to in receivers {
+                if self.network.cut(owner, *from, *to) {
+                    self.note(Record::Cut { from: *from, to: *to, owner });
+                    any = true;
+                }
+            }
+        }
+        any
+    }
+
+    /// Delivers all held messages now, in order. Those of links that are still clogged are held again.
+    pub(super) fn release_clogged(&mut self) {
+        for (from, to, message) in std::mem::take(&mut self.clogged) {
+            self.queue.schedule(self.observers.now, Event::Deliver { from, to, message });
+        }
+    }
+}

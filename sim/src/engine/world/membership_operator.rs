@@ -1,0 +1,312 @@
+//! Operators, who request changes of the membership and repeat them until they are done, also after a new election.
+
+use super::{Phase, Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::observation::Fact;
+use crate::base::randomness::Stream;
+use crate::engine::disk::Disk;
+use crate::engine::event::Event;
+use crate::engine::host::position;
+use crate::engine::network::Owner;
+use crate::engine::trace::Record;
+use crate::interface::replica::Replica;
+use crate::scenario::model::Action;
+use crate::scenario::scalar::Target;
+use seaworthy_core::membership::{Change, Membership};
+use seaworthy_core::raft::Instruction;
+use seaworthy_core::types::{NodeId, Token};
+
+#[cfg(test)]
+mod tests;
+
+/// The membership changes that operators work on.
+///
+/// Invariant: each owner has at most one goal. A new one replaces it.
+#[derive(Debug, Default)]
+pub(super) struct Operators {
+    goals: Vec<MembershipGoal>,
+    /// The number of goals so far, which numbers them.
+    count: u64,
+    /// The number of instructions so far, which gives each its token.
+    instructions: u64,
+}
+
+/// A membership that an operator wants to reach.
+#[derive(Clone, Debug)]
+pub(super) struct MembershipGoal {
+    number: u64,
+    owner: Owner,
+    add: Vec<NodeId>,
+    learn: Vec<NodeId>,
+    remove: Vec<NodeId>,
+}
+
+impl MembershipGoal {
+    pub(super) fn new(owner: Owner, add: Vec<NodeId>, learn: Vec<NodeId>, remove: Vec<NodeId>) -> Self {
+        Self { number: 0, owner, add, learn, remove }
+    }
+
+    /// The action of a timeline that sets this goal.
+    pub(super) fn action(&self) -> Action {
+        let [add, learn, remove] = [&self.add, &self.learn, &self.remove]
+            .map(|nodes| nodes.iter().copied().map(Target::from).collect());
+        Action::ChangeMembership { add, learn, remove, node: None }
+    }
+
+    /// All changes that are missing from `membership`.
+    fn changes(&self, membership: &Membership) -> Vec<Change> {
+        let voters = &membership.voters.incoming;
+        let learns =
+            |node: &NodeId| membership.learners.contains(node) || membership.learners_next.contains(node);
+        let add = self.add.iter().filter(|node| !voters.contains(**node)).map(|node| Change::AddVoter(*node));
+        let learn = self.learn.iter().filter(|node| !learns(node)).map(|node| Change::AddLearner(*node));
+        let remove = self.remove.iter().filter(|node| membership.contains(**node));
+        add.chain(learn).chain(remove.map(|node| Change::Remove(*node))).collect()
+    }
+
+    /// The next changes to request. A new voter is a learner first (thesis §4.2.1).
+    fn next(&self, membership: &Membership) -> Vec<Change> {
+        let non_members = self.add.iter().filter(|node| !membership.contains(**node));
+        let learners: Vec<_> = non_members.map(|node| Change::AddLearner(*node)).collect();
+        if learners.is_empty() { self.changes(membership) } else { learners }
+    }
+}
+
+impl Operators {
+    /// Whether there are no goals.
+    pub(super) fn are_idle(&self) -> bool {
+        self.goals.is_empty()
+    }
+
+    /// Drops all goals.
+    pub(super) fn clear_goals(&mut self) {
+        self.goals.clear();
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Applies an action of an operator.
+    pub(super) fn apply_operator_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
+        match action {
+            Action::ChangeMembership { add, learn, remove, node } => {
+                let [add, learn, remove] =
+                    [add, learn, remove].map(|targets| self.resolve_targets(owner, targets));
+                let goal = MembershipGoal::new(owner, add, learn, remove);
+                match node {
+                    None => {
+                        self.count_fault_if(FaultKind::ChangeMembership, true);
+                        self.set_goal(goal)?;
+                    }
+                    Some(target) => {
+                        for node in self.resolve_target(owner, *target) {
+                            let sent = self.request_changes_once(node, &goal);
+                            self.count_fault_if(FaultKind::ChangeMembership, sent);
+                        }
+                    }
+                }
+            }
+            Action::TransferLeadership(target) => {
+                let to = self.resolve_target(owner, *target).first().copied();
+                self.instruct_leader(FaultKind::TransferLeadership, to.map(Instruction::TransferLeadership));
+            }
+            Action::StepDown {} => self.instruct_leader(FaultKind::StepDown, Some(Instruction::StepDown)),
+            Action::TakeSnapshot(target) => {
+                for node in self.resolve_target(owner, *target) {
+                    if self.is_up(node) {
+                        self.count_fault_if(FaultKind::TakeSnapshot, true);
+                        self.instruct(node, Instruction::TakeSnapshot);
+                    }
+                }
+            }
+            _ => unreachable!("the caller passes only these actions"),
+        }
+        Ok(())
+    }
+
+    /// Sets the goal of an owner, and begins to work on it.
+    pub(super) fn set_goal(&mut self, goal: MembershipGoal) -> Result<(), Stop> {
+        self.operators.count += 1;
+        let number = self.operators.count;
+        self.operators.goals.retain(|other| other.owner != goal.owner);
+        self.operators.goals.push(MembershipGoal { number, ..goal });
+        self.wake_operator(number)
+    }
+
+    /// Whether operators have stopped for the rest of the run: only a minimal quorum is left, which must keep its
+    /// configuration.
+    pub(super) fn operators_have_stopped(&self) -> bool {
+        self.phase == Phase::Healed && self.scenario.liveness.surviving_quorum
+    }
+
+    /// Checks the progress of a goal, requests the next changes, and schedules the next check.
+    pub(super) fn wake_operator(&mut self, number: u64) -> Result<(), Stop> {
+        let place = self.operators.goals.iter().position(|goal| goal.number == number);
+        let Some(place) = place.filter(|_| !self.operators_have_stopped()) else { return Ok(()) };
+        self.observers.steps += 1;
+        let leader = self.status().leader();
+        if let Some(leader) = leader {
+            let view = &self.hosts[position(leader)].view;
+            let goal = &self.operators.goals[place];
+            let settled = view.membership_index <= view.commit && !view.membership.is_joint();
+            let changes = goal.next(&view.membership);
+            let sensible = self.is_sensible(&view.membership, &changes);
+            if changes.is_empty() && settled {
+                let goal = self.operators.goals.swap_remove(place);
+                return self.decommission(&goal.remove);
+            }
+            if settled && sensible {
+                self.instruct(leader, Instruction::ChangeMembership(changes));
+            }
+        }
+        let again = self.observers.now + self.scenario.cluster.election_timeout_min;
+        self.queue.schedule(again, Event::OperatorWake { number });
+        Ok(())
+    }
+
+    /// Sends all changes of a goal to one node, once, if they are sensible there. Returns whether it did.
+    fn request_changes_once(&mut self, node: NodeId, goal: &MembershipGoal) -> bool {
+        let host = &self.hosts[position(node)];
+        let changes = goal.changes(&host.view.membership);
+        let sends = host.replica.is_some() && self.is_sensible(&host.view.membership, &changes);
+        if sends {
+            self.instruct(node, Instruction::ChangeMembership(changes));
+        }
+        sends
+    }
+
+    /// Whether an operator may request the whole goal in a cluster with `membership`.
+    pub(super) fn makes_sense(&self, goal: &MembershipGoal, membership: &Membership) -> bool {
+        self.is_sensible(membership, &goal.changes(membership))
+    }
+
+    /// Whether there are changes, and the usable voters are a majority after them. Operators know which servers lost
+    /// their disks, and do not let the cluster depend on them.
+    fn is_sensible(&self, membership: &Membership, changes: &[Change]) -> bool {
+        if changes.is_empty() {
+            return false;
+        }
+        // The node refuses an invalid change, which is worth testing.
+        let Ok(next) = membership.change(changes) else { return true };
+        let voters = &next.voters.incoming;
+        let usable = |node: &&NodeId| !self.hosts[position(**node)].is_unusable();
+        voters.size() <= voters.voters().iter().filter(usable).count()
+    }
+
+    fn instruct_leader(&mut self, kind: FaultKind, instruction: Option<Instruction>) {
+        if self.send_to_leader(instruction) {
+            self.count_fault_if(kind, true);
+        }
+    }
+
+    /// Sends an instruction to the leader. Returns false if there is no leader or no instruction.
+    pub(super) fn send_to_leader(&mut self, instruction: Option<Instruction>) -> bool {
+        let pair = self.status().leader().zip(instruction);
+        pair.map(|(leader, instruction)| self.instruct(leader, instruction)).is_some()
+    }
+
+    /// Sends an instruction to a node, which receives it at once.
+    fn instruct(&mut self, node: NodeId, instruction: Instruction) {
+        self.disturb();
+        self.operators.instructions += 1;
+        // Tokens of clients count from 0. Operators ignore the reply and check the cluster instead.
+        let token = Token(u64::MAX - self.operators.instructions);
+        self.queue.schedule(self.observers.now, Event::Instruct { node, token, instruction });
+    }
+
+    /// Shuts down removed servers if they could disturb the others: without PreVote and CheckQuorum a server that does
+    /// not know of its removal never stops campaigning (thesis §4.2.3).
+    fn decommission(&mut self, nodes: &[NodeId]) -> Result<(), Stop> {
+        let cluster = &self.scenario.cluster;
+        if cluster.pre_vote && cluster.check_quorum {
+            return Ok(());
+        }
+        nodes.iter().try_for_each(|node| self.shut_down(*node))
+    }
+
+    /// Stops a server permanently.
+    pub(super) fn shut_down(&mut self, node: NodeId) -> Result<(), Stop> {
+        let place = position(node);
+        if self.hosts[place].shut_down {
+            return Ok(());
+        }
+        self.mark_shut_down(node);
+        self.observers.note(Record::ShutDown { node });
+        self.stop_node(place)
+    }
+
+    /// Marks a server as permanently down.
+    pub(super) fn mark_shut_down(&mut self, node: NodeId) {
+        self.hosts[position(node)].shut_down = true;
+        self.drop_from_goals(node);
+    }
+
+    /// Removes an unusable server from all goals that would add it.
+    fn drop_from_goals(&mut self, node: NodeId) {
+        for goal in &mut self.operators.goals {
+            goal.add.retain(|other| *other != node);
+            goal.learn.retain(|other| *other != node);
+        }
+    }
+
+    /// Wipes a node's disk. The node restarts under its old id without its votes and acknowledgements.
+    pub(super) fn wipe(&mut self, node: NodeId) -> Result<(), Stop> {
+        self.lose_disk(node, Disk::wipe, Record::Wiped { node }, &Fact::Wiped { node })
+    }
+
+    /// Copies the durable state of a node.
+    pub(super) fn back_up(&mut self, node: NodeId) {
+        self.hosts[position(node)].disk.back_up();
+        self.observers.note(Record::BackedUp { node });
+    }
+
+    /// Replaces a node's disk by its last copy. The node restarts under its old id without its votes and
+    /// acknowledgements since then.
+    pub(super) fn restore_backup(&mut self, node: NodeId) -> Result<(), Stop> {
+        let host = &self.hosts[position(node)];
+        if host.shut_down || !host.disk.has_backup() {
+            return Ok(());
+        }
+        self.count_fault_if(FaultKind::RestoreBackup, true);
+        self.lose_disk(
+            node,
+            Disk::restore_backup,
+            Record::BackupRestored { node },
+            &Fact::BackupRestored { node },
+        )
+    }
+
+    /// Stops a node, changes its disk with `lose`, and starts the node again.
+    fn lose_disk(
+        &mut self,
+        node: NodeId,
+        lose: impl FnOnce(&mut Disk<R>),
+        record: Record,
+        fact: &Fact<'_>,
+    ) -> Result<(), Stop> {
+        let place = position(node);
+        self.stop_node(place)?;
+        let host = &mut self.hosts[place];
+        host.wiped = true;
+        lose(&mut host.disk);
+        self.drop_from_goals(node);
+        self.observers.note(record);
+        self.observers.observe(fact)?;
+        self.boot(place, false)
+    }
+
+    /// Crashes a node, if it runs.
+    fn stop_node(&mut self, place: usize) -> Result<(), Stop> {
+        if self.hosts[place].replica.is_some() { self.crash(place) } else { Ok(()) }
+    }
+
+    /// Stops a node, corrupts its disk, and starts it again.
+    pub(super) fn rot(&mut self, node: NodeId) -> Result<(), Stop> {
+        let place = position(node);
+        self.stop_node(place)?;
+        if !self.hosts[place].shut_down && self.hosts[place].disk.corrupt(self.random, Stream::Disk(node)) {
+            self.observers.note(Record::Rotted { node });
+            self.count_fault_if(FaultKind::CorruptDisk, true);
+        }
+        self.restart(node)
+    }
+}

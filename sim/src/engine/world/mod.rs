@@ -1,0 +1,397 @@
+//! The event loop of the simulation. It takes the next event, applies it, and reports the resulting facts to the
+//! checkers.
+//!
+//! Data flows in one direction: an event changes a host, the network or the clients. The effects of that become facts
+//! for the checkers, records for the trace, and further events.
+
+mod setup;
+mod apply_action;
+mod background_work;
+mod client_messages;
+mod disk;
+mod environment_report;
+mod operator_requests_after_faults;
+mod interactive;
+mod link_actions;
+mod node_events;
+mod membership_operator;
+mod step_facts;
+mod client_operations;
+mod custom_properties;
+mod time_limits;
+mod verdict;
+mod observers;
+
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod toy_replica;
+
+use crate::base::capabilities::Capabilities;
+use crate::base::fault::FaultKind;
+use crate::base::history::{ClientId, Completion};
+use crate::base::observation::{LogFacts, View};
+use crate::base::property::{Unchecked, Violation};
+use crate::base::randomness::Randomness;
+use crate::base::time::Time;
+use crate::checking::check::Visibility;
+use crate::engine::event::Event;
+use crate::engine::event_queue::Queue;
+use crate::engine::host::{Host, position};
+use crate::engine::nemesis::Nemeses;
+use crate::engine::network::Network;
+use crate::engine::report::{Cutoff, MessageCounts, OperationCounts};
+use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::trace::Record;
+use crate::engine::workload::{ClientEffect, Clients};
+use crate::interface::custom_property::CustomCheckers;
+use crate::interface::replica::{Effects, Replica};
+use crate::scenario::model::Expectation;
+use crate::scenario::model::{Action, Scenario};
+use membership_operator::Operators;
+use observers::Observers;
+use operator_requests_after_faults::RecoveryCheck;
+use seaworthy_core::Application;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::{LogIndex, NodeId};
+use setup::{base_sync, host};
+use std::any::Any;
+use std::collections::BTreeMap;
+use time_limits::Waits;
+
+/// Options of a run.
+#[derive(Clone, Copy, Debug)]
+pub struct Options {
+    /// Whether to record the trace as text, the history and the actions.
+    pub record: bool,
+    /// Whether a recording also has the writes and states of nodes, which explanations and the viewer need.
+    pub details: bool,
+    /// Whether to run the checkers.
+    pub check: bool,
+    /// The number of steps after which the run ends undecided.
+    pub max_steps: u64,
+}
+
+/// Why a run ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Stop {
+    /// It reached its regular end.
+    Ended,
+    /// A property does not hold.
+    Violation(Violation),
+    /// An expectation of the scenario was not met: which one.
+    Missed(String),
+    /// It reached a limit.
+    Cutoff(Cutoff),
+}
+
+impl From<Violation> for Stop {
+    fn from(violation: Violation) -> Self {
+        Self::Violation(violation)
+    }
+}
+
+/// What a system declares. A process does so at run time, all other systems in the constants of [`Replica`].
+#[derive(Clone, Copy)]
+pub(crate) struct Declaration<'a> {
+    pub(crate) capabilities: Capabilities,
+    pub(crate) own_bugs: &'a [&'a str],
+    /// Each node gets this when it starts.
+    pub(crate) context: &'a dyn Any,
+}
+
+/// The largest number of future events, so that a run in which messages keep causing more messages ends before it uses
+/// up the memory. Ordinary runs have at most some thousand.
+const MAX_PENDING: usize = 200_000;
+
+/// A simulated cluster of replicas `R` with its hosts, network, clients and faults.
+pub struct World<'a, R: Replica> {
+    scenario: &'a Scenario,
+    declaration: Declaration<'a>,
+    bugs: InjectedBugs,
+    random: &'a mut Randomness,
+    options: Options,
+    queue: Queue<Event<R>>,
+    hosts: Vec<Host<R>>,
+    network: Network,
+    clients: Clients<R::Application>,
+    nemeses: Nemeses,
+    operators: Operators,
+    recovery_check: RecoveryCheck,
+    observers: Observers<R::Application>,
+    /// `None` if the system has no custom properties.
+    custom: Option<CustomCheckers<R::Application>>,
+    unchecked: Unchecked,
+    founders: Membership,
+    /// Every configuration that a node has written, with its index. Empty unless the scenario asks for a surviving quorum.
+    written_configurations: Vec<(LogIndex, Membership)>,
+    /// The node that counts as leader of a system that shows no roles.
+    answered_last_write: Option<NodeId>,
+    phase: Phase,
+    /// Whether a fault began or ended in the current event, or an operator sent an instruction.
+    environment_changed: bool,
+    /// The time of the latest event that may be the reason for a change of leader.
+    disturbed_at: Time,
+    /// For each expectation of the scenario, whether it was checked.
+    expectations_checked: Vec<bool>,
+    /// `None` if the scenario has no time limits.
+    waits: Option<Waits>,
+    last_completions: BTreeMap<ClientId, Completion<<R::Application as Application>::Answer>>,
+    counts: Counts,
+    /// Messages that are held back, in the order of their arrival.
+    clogged: Vec<(NodeId, NodeId, R::Message)>,
+    // Buffers that are reused. They are empty between events.
+    effects: Effects<R>,
+    outgoing: Vec<(NodeId, R::Message)>,
+    log: LogFacts,
+    client_effects: Vec<ClientEffect<R::Application>>,
+    actions: Vec<Action>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    /// Faults happen. Requests are expected to be answered only while a majority works.
+    Faults,
+    /// No more faults. The cluster must converge.
+    Healed,
+}
+
+#[derive(Debug, Default)]
+struct Counts {
+    messages: MessageCounts,
+    operations: OperationCounts,
+    elections: u64,
+    faults: BTreeMap<FaultKind, u64>,
+}
+
+impl Counts {
+    /// Counts a fault that took effect.
+    fn fault(&mut self, kind: FaultKind) {
+        *self.faults.entry(kind).or_default() += 1;
+    }
+}
+
+impl<'a, R: Replica> World<'a, R> {
+    /// The world of `scenario`, which must be valid, before its first event.
+    pub fn new(scenario: &'a Scenario, random: &'a mut Randomness, options: Options) -> Self
+    where
+        R::Application: TestedApplication,
+    {
+        Self::with_specification(&R::Application::specification(), scenario, random, options)
+    }
+
+    /// The same with the commands and properties of a user.
+    pub(crate) fn with_specification(
+        specification: &Specification<R::Application>,
+        scenario: &'a Scenario,
+        random: &'a mut Randomness,
+        options: Options,
+    ) -> Self {
+        let declaration = Declaration { capabilities: R::CAPABILITIES, own_bugs: R::BUGS, context: &() };
+        Self::with_declaration(declaration, specification, scenario, random, options)
+    }
+
+    pub(crate) fn with_declaration(
+        declaration: Declaration<'a>,
+        specification: &Specification<R::Application>,
+        scenario: &'a Scenario,
+        random: &'a mut Randomness,
+        options: Options,
+    ) -> Self {
+        let cluster = &scenario.cluster;
+        let nodes: Vec<NodeId> = (1..=cluster.servers()).map(NodeId::new).collect();
+        let learns = |node: &NodeId| cluster.learners.contains(&node.get());
+        let founders = nodes.iter().copied().take(cluster.nodes as usize);
+        let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
+        let membership = Membership { learners, ..Membership::new(voters) };
+        let injected = scenario.injected.iter().map(String::as_str);
+        let bugs = crate::systems::builtin::bug_catalogue::bugs(
+            injected.filter(|name| !declaration.own_bugs.contains(name)),
+        );
+        let unchecked = Unchecked([declaration.capabilities.unchecked, &specification.unchecked].concat());
+        let custom = specification.properties.iter().filter(|custom| !unchecked.contains(custom.property));
+        let checkers =
+            || setup::checkers(scenario, &declaration.capabilities, &nodes, &membership, &unchecked);
+        let mut world = Self {
+            scenario,
+            declaration,
+            bugs,
+            random,
+            options,
+            queue: Queue::default(),
+            hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
+            network: Network::new(scenario),
+            clients: Clients::new(scenario, (specification.commands)(scenario)),
+            nemeses: Nemeses::new(scenario),
+            operators: Operators::default(),
+            recovery_check: RecoveryCheck::new(
+                scenario.liveness.recovery_check && !scenario.liveness.surviving_quorum,
+            ),
+            observers: Observers::new(
+                options.check.then(checkers),
+                setup::operations::<R>(specification, scenario, &unchecked, options),
+                specification,
+                options,
+            ),
+            custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
+            unchecked,
+            founders: membership,
+            written_configurations: Vec::new(),
+            answered_last_write: None,
+            phase: Phase::Faults,
+            environment_changed: false,
+            disturbed_at: Time::ZERO,
+            expectations_checked: vec![false; scenario.expect.len()],
+            waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
+            last_completions: BTreeMap::new(),
+            counts: Counts::default(),
+            effects: Effects::default(),
+            clogged: Vec::new(),
+            outgoing: Vec::new(),
+            log: LogFacts::default(),
+            client_effects: Vec::new(),
+            actions: Vec::new(),
+        };
+        if declaration.capabilities.assumes_ordered_links {
+            world.network.order_links();
+        }
+        world.schedule_scenario();
+        world
+    }
+
+    /// Limits what the checkers see.
+    #[must_use]
+    pub fn with_visibility(mut self, visibility: Visibility) -> Self {
+        self.observers.checkers =
+            self.observers.checkers.map(|checkers| checkers.with_visibility(visibility));
+        self
+    }
+
+    /// Schedules the timeline, the expectations and the end of the run.
+    fn schedule_scenario(&mut self) {
+        self.queue.schedule(Time::ZERO, Event::Start);
+        for (position, moment) in self.scenario.timeline.iter().enumerate() {
+            self.queue.schedule(Time::ZERO + moment.at, Event::TimelineEvent { position });
+        }
+        for (position, expectation) in self.scenario.expect.iter().enumerate() {
+            // An expected violation ends the run when it is found, so it is only checked at the end.
+            let at = expectation.at.filter(|_| !expectation.is_violation());
+            if let Some(at) = at {
+                self.queue.schedule_last(Time::ZERO + at, Event::Expect { position });
+            }
+        }
+        self.queue.schedule_last(Time::ZERO + self.scenario.duration, Event::DurationElapsed);
+    }
+
+    /// The current virtual time.
+    pub fn now(&self) -> Time {
+        self.observers.now
+    }
+
+    /// The number of checked steps so far.
+    pub fn steps(&self) -> u64 {
+        self.observers.steps
+    }
+
+    /// Whether `node` runs, and its state after its last step.
+    pub fn node(&self, node: NodeId) -> (bool, &View) {
+        let host = &self.hosts[position(node)];
+        (host.replica.is_some(), &host.view)
+    }
+
+    /// The same as [`World::node`] for all nodes, in order.
+    pub fn nodes(&self) -> impl DoubleEndedIterator<Item = (bool, &View)> + Clone {
+        self.hosts.iter().map(|host| (host.replica.is_some(), &host.view))
+    }
+
+    /// Handles the next event.
+    ///
+    /// # Errors
+    /// When the run has ended. Do not call it again then.
+    pub fn step(&mut self) -> Result<(), Stop> {
+        let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
+        assert!(self.observers.now <= now, "virtual time never goes back");
+        let before = std::mem::replace(&mut self.observers.now, now);
+        if self.waits.is_some() {
+            self.check_time_limits(before)?;
+        }
+        let steps = self.observers.steps;
+        self.handle(event)?;
+        if self.custom.is_some() && steps < self.observers.steps {
+            self.check_custom_properties()?;
+        }
+        self.report_environment_if_changed()?;
+        if self.options.max_steps <= self.observers.steps {
+            return Err(Stop::Cutoff(Cutoff::Steps));
+        }
+        if MAX_PENDING < self.queue.len() {
+            return Err(Stop::Cutoff(Cutoff::Pending));
+        }
+        if self.phase == Phase::Healed {
+            self.check_settled()?;
+            // The recovery check may have sent an instruction, which the leader may carry out in the next event.
+            self.report_environment_if_changed()?;
+        }
+        Ok(())
+    }
+
+    fn handle(&mut self, event: Event<R>) -> Result<(), Stop> {
+        match event {
+            Event::Deliver { from, to, message } if self.network.is_clogged(from, to) => {
+                self.clogged.push((from, to, message));
+                Ok(())
+            }
+            Event::Deliver { from, to, message } => {
+                self.network.arrived(from, to);
+                if self.network.is_cut(from, to) {
+                    self.record_lost_message(from, to, &message, crate::engine::network::LossCause::Cut);
+                    return Ok(());
+                }
+                self.handle_node_event(to, Event::Deliver { from, to, message })
+            }
+            Event::Request { node, .. }
+            | Event::Instruct { node, .. }
+            | Event::Timeout { node, .. }
+            | Event::Synced { node, .. }
+            | Event::WorkFinished { node, .. }
+            | Event::Campaign { node } => self.handle_node_event(node, event),
+            Event::Backlog { node } => self.resume_backlog(node),
+            Event::Reply { client, from, token, writes, result } => {
+                self.deliver_reply(client, from, token, writes, &result)
+            }
+            Event::ClientWake { client } => self.wake_client(client),
+            Event::OperatorWake { number } => self.wake_operator(number),
+            Event::NemesisWake { position } => self.wake_nemesis(position),
+            Event::TimelineEvent { position } => self.apply_timeline_action(position),
+            Event::Expect { position } => self.check_expectation(position),
+            Event::Start => self.start(),
+            Event::DurationElapsed => self.end_fault_phase(),
+            Event::LivenessDeadline => self.check_liveness_deadline(),
+        }
+    }
+
+    fn start(&mut self) -> Result<(), Stop> {
+        for node in 0..self.hosts.len() {
+            self.boot(node, true)?;
+        }
+        self.clients.start(self.random, &mut self.client_effects);
+        for (position, at) in self.nemeses.start(self.random) {
+            self.queue.schedule(at, Event::NemesisWake { position });
+        }
+        self.apply_client_effects()
+    }
+
+    fn end_fault_phase(&mut self) -> Result<(), Stop> {
+        if !self.scenario.liveness.check {
+            return Err(Stop::Ended);
+        }
+        self.heal_everything()?;
+        self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
+        Ok(())
+    }
+
+    fn note(&mut self, record: Record) {
+        self.observers.note(record);
+    }
+}

@@ -1,0 +1,116 @@
+//! Passes everything that happens to the checkers, the trace and the history.
+
+use super::client_operations::ClientOperations;
+use super::{Options, Stop};
+use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
+use crate::base::observation::Fact;
+use crate::base::time::Time;
+use crate::checking::check::Checkers;
+use crate::engine::network::Owner;
+use crate::engine::specification::{Specification, TextForm};
+use crate::engine::trace::{AppliedAction, Detail, PlacedDetail, Record, Trace};
+use crate::scenario::model::Action;
+use seaworthy_core::Application;
+
+/// The recipients of all facts and records. They never influence the run.
+pub(super) struct Observers<A: Application> {
+    pub(super) now: Time,
+    pub(super) steps: u64,
+    pub(super) checkers: Option<Checkers>,
+    pub(super) operations: ClientOperations<A>,
+    pub(super) text: TextForm<A>,
+    key: fn(&A::Command) -> String,
+    pub(super) trace: Trace,
+    /// The events of clients; `None` unless the run is recorded.
+    pub(super) history: Option<Vec<RecordedEvent>>,
+    /// The applied actions; `None` unless the run is recorded.
+    pub(super) actions: Option<Vec<AppliedAction>>,
+    /// The details for explanations; `None` unless the run is recorded.
+    pub(super) details: Option<Vec<PlacedDetail>>,
+    /// The position in the scenario of the expectation that was not met.
+    pub(super) missed: Option<usize>,
+}
+
+impl<A: Application> Observers<A> {
+    pub(super) fn new(
+        checkers: Option<Checkers>,
+        operations: ClientOperations<A>,
+        specification: &Specification<A>,
+        Options { record, details, .. }: Options,
+    ) -> Self {
+        Self {
+            now: Time::ZERO,
+            steps: 0,
+            checkers,
+            operations,
+            text: specification.text.clone(),
+            key: specification.key,
+            trace: Trace::new(record),
+            history: record.then(Vec::new),
+            actions: record.then(Vec::new),
+            details: (record && details).then(Vec::new),
+            missed: None,
+        }
+    }
+
+    pub(super) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Stop> {
+        if self.details.is_some() {
+            self.add_detail(|| Detail::of(fact));
+        }
+        match &mut self.checkers {
+            Some(checkers) => Ok(checkers.observe(fact)?),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn note(&mut self, record: Record) {
+        self.trace.note(self.now, self.steps, record);
+    }
+
+    /// Records a detail. It is only made if the run is recorded.
+    #[inline(always)]
+    pub(super) fn note_detail(&mut self, make: impl FnOnce() -> Detail) {
+        if self.details.is_some() {
+            self.add_detail(|| Some(make()));
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn add_detail(&mut self, make: impl FnOnce() -> Option<Detail>) {
+        if let (Some(details), Some(detail)) = (&mut self.details, make()) {
+            details.push(PlacedDetail {
+                lines_before: self.trace.line_count(),
+                at: self.now,
+                step: self.steps,
+                detail,
+            });
+        }
+    }
+
+    /// Records an action that is about to be applied.
+    pub(super) fn record_action(&mut self, owner: Owner, action: &Action) {
+        self.note_detail(|| Detail::Action);
+        if let Some(actions) = &mut self.actions {
+            actions.push(AppliedAction { at: self.now, owner, action: action.clone() });
+        }
+    }
+
+    pub(super) fn record_client_event(
+        &mut self,
+        event: &HistoryEvent<A::Command, A::Answer>,
+    ) -> Result<(), Stop> {
+        let recorded = self.history.as_mut().and_then(|history| {
+            let text =
+                |command: &_| CommandText { key: (self.key)(command), text: (self.text.command)(command) };
+            history.push(event.map(text, self.text.answer));
+            history.last()
+        });
+        self.trace.note_client(self.steps, event, recorded);
+        self.observe(&match event {
+            HistoryEvent::Invoked { .. } => Fact::OperationBegan,
+            HistoryEvent::Completed { .. } => Fact::OperationEnded,
+        })?;
+        Ok(self.operations.on_client(event)?)
+    }
+}

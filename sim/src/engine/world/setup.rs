@@ -1,0 +1,150 @@
+//! Builds the hosts, the settings and the checkers that a scenario describes.
+
+use super::client_operations::ClientOperations;
+use super::{Options, environment_report};
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::observation::{HardStateFact, View};
+use crate::base::property::{Property, Unchecked};
+use crate::base::time::{Span, Time};
+use crate::checking::check::{Checkers, Limits};
+use crate::engine::cpu::Cpu;
+use crate::engine::disk::{Disk, Settings};
+use crate::engine::duration_sampler::Sampler;
+use crate::engine::host::{Host, Timer};
+use crate::engine::node_clock::Clock;
+use crate::engine::specification::Specification;
+use crate::interface::replica::{InitialState, Replica};
+use crate::scenario::model::{Cluster, Scenario};
+use crate::scenario::scalar::Ppm;
+use seaworthy_core::config::Config;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::state_machine;
+use seaworthy_core::types::{LogIndex, NodeId, Term};
+use std::collections::{BTreeMap, VecDeque};
+use std::num::{NonZeroU32, NonZeroU64};
+use std::sync::Arc;
+
+/// The checkers of the clients' operations.
+pub(super) fn operations<R: Replica>(
+    specification: &Specification<R::Application>,
+    scenario: &Scenario,
+    unchecked: &Unchecked,
+    options: Options,
+) -> ClientOperations<R::Application> {
+    let linearizability =
+        (!unchecked.contains(Property::Linearizability)).then_some(&specification.linearizability);
+    let makers = specification.mistakes.iter().chain(linearizability).filter(|_| options.check);
+    let checkers = makers.map(|make| make(scenario, R::CAPABILITIES.shows)).collect();
+    ClientOperations::new(checkers, unchecked.clone(), !specification.properties.is_empty())
+}
+
+/// The checkers that `scenario` needs.
+pub(super) fn checkers(
+    scenario: &Scenario,
+    system: &Capabilities,
+    nodes: &[NodeId],
+    membership: &Membership,
+    unchecked: &Unchecked,
+) -> Checkers {
+    let config = config(scenario, system, nodes[0], 0);
+    let checkers = Checkers::new(nodes, membership, Limits::of(&config));
+    let patience = environment_report::patience(scenario);
+    let checkers = checkers.with_session_checks(session_limits(scenario));
+    let mut checkers = checkers.with_leader_stability_checks(patience.election);
+    if scenario.cluster.check_quorum || scenario.expects_violation_of(Property::Availability) {
+        checkers = checkers.with_availability_checks(patience);
+    }
+    checkers.for_system(system, unchecked.clone())
+}
+
+/// The limits with which all members start.
+pub(super) fn session_limits(scenario: &Scenario) -> state_machine::Limits {
+    let Cluster { max_sessions, session_lifetime, .. } = scenario.cluster;
+    state_machine::Limits {
+        max_sessions: NonZeroU32::new(max_sessions).expect("a valid scenario allows at least one session"),
+        session_lifetime: NonZeroU64::new(session_lifetime).expect("a valid scenario has a session lifetime"),
+        max_sessions_per_origin: None,
+    }
+}
+
+/// The host of a node that has not started, with the initial disk of the scenario.
+pub(super) fn host<R: Replica>(
+    scenario: &Scenario,
+    id: NodeId,
+    membership: &Membership,
+    bugs: InjectedBugs,
+) -> Host<R> {
+    let clock = scenario.clocks.iter().find(|clock| clock.node == id.get());
+    let initial = scenario.cluster.initial.iter().find(|initial| initial.node == id.get());
+    let founds = id.get() <= scenario.cluster.nodes;
+    let limits = session_limits(scenario);
+    let mut founder = InitialState { membership: membership.clone(), limits, ..InitialState::default() };
+    if let Some(initial) = initial {
+        let vote = initial.vote.and_then(NodeId::try_new);
+        founder.hard_state = HardStateFact { term: Term(initial.term), vote };
+        founder.log = initial.log.iter().copied().map(Term).collect();
+    }
+    Host {
+        id,
+        replica: None,
+        paused: false,
+        crash_mid_step: false,
+        backlog: VecDeque::new(),
+        sync_due: Time::ZERO,
+        cpu: Cpu::of(&scenario.cpu, id),
+        busy_until: Time::ZERO,
+        disk: Disk::new(
+            Settings::new(&scenario.disk, id, bugs),
+            if founds { R::founding_disk(&founder) } else { R::DurableState::default() },
+            base_sync(scenario, id),
+        ),
+        clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
+        timer: Timer::default(),
+        held: Vec::new(),
+        log_end_when_elected: LogIndex::ZERO,
+        view: View::new(id, Arc::new(membership.clone())),
+        pending_requests: BTreeMap::new(),
+        background_work: 0,
+        incarnation: 0,
+        checked_state: (0, LogIndex::ZERO),
+        wiped: false,
+        shut_down: false,
+    }
+}
+
+/// How long the syncs of a node take without faults.
+pub(super) fn base_sync(scenario: &Scenario, node: NodeId) -> Sampler {
+    let own = scenario.disk.nodes.iter().find(|disk| disk.node == node.get());
+    Sampler::from(own.map_or(&scenario.disk.sync, |disk| &disk.sync))
+}
+
+/// The settings of a node.
+pub(super) fn config(scenario: &Scenario, system: &Capabilities, id: NodeId, seed: u64) -> Config {
+    let cluster = &scenario.cluster;
+    let size = |limit: u32| usize::try_from(limit).expect("a limit fits into memory");
+    Config {
+        id,
+        seed,
+        election_timeout_min: cluster.election_timeout_min.into(),
+        election_timeout_max: cluster.election_timeout_max.into(),
+        heartbeat_interval: cluster.heartbeat_interval.into(),
+        pre_vote: cluster.pre_vote,
+        check_quorum: cluster.check_quorum,
+        lease_drift_ppm: cluster.lease_drift.map(Ppm::get),
+        max_batch_entries: size(cluster.max_batch_entries),
+        max_batch_bytes: size(cluster.max_batch_bytes),
+        max_inflight_messages: size(cluster.max_inflight_messages),
+        max_inflight_bytes: size(cluster.max_inflight_bytes),
+        max_entry_bytes: size(cluster.max_entry_bytes),
+        max_uncommitted_bytes: size(cluster.max_uncommitted_bytes),
+        max_pending_reads: size(cluster.max_pending_reads),
+        max_apply_entries: size(cluster.max_apply_entries),
+        snapshot_interval: NonZeroU64::new(cluster.snapshot_interval)
+            .filter(|_| system.has(Feature::Snapshots)),
+        trailing_entries: cluster.trailing_entries,
+        snapshot_bytes: NonZeroU64::new(cluster.snapshot_bytes),
+        max_chunk_bytes: size(cluster.max_chunk_bytes),
+        ..Config::new(id, seed)
+    }
+}

@@ -1,0 +1,161 @@
+//! The expectations `answered_within` and `leaderless_at_most`, which are checked at every step.
+
+use super::{Stop, World, position};
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::time::Time;
+use crate::engine::host::Host;
+use crate::interface::replica::Replica;
+use crate::scenario::model::Predicate;
+use seaworthy_core::role::Role;
+use std::collections::BTreeMap;
+
+/// The answers and the leader that are missing.
+#[derive(Debug, Default)]
+pub(super) struct Waits {
+    /// The operations without an answer, the oldest first.
+    unanswered: BTreeMap<OperationId, (ClientId, Time)>,
+    /// The first of them that has ended, and when.
+    given_up: Option<(OperationId, Time)>,
+    leaderless_since: Option<Time>,
+}
+
+impl Waits {
+    pub(super) fn on_client<C, A>(&mut self, event: &HistoryEvent<C, A>) {
+        match event {
+            HistoryEvent::Invoked { operation, client, at, .. } => {
+                self.unanswered.insert(*operation, (*client, *at));
+            }
+            HistoryEvent::Completed { operation, completion: Completion::Ok(_), .. } => {
+                self.unanswered.remove(operation);
+            }
+            HistoryEvent::Completed { operation, at, .. } => {
+                self.given_up.get_or_insert((*operation, *at));
+            }
+        }
+    }
+
+    fn on_leader(&mut self, exists: bool, now: Time) {
+        self.leaderless_since = (!exists).then(|| self.leaderless_since.unwrap_or(now));
+    }
+
+    /// If `predicate` is a time limit that is exceeded: since when, and what was expected and found.
+    fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, String)> {
+        match *predicate {
+            Predicate::AnsweredWithin(limit) => {
+                let late = self.unanswered.first_key_value().filter(|(_, (_, began))| limit < now - *began);
+                let (operation, at) =
+                    self.given_up.or(late.map(|(operation, (_, began))| (*operation, *began + limit)))?;
+                let (client, began) = self.unanswered[&operation];
+                let outcome = if self.given_up.is_some() { "ended without one" } else { "has none yet" };
+                Some((
+                    at,
+                    format!(
+                        "expected each answer within {limit}; operation {} of client {} began at {} and {outcome}",
+                        operation.0,
+                        client.0,
+                        began - Time::ZERO
+                    ),
+                ))
+            }
+            Predicate::LeaderlessAtMost(limit) => {
+                let since = self.leaderless_since.filter(|since| limit < now - *since)?;
+                let found = format!("none has had a majority since {}", since - Time::ZERO);
+                Some((since + limit, format!("expected at most {limit} without a leader; {found}")))
+            }
+            _ => None,
+        }
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Checks that nothing has been missing for too long. Nothing has happened between `since` and now.
+    #[cold]
+    pub(super) fn check_time_limits(&mut self, since: Time) -> Result<(), Stop> {
+        let has_leader = self.hosts.iter().any(|host| self.leads_majority(host, since));
+        let Some(waits) = &mut self.waits else { return Ok(()) };
+        waits.on_leader(has_leader, since);
+        let open = self
+            .scenario
+            .expect
+            .iter()
+            .enumerate()
+            .filter(|(position, _)| !self.expectations_checked[*position]);
+        let exceeded = open.filter_map(|(position, expectation)| {
+            Some((waits.exceeded(&expectation.that, self.observers.now)?, position))
+        });
+        let Some(((at, what), position)) = exceeded.min() else { return Ok(()) };
+        // The run ends between two events.
+        (self.observers.now, self.observers.missed) = (at, Some(position));
+        Err(Stop::Missed(what))
+    }
+
+    fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
+        let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);
+        let follows = |host: &Host<R>| {
+            host.replica.is_some()
+                && !host.paused
+                && host.view.term <= leader.view.term
+                && passes(leader.id, host.id)
+                && passes(host.id, leader.id)
+        };
+        let counts = |node| u64::from(self.hosts.get(position(node)).is_some_and(follows));
+        leader.view.role == Role::Leader
+            && follows(leader)
+            && leader.view.membership.voters.reached_by_quorum(counts) == 1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::run::run;
+    use crate::scenario::parse;
+
+    /// What is missed in a run with an action at 1 s, and a write to node 1, the leader, right after it.
+    fn missed(action: &str, expectation: &str) -> Option<String> {
+        let text = format!(
+            r#"{{"name": "a", "claim": "It holds.", "duration": "20s", "expect": {expectation}, "timeline": [
+                {{"at": "0s", "do": {{"campaign": 1}}}},
+                {{"at": "1s", "do": {action}}},
+                {{"at": "1s", "do": {{"invoke": {{"client": 1, "command": "SET a v", "node": 1}}}}}}]}}"#
+        );
+        let report = run(&parse("a.json", &text).unwrap(), 0);
+        assert_eq!(report.violation, None);
+        report.missed.map(|what| format!("at {}: {what}", report.virtual_time))
+    }
+
+    #[test]
+    fn a_leader_counts_only_while_it_has_a_majority() {
+        let short = r#"{"that": {"leaderless_at_most": "100ms"}}"#;
+        for fault in [r#"{"crash": 1}"#, r#"{"isolate": 1}"#, r#"{"pause": 1}"#, r#"{"clog": 1}"#] {
+            assert!(missed(fault, short).unwrap().ends_with("since 1s"), "{fault}");
+            assert_eq!(missed(fault, r#"{"that": {"leaderless_at_most": "2s"}}"#), None, "{fault}");
+        }
+        assert!(missed(r#"{"crash": [2, 3]}"#, short).is_some());
+        for fault in [r#"{"crash": "all"}"#, r#"{"loss": 1}"#] {
+            assert!(missed(fault, short).unwrap().starts_with("at 1.1s:"), "{fault}");
+        }
+        assert!(missed(r#""heal""#, &format!(r#"{short}, "cluster": {{"check_quorum": false}}, "rules": {{"after": "2s", "verdict": "drop"}}"#)).is_some());
+        assert_eq!(missed(r#"{"isolate": 2}"#, short), None);
+        assert!(
+            missed(r#""heal""#, r#"{"that": {"leaderless_at_most": "1us"}}"#).unwrap().ends_with("since 0s")
+        );
+    }
+
+    #[test]
+    fn a_limit_applies_until_its_time() {
+        let until = |at| format!(r#"{{"at": "{at}", "that": {{"leaderless_at_most": "100ms"}}}}"#);
+        assert_eq!(missed(r#"{"crash": "all"}"#, &until("1100ms")), None);
+        assert!(missed(r#"{"crash": "all"}"#, &until("1101ms")).is_some());
+    }
+
+    #[test]
+    fn an_answer_that_is_late_or_never_comes_is_a_miss() {
+        let within = |limit| format!(r#"{{"that": {{"answered_within": "{limit}"}}}}"#);
+        assert_eq!(missed(r#""heal""#, &within("100ms")), None);
+        assert!(
+            missed(r#"{"crash": 1}"#, &within("100ms")).unwrap().ends_with("began at 1s and has none yet")
+        );
+        assert_eq!(missed(r#"{"crash": 1}"#, &within("3s")), None);
+        assert!(missed(r#"{"crash": "all"}"#, &within("1h")).unwrap().ends_with("ended without one"));
+    }
+}

@@ -1,0 +1,230 @@
+//! `seaworthy bugs`: searches for the injected bugs, and reports how soon the checkers find each.
+
+use super::arguments::{BugsArguments, HumanOrJson};
+use super::human_output::{counted, grouped};
+use super::output::{BAD, FAINT, GOOD, UNSURE, is_quiet};
+use super::parallel_bug_searches::search_all;
+use super::{Error, Exit, Output, bugs_detection_study, bugs_shrink, interrupt, json_output, threads};
+use crate::engine::report::property_name;
+use crate::search::injected_bug_search::BugSearch;
+use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
+use crate::search::sweep::SWARM;
+use crate::systems::builtin::bug_catalogue::{self, InjectedBug};
+use anstyle::Style;
+use comfy_table::presets::NOTHING;
+use comfy_table::{CellAlignment, Table};
+use cpu_time::ThreadTime;
+use std::io;
+use std::num::NonZeroUsize;
+use std::ops::Range;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+/// Searches for the named bugs, or for all, and prints the results.
+pub(super) fn bugs(arguments: &BugsArguments, output: &mut Output) -> Result<Exit, Error> {
+    let search = |bug| {
+        if arguments.swarm_only || arguments.study {
+            Ok(BugSearch::in_swarm(bug))
+        } else {
+            BugSearch::in_default_source(bug)
+        }
+    };
+    let searches = all_named(&arguments.names)?.into_iter().map(search).collect::<Result<Vec<_>, _>>()?;
+    let ranges = ranges(&arguments.seeds, arguments.searches)?;
+    if ranges.iter().all(Range::is_empty) {
+        anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds is empty");
+        return Ok(Exit::NothingRan);
+    }
+    if arguments.study {
+        return Ok(bugs_detection_study::study(arguments, &searches, &ranges, output)?);
+    }
+    let mut report = BugsReport::new(&ranges);
+    let interrupt = interrupt::watch();
+    let run = |search: &BugSearch, seeds: &Range<u64>| {
+        let start = ThreadTime::now();
+        let result = search.run(seeds.clone(), interrupt);
+        (result, start.elapsed())
+    };
+    let jobs = threads(arguments.jobs);
+    let time = search_all(&searches, &ranges, jobs, interrupt, &run, &mut |search, results| {
+        report.add(BugResult::new(search, results));
+        failed(&report)
+    });
+    if arguments.shrink {
+        bugs_shrink::shrink_all(&mut report, &searches, arguments, interrupt);
+    }
+    report.interrupted = interrupt.load(Ordering::Relaxed);
+    match arguments.format {
+        HumanOrJson::Human => print(&report, time, !arguments.names.is_empty(), output)?,
+        HumanOrJson::Json => json_output::bugs(output, &report)?,
+    }
+    output.flush()?;
+    Ok(if report.interrupted { Exit::Interrupted } else { Exit::from(report.verdict()) })
+}
+
+/// Number of bugs that were not found, or found by the wrong checker.
+fn failed(report: &BugsReport) -> u64 {
+    report.bugs.iter().filter(|bug| bug.verdict > BugVerdict::Interrupted).count() as u64
+}
+
+/// The bugs with these names, or all bugs if there are no names.
+fn all_named(names: &[String]) -> Result<Vec<&'static InjectedBug>, Error> {
+    if names.is_empty() {
+        Ok(bug_catalogue::all().collect())
+    } else {
+        names.iter().map(|name| named(name)).collect()
+    }
+}
+
+/// The bug with this name.
+fn named(name: &str) -> Result<&'static InjectedBug, Error> {
+    bug_catalogue::find(name).ok_or_else(|| {
+        let right = bug_catalogue::nearest(name).map_or_else(
+            || "`seaworthy list bugs` shows all".to_owned(),
+            |near| format!("did you mean {near:?}?"),
+        );
+        Error::Input(format!("there is no injected bug {name:?}; {right}"))
+    })
+}
+
+/// `count` ranges of the same length, one after the other.
+fn ranges(first: &Range<u64>, count: NonZeroUsize) -> Result<Vec<Range<u64>>, Error> {
+    let length = first.end - first.start;
+    let range = |position: usize| {
+        let start = length.checked_mul(position as u64)?.checked_add(first.start)?;
+        Some(start..start.checked_add(length)?)
+    };
+    let ranges: Option<Vec<_>> = (0..count.get()).map(range).collect();
+    ranges.ok_or_else(|| Error::Input(format!("{count} searches of {length} seeds exceed the largest seed")))
+}
+
+/// Prints the table and the verdict, after a description of each bug if `describe` is true.
+fn print(report: &BugsReport, time: Duration, describe: bool, output: &mut Output) -> io::Result<()> {
+    if !is_quiet() {
+        if describe {
+            report.bugs.iter().try_for_each(|bug| describe_bug(bug, output))?;
+        }
+        output.line(table(report))?;
+        output.line("")?;
+    }
+    for bug in report.bugs.iter().filter(|bug| bug.verdict > BugVerdict::Interrupted) {
+        output.line(failure_line(bug))?;
+    }
+    summary(report, time).into_iter().try_for_each(|line| output.line(line))
+}
+
+/// Prints what the bug does, its source, and how to see it.
+fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
+    let catchers: Vec<String> = bug.caught_by.iter().map(|property| property_name(*property)).collect();
+    output.line(format_args!("{}: {}", bug.bug, bug.wrong))?;
+    output.line(format_args!("{FAINT}  source{FAINT:#}    {}", bug.source))?;
+    output.line(format_args!("{FAINT}  cluster{FAINT:#}   {} or more", counted(bug.nodes, "node")))?;
+    let catchers = if catchers.is_empty() { SECOND_RUN.to_owned() } else { catchers.join(", ") };
+    output.line(format_args!("{FAINT}  caught by{FAINT:#} {catchers}"))?;
+    if let Some(why) = bug.why {
+        let scenario = &bug.searched_in;
+        output.line(format_args!("{FAINT}  scenario{FAINT:#}  {scenario}, instead of the swarm: {why}"))?;
+    }
+    if let (Some(seed), Some(detail)) = (bug.first_seed, &bug.detail) {
+        output.line(format_args!("{FAINT}  seed {seed}{FAINT:#}: {detail}"))?;
+        let again = if bug.searched_in == SWARM {
+            let source = bug.first_source.as_deref().unwrap_or(SWARM);
+            format!(
+                "seaworthy new {}.json --{source} {seed} --inject {0} && seaworthy run {0}.json --seed {seed}",
+                bug.bug
+            )
+        } else {
+            format!("seaworthy run {} --seed {seed}", bug.searched_in)
+        };
+        output.line(format_args!("{FAINT}  run it{FAINT:#}    {again}"))?;
+    }
+    output.line("")
+}
+
+/// Found by a comparison of two runs of the same seed, not by a property.
+const SECOND_RUN: &str = "a second run";
+
+/// The table, with one line per bug.
+fn table(report: &BugsReport) -> String {
+    let mut table = Table::new();
+    table.load_style(NOTHING);
+    let mut header = vec!["bug", "found by", "first", "median", "worst", "step", "cpu"];
+    header.extend(report.shrunk.iter().flat_map(|_| bugs_shrink::COLUMNS));
+    table.set_header(header);
+    for bug in &report.bugs {
+        let name = if bug.searched_in == SWARM { bug.bug.to_owned() } else { format!("{} *", bug.bug) };
+        let found_by = match (bug.verdict, bug.found_by.first()) {
+            (BugVerdict::Found | BugVerdict::Misattributed, Some(property)) => property_name(*property),
+            (BugVerdict::Found | BugVerdict::Misattributed, None) => SECOND_RUN.to_owned(),
+            (BugVerdict::Missed, _) => "NOT FOUND".to_owned(),
+            (BugVerdict::Panicked, _) => "a panic".to_owned(),
+            (BugVerdict::Interrupted, _) => "-".to_owned(),
+        };
+        let MedianAndWorst { median, worst } = bug.runs;
+        let cpu = bug.cpu_seconds.median.map_or_else(|| "-".to_owned(), |cpu| format!("{cpu:.1}s"));
+        let (first, step) = (number(bug.first_seed), number(bug.step));
+        let mut row = vec![name, found_by, first, number(median), number(worst), step, cpu];
+        row.extend(report.shrunk.iter().flat_map(|_| bugs_shrink::cells(bug)));
+        table.add_row(row);
+    }
+    for (position, column) in table.column_iter_mut().enumerate() {
+        if position < 2 {
+            column.set_padding((0, 1));
+        } else {
+            column.set_padding((0, 1)).set_cell_alignment(CellAlignment::Right);
+        }
+    }
+    table.trim_fmt()
+}
+
+fn number(number: Option<u64>) -> String {
+    number.map_or_else(|| "-".to_owned(), grouped)
+}
+
+/// Why the command fails because of this bug.
+fn failure_line(bug: &BugResult) -> String {
+    let what = match bug.verdict {
+        BugVerdict::Missed => "was not found".to_owned(),
+        BugVerdict::Misattributed => {
+            let right: Vec<String> = bug.caught_by.iter().map(|property| property_name(*property)).collect();
+            format!("was found by the wrong checker; expected: {}", right.join(", "))
+        }
+        BugVerdict::Panicked => "made the simulator panic".to_owned(),
+        BugVerdict::Found | BugVerdict::Interrupted => unreachable!("these verdicts are no failures"),
+    };
+    let detail = bug.detail.as_ref().map_or_else(String::new, |detail| format!(": {detail}"));
+    format!("{BAD}{}{BAD:#} {what}{detail}", bug.bug)
+}
+
+/// The last lines: figures over all bugs, and the verdict.
+fn summary(report: &BugsReport, time: Duration) -> Vec<String> {
+    let mut lines = Vec::new();
+    let swarm = &report.swarm;
+    if report.bugs.len() > swarm.bugs {
+        lines.push(format!("{FAINT}* searched for in a scenario of its own, not in random ones{FAINT:#}"));
+    }
+    if swarm.bugs > 1 {
+        lines.push(format!(
+            "random scenarios: {} of {} bugs found, {} within 20 runs ({} of {} each); median {}, worst {}",
+            swarm.found,
+            swarm.bugs,
+            swarm.within_20,
+            counted(report.bases.len() as u64, "search"),
+            counted(report.seeds, "seed"),
+            number(swarm.median),
+            number(swarm.worst)
+        ));
+    }
+    lines.extend(report.shrunk.as_ref().map(bugs_shrink::summary));
+    let (style, word): (Style, String) = match (failed(report), report.interrupted) {
+        (0, false) => (GOOD, "ok".to_owned()),
+        (0, true) => (UNSURE, "INTERRUPTED".to_owned()),
+        (bad, _) => (BAD, format!("{bad} FAILED")),
+    };
+    let bugs = counted(report.bugs.len() as u64, "bug");
+    lines.push(format!(
+        "{style}{word}{style:#}: {bugs} tested in {}",
+        super::human_output::short_duration(time)
+    ));
+    lines
+}

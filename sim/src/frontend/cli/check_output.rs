@@ -1,0 +1,220 @@
+//! The output of `seaworthy check`: as text of at most 80 columns, and as JSON.
+
+use super::check::Tally;
+use super::human_output::{counted, grouped};
+use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
+use crate::engine::report::SCHEMA_VERSION;
+use seaworthy_history::report::{Counterexample, Report, ReportedVerdict, ShownOperation, timeline};
+use serde::Serialize;
+use std::io;
+
+/// The width of the text.
+const WIDTH: usize = 80;
+
+/// The most operations of a timeline. Few violations need more: they count how often something happened.
+const ROWS_MAX: usize = 12;
+
+/// A history with its result.
+pub(super) struct CheckedHistory {
+    pub(super) file: String,
+    pub(super) format: &'static str,
+    pub(super) model: &'static str,
+    pub(super) report: Report,
+}
+
+/// The verdict about a history, with its name in JSON.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum HistoryVerdict {
+    Ok,
+    Violation,
+    Undecided,
+    /// There are no operations, so nothing was checked.
+    Empty,
+}
+
+impl CheckedHistory {
+    pub(super) fn verdict(&self) -> HistoryVerdict {
+        match self.report.verdict {
+            _ if self.report.operations == 0 => HistoryVerdict::Empty,
+            ReportedVerdict::Linearizable => HistoryVerdict::Ok,
+            ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
+            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
+        }
+    }
+}
+
+/// Prints the verdict of a history. For a violation: which operations cannot be ordered, and why.
+pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    let CheckedHistory { file, model, report, .. } = history;
+    let operations = counted(report.operations as u64, "operation");
+    warnings(output, history)?;
+    match &report.verdict {
+        _ if report.operations == 0 => {
+            output.line(format_args!("{UNSURE}EMPTY{UNSURE:#} {file}: no operations"))
+        }
+        ReportedVerdict::Linearizable => {
+            output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}"))
+        }
+        ReportedVerdict::Undecided(keys) => {
+            let keys = counted(*keys as u64, "key");
+            output.line(format_args!(
+                "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; {keys} would need more --steps"
+            ))
+        }
+        ReportedVerdict::NeedsWholeHistory => output.line(format_args!(
+            "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; it would need --in-memory"
+        )),
+        ReportedVerdict::NotLinearizable(counterexample) => {
+            output.line(format_args!(
+                "{BAD}VIOLATION{BAD:#} {file}: not linearizable after {} of {operations} {FAINT}({model}){FAINT:#}",
+                grouped(counterexample.started as u64)
+            ))?;
+            if is_quiet() { Ok(()) } else { violation(output, counterexample) }
+        }
+    }
+}
+
+/// Prints what was left out of the history or assumed about it.
+fn warnings(output: &mut Output, CheckedHistory { file, report, .. }: &CheckedHistory) -> io::Result<()> {
+    if let Some(cut_off) = &report.cut_off {
+        let line = cut_off.line;
+        output.line(format_args!(
+            "{UNSURE}warning:{UNSURE:#} {file}:{line}: the last event is cut off and was left out"
+        ))?;
+    }
+    if 0 < report.abandoned {
+        let operations = counted(report.abandoned as u64, "operation");
+        output.line(format_args!(
+            "{UNSURE}warning:{UNSURE:#} {file}: {operations} without an end: the outcome counts as unknown"
+        ))?;
+    }
+    Ok(())
+}
+
+fn violation(output: &mut Output, counterexample: &Counterexample) -> io::Result<()> {
+    for line in wrapped(&counterexample.reason, WIDTH - 2) {
+        output.line(format_args!("  {line}"))?;
+    }
+    output.line("")?;
+    let involved = counterexample.involved();
+    let (earlier, shown) = involved.split_at(involved.len().saturating_sub(ROWS_MAX));
+    if !earlier.is_empty() {
+        output
+            .line(format_args!("  ... and {} before these:", counted(earlier.len() as u64, "operation")))?;
+    }
+    for line in timeline(shown, WIDTH - 2) {
+        output.line(format_args!("  {line}"))?;
+    }
+    output.line("")
+}
+
+/// Breaks a text into lines of at most `width` characters, if its words are not longer.
+fn wrapped(text: &str, width: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    for word in text.split(' ') {
+        let line = lines.last_mut().expect("there is always a line");
+        if !line.is_empty() && width <= line.chars().count() + word.chars().count() {
+            lines.push(word.to_owned());
+        } else {
+            line.push_str(if line.is_empty() { "" } else { " " });
+            line.push_str(word);
+        }
+    }
+    lines
+}
+
+/// Prints the verdict about several files.
+pub(super) fn summary(output: &mut Output, tally: &Tally) -> io::Result<()> {
+    let Tally { ok, violations, undecided, unreadable, empty, others } = *tally;
+    let histories = counted(ok + violations + undecided + unreadable + empty, "history");
+    let (style, word) = match () {
+        () if 1 < violations => (BAD, format!("{} VIOLATIONS", grouped(violations))),
+        () if 0 < violations => (BAD, "1 VIOLATION".to_owned()),
+        () if 0 < unreadable => (BAD, format!("{} UNREADABLE", grouped(unreadable))),
+        () if 0 < undecided => (UNSURE, format!("{} UNDECIDED", grouped(undecided))),
+        () if ok == 0 => (UNSURE, "NOTHING CHECKED".to_owned()),
+        () => (GOOD, "ok".to_owned()),
+    };
+    let counts = [
+        (ok, "ok"),
+        (violations, "not linearizable"),
+        (undecided, "undecided"),
+        (unreadable, "unreadable"),
+        (empty, "empty"),
+    ];
+    let counts: Vec<String> = counts
+        .iter()
+        .filter(|(count, _)| 0 < *count)
+        .map(|(count, name)| format!("{} {name}", grouped(*count)))
+        .collect();
+    let others =
+        if others == 0 { String::new() } else { format!("; {} skipped", counted(others, "other file")) };
+    output.line(format_args!("{style}{word}{style:#}: {histories}: {}{others}", counts.join(", ")))
+}
+
+/// A history as one JSON object.
+#[derive(Serialize)]
+pub(super) struct HistoryRecord<'a> {
+    schema_version: u32,
+    file: &'a str,
+    /// The format and the model, with the names of `--input` and `--model`.
+    input: &'static str,
+    model: &'static str,
+    verdict: HistoryVerdict,
+    operations: usize,
+    /// The number of operations that have no end although their process started another one.
+    abandoned: usize,
+    /// Whether the file ended within an event, which was left out.
+    cut_off: bool,
+    violation: Option<ViolationRecord<'a>>,
+}
+
+#[derive(Serialize)]
+struct ViolationRecord<'a> {
+    reason: &'a str,
+    /// The number of operations that had started when the history was no longer linearizable.
+    started: usize,
+    /// The operations that cannot be ordered.
+    operations: Vec<OperationRecord>,
+}
+
+#[derive(Serialize)]
+struct OperationRecord {
+    process: String,
+    text: String,
+    start: u64,
+    /// `null` if the outcome is unknown.
+    end: Option<u64>,
+}
+
+impl<'a> HistoryRecord<'a> {
+    pub(super) fn new(history: &'a CheckedHistory) -> Self {
+        let CheckedHistory { file, format, model, report } = history;
+        let violation = match &report.verdict {
+            ReportedVerdict::NotLinearizable(found) => Some(ViolationRecord {
+                reason: &found.reason,
+                started: found.started,
+                operations: found.involved().into_iter().map(OperationRecord::from).collect(),
+            }),
+            _ => None,
+        };
+        Self {
+            schema_version: SCHEMA_VERSION,
+            file,
+            input: format,
+            model,
+            verdict: history.verdict(),
+            operations: report.operations,
+            abandoned: report.abandoned,
+            cut_off: report.cut_off.is_some(),
+            violation,
+        }
+    }
+}
+
+impl From<ShownOperation> for OperationRecord {
+    fn from(ShownOperation { process, text, start, end, .. }: ShownOperation) -> Self {
+        Self { process, text, start, end }
+    }
+}

@@ -1,0 +1,91 @@
+//! The exit codes, on which scripts may rely.
+
+use crate::engine::report::Verdict;
+use crate::search::injected_bug_search::results::BugVerdict;
+use crate::search::sweep::Summary;
+use std::process::ExitCode;
+
+/// How a command ended, in ascending order of severity. If several apply, the most severe one is reported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Exit {
+    /// All results are as expected.
+    Ok,
+    /// There was nothing to run.
+    NothingRan,
+    /// A run exceeded a limit, and its verdict is unknown.
+    Undecided,
+    /// A property was violated, or an expectation was missed.
+    Failed,
+    /// The command line or a file is not valid.
+    BadInput,
+    /// Two runs of the same seed differed.
+    NotDeterministic,
+    /// The simulator panicked outside of a run, or the output could not be written.
+    Internal,
+    /// The user pressed Ctrl-C.
+    Interrupted,
+}
+
+impl Exit {
+    /// The code that the process exits with.
+    pub(super) fn code(self) -> u8 {
+        match self {
+            Self::Ok => 0,
+            Self::Failed => 1,
+            Self::BadInput => 2,
+            Self::Undecided => 3,
+            Self::NothingRan => 4,
+            Self::NotDeterministic => 5,
+            Self::Internal => 70,
+            Self::Interrupted => 130,
+        }
+    }
+}
+
+impl From<Exit> for ExitCode {
+    fn from(exit: Exit) -> Self {
+        exit.code().into()
+    }
+}
+
+impl Exit {
+    /// The most severe of all that happened.
+    pub(super) fn most_severe<const N: usize>(happened: [(bool, Self); N]) -> Self {
+        happened.into_iter().filter_map(|(applies, exit)| applies.then_some(exit)).max().unwrap_or(Self::Ok)
+    }
+}
+
+impl From<&Summary> for Exit {
+    fn from(summary: &Summary) -> Self {
+        let tally = &summary.tally;
+        Self::most_severe([
+            (summary.interrupted, Self::Interrupted),
+            (tally.panics > 0, Self::Internal),
+            (tally.not_deterministic > 0, Self::NotDeterministic),
+            (tally.violations + tally.expectations > 0, Self::Failed),
+            (tally.cutoffs > 0, Self::Undecided),
+            (tally.runs == 0, Self::NothingRan),
+        ])
+    }
+}
+
+impl From<Verdict> for Exit {
+    fn from(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Ok => Self::Ok,
+            Verdict::Violation | Verdict::Expectation => Self::Failed,
+            Verdict::Cutoff => Self::Undecided,
+        }
+    }
+}
+
+impl From<BugVerdict> for Exit {
+    fn from(verdict: BugVerdict) -> Self {
+        match verdict {
+            BugVerdict::Found => Self::Ok,
+            BugVerdict::Interrupted => Self::Interrupted,
+            BugVerdict::Missed | BugVerdict::Misattributed => Self::Failed,
+            BugVerdict::Panicked => Self::Internal,
+        }
+    }
+}

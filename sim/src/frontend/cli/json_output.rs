@@ -1,0 +1,95 @@
+//! `--format json` and `jsonl`: one object per line, each with its type and the version of its schema.
+
+use super::Output;
+use super::check_output::{CheckedHistory, HistoryRecord};
+use super::failure::ProcessedOutcome;
+use crate::engine::report::{RunRecord, SCHEMA_VERSION};
+use crate::engine::trace::TraceLine;
+use crate::output::artifact::TraceRecord;
+use crate::search::injected_bug_search::detection_study::Study;
+use crate::search::injected_bug_search::results::BugsReport;
+use crate::search::sweep::{Failure, Outcome, ShardResult, Summary};
+use serde::Serialize;
+use std::io;
+use std::time::Duration;
+
+/// One line of output. The field `type` has the name of the variant.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum Line<'a> {
+    /// A record of the trace.
+    Trace(Versioned<TraceRecord>),
+    /// A run that ended with a verdict.
+    Run(Box<RunRecord>),
+    /// A run that panicked or was not deterministic.
+    Failure(Versioned<&'a Failure>),
+    /// A whole sweep.
+    Sweep(&'a Summary),
+    /// One shard of a sweep.
+    #[serde(rename = "sweep")]
+    Shard(&'a ShardResult),
+    /// A recorded history.
+    History(HistoryRecord<'a>),
+    /// The results of `seaworthy bugs`.
+    Bugs(&'a BugsReport),
+    /// The results of `seaworthy bugs --study`.
+    Study(&'a Study),
+}
+
+/// Adds the schema version to an object that has none.
+#[derive(Serialize)]
+struct Versioned<T> {
+    schema_version: u32,
+    #[serde(flatten)]
+    value: T,
+}
+
+impl<T> Versioned<T> {
+    fn new(value: T) -> Self {
+        Self { schema_version: SCHEMA_VERSION, value }
+    }
+}
+
+/// Prints a record of the trace.
+pub(super) fn trace_line(output: &mut Output, line: &TraceLine) -> io::Result<()> {
+    output.json(&Line::Trace(Versioned::new(TraceRecord::from(line))))
+}
+
+/// Prints the outcome of a run, with its real time if `wall` is given.
+pub(super) fn run(
+    output: &mut Output,
+    processed: &ProcessedOutcome,
+    wall: Option<Duration>,
+) -> io::Result<()> {
+    match (&processed.outcome, &processed.failure) {
+        (Outcome::Finished(report), _) => output.json(&Line::Run(Box::new(RunRecord::new(report, wall))))?,
+        (_, Some(failure)) => output.json(&Line::Failure(Versioned::new(failure)))?,
+        (_, None) => unreachable!("a run without a report is a failure"),
+    }
+    output.flush()
+}
+
+/// Prints the summary of a sweep.
+pub(super) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    output.json(&Line::Sweep(summary))
+}
+
+/// Prints the summary of a shard, with the fields that `merge` needs.
+pub(super) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()> {
+    output.json(&Line::Shard(result))
+}
+
+/// Prints the verdict about a recorded history.
+pub(super) fn history(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    output.json(&Line::History(HistoryRecord::new(history)))
+}
+
+/// Prints the results of `seaworthy bugs`.
+pub(super) fn bugs(output: &mut Output, report: &BugsReport) -> io::Result<()> {
+    output.json(&Line::Bugs(report))
+}
+
+/// Prints the results of `seaworthy bugs --study`.
+pub(super) fn study(output: &mut Output, study: &Study) -> io::Result<()> {
+    output.json(&Line::Study(study))
+}

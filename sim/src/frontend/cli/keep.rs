@@ -1,0 +1,111 @@
+//! `seaworthy keep`: writes a failure as a regression test.
+
+use super::arguments::KeepArguments;
+use super::output::{GOOD, UNSURE};
+use super::shrink::{FailedRun, find_failure, shrink_failure};
+use super::{Error, Exit, Output, interrupt};
+use crate::base::program::program;
+use crate::engine::report::Verdict;
+use crate::engine::run::Simulator;
+use crate::output::artifact::shell_quoted;
+use crate::scenario::{Scenario, name_for, schema_for};
+use crate::search::shrink::ShrinkError;
+use crate::search::sweep::catch_panic;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+
+/// The folder for regression tests, unless another file is named.
+const FOLDER: &str = "scenarios/regressions";
+
+/// Shrinks a failure, and writes it as a scenario that must hold.
+pub(super) fn keep(
+    simulator: &Simulator,
+    arguments: &KeepArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let failure = find_failure(simulator, "keep", &arguments.failure)?;
+    let scenario = match regression(simulator, &failure, arguments)? {
+        Some(scenario) => scenario,
+        None => return Ok(Exit::Interrupted),
+    };
+    if arguments.output.as_ref().is_some_and(|path| path == "-") {
+        output.text(scenario.to_short_json().as_bytes())?;
+        output.flush()?;
+        return Ok(Exit::Ok);
+    }
+    let path = create(arguments.output.as_deref(), scenario)?;
+    let (system, with) = match simulator.system() {
+        own if !own.properties.is_empty() => ("", ".system(your_system())"),
+        own if !own.is_built_in() => ("::<YourSystem>", ""),
+        _ => ("::<Raft>", ""),
+    };
+    let file = shell_quoted(&path.to_string_lossy());
+    output.line(format_args!("{GOOD}kept{GOOD:#} as {file}: it fails until the bug is fixed"))?;
+    output.line(format_args!("Run:     {} sweep {file}", program()))?;
+    output.line(format_args!(
+        "Test:    Sweep{system}::file({:?}){with}.assert_holds()",
+        path.to_string_lossy()
+    ))?;
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+/// The smallest scenario with this failure; `None` if the user has interrupted the search. A panic is kept as it is, and
+/// so is a missed expectation, which a smaller scenario might still miss after the fix.
+fn regression(
+    simulator: &Simulator,
+    failure: &FailedRun,
+    arguments: &KeepArguments,
+) -> Result<Option<Scenario>, Error> {
+    let FailedRun { scenario, seed } = failure;
+    let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
+    if catch_panic(|| simulator.run(scenario, *seed))
+        .is_ok_and(|report| report.verdict == Verdict::Expectation)
+    {
+        return Ok(Some(whole()));
+    }
+    let interrupted = interrupt::watch();
+    match shrink_failure(simulator, failure, &arguments.limits, interrupted) {
+        Ok(shrunk) => {
+            if !shrunk.scenario.injected.is_empty() {
+                anstream::eprintln!(
+                    "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, and fails as long as it does: see `injected`"
+                );
+            }
+            Ok(Some(shrunk.regression(simulator)))
+        }
+        Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
+        Err(ShrinkError::Holds { .. }) => {
+            Err(Error::Input(format!("there is nothing to keep: the run with seed {seed} does not fail")))
+        }
+        Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => Ok(None),
+        Err(error) => Err(Error::Input(error.to_string())),
+    }
+}
+
+/// Writes the scenario to a new file, and returns its path. Its name is that of the file.
+fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
+    let folder = path.map_or(Some(Path::new(FOLDER)), Path::parent).unwrap_or(Path::new(""));
+    fs::create_dir_all(folder)
+        .map_err(|error| Error::Input(format!("cannot create {}: {error}", folder.display())))?;
+    for number in 1.. {
+        let name = if number == 1 { scenario.name.clone() } else { format!("{}-{number}", scenario.name) };
+        let target = path.map_or_else(|| folder.join(&name).with_extension("json"), Path::to_owned);
+        match File::create_new(&target) {
+            Ok(mut file) => {
+                let schema = Some(schema_for(&target));
+                let name = name_for(&target.to_string_lossy());
+                let text = Scenario { schema, name, ..scenario }.to_short_json();
+                return match file.write_all(text.as_bytes()) {
+                    Ok(()) => Ok(target),
+                    Err(error) => Err(Error::Input(format!("cannot write {}: {error}", target.display()))),
+                };
+            }
+            Err(error) if error.kind() == ErrorKind::AlreadyExists && path.is_none() => {}
+            Err(error) => return Err(Error::Input(format!("cannot create {}: {error}", target.display()))),
+        }
+    }
+    unreachable!("a folder does not hold endlessly many files")
+}

@@ -1,0 +1,100 @@
+//! `seaworthy merge`: joins the results of the shards of a sweep.
+
+use super::arguments::{Format, MergeArguments};
+use super::input_files::{InputFile, find_files};
+use super::output::{BAD, UNSURE};
+use super::sweep::print_summary;
+use super::{Error, Exit, Output, github_output, json_output, junit_output, report_error};
+use crate::base::short_text::printable;
+use crate::output::artifact::{RESULT, SCENARIO};
+use crate::scenario::SystemDescription;
+use crate::search::sweep::{self, Plan, ShardResult, Summary};
+use serde_json::Value;
+use std::io::{self, BufReader};
+use std::path::Path;
+
+/// Text from a file is cut after this number of characters.
+const LINE_MAX: usize = 1_000;
+
+/// Prints the result of the whole sweep, or all reasons why the files are not that.
+pub(super) fn merge(
+    system: &SystemDescription,
+    arguments: &MergeArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let (mut results, mut problems) = (Vec::new(), Vec::new());
+    for file in find_files(&arguments.files)?.iter().filter(|file| should_be_result(file)) {
+        match read(file) {
+            Ok(found) => results.extend(found.into_iter().map(|result| (file.name(), result))),
+            Err(reason) => problems.push(format!("cannot merge {}: {reason}", file.name())),
+        }
+    }
+    let (plan, mut summary) = match sweep::merge(&results) {
+        Ok(whole) if problems.is_empty() => whole,
+        merged => {
+            for problem in problems.into_iter().chain(merged.err().unwrap_or_default()) {
+                report_error(&Error::Input(printable(&problem, LINE_MAX)));
+            }
+            return Ok(Exit::BadInput);
+        }
+    };
+    // A failure that was saved on another machine is replayed by its seed.
+    for failure in &mut summary.failures {
+        failure.artifact.take_if(|folder| !folder.exists());
+    }
+    if plan.system != system.name() && summary.tally.ok < summary.tally.runs {
+        let tested = printable(&plan.system, LINE_MAX);
+        anstream::eprintln!(
+            "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"
+        );
+    }
+    print(plan, &summary, arguments.format, output)?;
+    output.flush()?;
+    Ok(Exit::from(&summary))
+}
+
+/// The folder of a campaign also has logs and saved failures.
+fn should_be_result(file: &InputFile) -> bool {
+    let name = file.name();
+    let path = Path::new(name.trim_end_matches(".gz").trim_end_matches(".zst"));
+    let is_json = path.extension().is_some_and(|extension| extension == "json" || extension == "jsonl");
+    let is_in_saved_failure = [SCENARIO, RESULT].iter().all(|name| path.with_file_name(name).exists());
+    !file.is_in_folder || is_json && !is_in_saved_failure
+}
+
+/// The results in a file. It may have those of several shards, and the single runs of `--format jsonl`.
+fn read(file: &InputFile) -> Result<Vec<ShardResult>, String> {
+    const RIGHT: &str = "`sweep --shard K/N --format json` prints the result when it ends";
+    let reader = BufReader::new(file.open().map_err(|error| error.to_string())?);
+    let mut results = Vec::new();
+    for json in serde_json::Deserializer::from_reader(reader).into_iter::<Value>() {
+        let json = json.map_err(|error| format!("it is not complete JSON ({error}); {RIGHT}"))?;
+        if json["type"] == "sweep" {
+            results.push(ShardResult::read(&json)?);
+        }
+    }
+    if results.is_empty() { Err(format!("it has no result; {RIGHT}")) } else { Ok(results) }
+}
+
+fn print(plan: &Plan, summary: &Summary, format: Format, output: &mut Output) -> io::Result<()> {
+    match format {
+        Format::Human => {
+            for failure in &summary.failures {
+                let what = format!("{} seed {}: {}", failure.argument, failure.seed, failure.headline());
+                let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
+                output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
+                output.line(format_args!("Replay:  {}\n", printable(&failure.replay_command(), LINE_MAX)))?;
+            }
+            print_summary(summary, output)
+        }
+        Format::Json | Format::Jsonl => json_output::sweep(output, summary),
+        Format::Junit => junit_output::write(output, summary),
+        Format::Github => {
+            for failure in &summary.failures {
+                let batch = plan.batches.iter().find(|batch| batch.argument == failure.argument);
+                github_output::error(output, batch.and_then(|batch| batch.file.as_deref()), failure)?;
+            }
+            github_output::verdict(output, summary)
+        }
+    }
+}

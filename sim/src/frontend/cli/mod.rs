@@ -1,0 +1,216 @@
+//! The command line: chooses what is run, and prints the results. All decisions are made in the library.
+#![allow(
+    clippy::disallowed_types,
+    clippy::disallowed_methods,
+    reason = "clocks and the environment choose and time runs from outside; no run sees them"
+)]
+
+mod arguments;
+mod argument_values;
+mod bugs;
+mod parallel_bug_searches;
+mod bugs_shrink;
+mod bugs_of_other_systems;
+mod new_system_crate;
+mod check;
+mod check_arguments;
+mod check_output;
+mod sweep_coverage;
+mod completions;
+mod exit_code;
+mod explain;
+mod failure;
+mod file_generators;
+mod fuzz_input;
+mod github_output;
+mod human_output;
+mod interrupt;
+mod json_output;
+mod junit_output;
+mod keep;
+mod link;
+mod list;
+mod merge;
+mod output;
+mod process;
+mod progress;
+mod input_files;
+mod replay;
+mod run;
+mod saved_failures;
+mod shrink;
+mod bugs_detection_study;
+mod sweep;
+
+use crate::base::program::{program, set_program};
+use crate::engine::run::Simulator;
+use crate::frontend::system::{Simulated, System};
+use crate::output::artifact::{ArtifactError, shell_quoted};
+use crate::search::sweep::{Source, SourceError};
+use crate::systems::process::{ProcessSystem, StartError};
+use arguments::{Arguments, Command};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{CommandFactory, FromArgMatches};
+use exit_code::Exit;
+use output::Output;
+use std::io;
+use std::num::NonZeroUsize;
+use std::process::ExitCode;
+use std::thread::available_parallelism;
+
+/// Why a command failed.
+#[derive(Debug, thiserror::Error)]
+enum Error {
+    /// The input is wrong. The message says what would be right.
+    #[error("{0}")]
+    Input(String),
+    /// An argument does not name a valid scenario.
+    #[error(transparent)]
+    Source(#[from] SourceError),
+    /// An artifact cannot be read.
+    #[error(transparent)]
+    Artifact(#[from] ArtifactError),
+    /// The process of `--system` does not speak the protocol.
+    #[error(transparent)]
+    Process(#[from] StartError),
+    /// That process is not deterministic, so that no failure could be repeated.
+    #[error("the system is not deterministic: {0}")]
+    NotDeterministic(String),
+    /// The results could not be written.
+    #[error("cannot write the output: {0}")]
+    Io(#[from] io::Error),
+}
+
+/// Number of threads: `jobs`, or one per core.
+fn threads(jobs: Option<NonZeroUsize>) -> NonZeroUsize {
+    jobs.or_else(|| available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
+}
+
+/// The whole command line for the system `S`: `run`, `sweep`, `replay`, `shrink`, `keep` and the rest. With properties of
+/// your own, use [`System::main`].
+pub fn main<S: Simulated>() -> ExitCode {
+    System::<S>::new().main()
+}
+
+impl<S: Simulated> System<S> {
+    /// The whole command line for this system.
+    pub fn main(self) -> ExitCode {
+        self.simulator().main()
+    }
+}
+
+impl Simulator {
+    /// Parses the arguments of the process, runs the command, and returns its exit code.
+    pub fn main(&self) -> ExitCode {
+        // The program of a user is rarely installed, so that suggested commands need its path.
+        let is_own = !self.system().is_built_in() || !self.system().properties.is_empty();
+        let path = std::env::args_os().next().filter(|_| is_own);
+        let name = path.map_or_else(|| "seaworthy".into(), |path| shell_quoted(&path.to_string_lossy()));
+        let mut command = with_program_name(Arguments::command(), &name);
+        // In a terminal without a width, the help would have one word per line.
+        if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
+            command = command.term_width(80);
+        }
+        let matches = command.try_get_matches();
+        let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
+            Ok(arguments) => {
+                set_program(name + &arguments.system.as_options());
+                dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
+            }
+            Err(mut error) => {
+                let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
+                if error.kind() == ErrorKind::UnknownArgument && option.starts_with("--system") {
+                    let tip =
+                        format!("this option goes before the command: {name} --system 'node raft.js' sweep");
+                    error.remove(ContextKind::SuggestedArg);
+                    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+                }
+                // If the reader has closed the pipe, the help cannot be printed; that is no failure.
+                let _ = error.print();
+                if error.use_stderr() { Exit::BadInput } else { Exit::Ok }
+            }
+        };
+        exit.into()
+    }
+}
+
+/// Puts the name of this program into the examples of the help.
+fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
+    if let Some(help) = command.get_after_help().map(ToString::to_string) {
+        command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
+    }
+    command.mut_subcommands(|command| with_program_name(command, name))
+}
+
+fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Arguments) -> Result<Exit, Error> {
+    output::set_quiet(quiet);
+    let process = if let Command::Process(_) = command { None } else { system.start()? };
+    let checks_determinism = match &command {
+        Command::Run(arguments) => arguments.outcome.verify_determinism,
+        command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
+    };
+    if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
+        process.check_determinism().map_err(Error::NotDeterministic)?;
+    }
+    let simulator = &process.as_ref().map_or_else(|| built_in.clone(), ProcessSystem::simulator);
+    let mut output = Output::stdout();
+    match command {
+        Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
+        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
+        Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
+        Command::Bugs(arguments) if simulator.system().is_built_in() => bugs::bugs(&arguments, &mut output),
+        Command::Bugs(arguments) => bugs_of_other_systems::bugs(simulator, &arguments, &mut output),
+        Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
+        Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
+        Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
+        Command::Check(arguments) => check::check(&arguments, &mut output),
+        Command::Process(arguments) => process::process(&system, &arguments, &mut output),
+        Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
+        Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
+        Command::Schema => file_generators::schema(&mut output),
+        Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
+        Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
+        Command::Completions(arguments) => {
+            completions::completions(simulator.system(), arguments.shell, &mut output)
+        }
+    }
+}
+
+/// The scenario that `argument` names. Prints the warnings about its file.
+fn find_source(simulator: &Simulator, argument: &str) -> Result<Source, SourceError> {
+    Source::find(argument, simulator.system()).inspect(print_warnings)
+}
+
+/// The error for `target`, which is no saved failure and has no seed. If it names no scenario either, that is the error.
+fn no_failure(simulator: &Simulator, command: &str, target: &str) -> Error {
+    if let Err(error) = Source::find(target, simulator.system()) {
+        return error.into();
+    }
+    let right = format!("{} {command} {} --seed N", program(), shell_quoted(target));
+    Error::Input(format!("{target:?} is not a saved failure; a scenario needs a seed: {right}"))
+}
+
+fn print_warnings(source: &Source) {
+    if let Some(warnings) = source.warnings() {
+        anstream::eprint!("{}", warnings.render(output::stderr_is_styled()));
+    }
+}
+
+/// Prints the error to stderr, and returns its exit code.
+fn report_error(error: &Error) -> Exit {
+    match error {
+        Error::Source(SourceError::Invalid(diagnostics))
+        | Error::Artifact(ArtifactError::Scenario(diagnostics)) => {
+            anstream::eprint!("{}", diagnostics.render(output::stderr_is_styled()));
+            if let Some(first) = diagnostics.problems.first() {
+                output::note(format_args!("\nExplain: {} explain {}", program(), first.code));
+            }
+        }
+        error => anstream::eprintln!("{}error:{:#} {error}", output::BAD, output::BAD),
+    }
+    match error {
+        Error::Input(_) | Error::Source(_) | Error::Artifact(_) | Error::Process(_) => Exit::BadInput,
+        Error::NotDeterministic(_) => Exit::NotDeterministic,
+        Error::Io(_) => Exit::Internal,
+    }
+}

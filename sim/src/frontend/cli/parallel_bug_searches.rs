@@ -1,0 +1,39 @@
+//! Runs several searches for injected bugs in parallel.
+
+use super::progress::Progress;
+use crate::search::injected_bug_search::BugSearch;
+use crate::search::sweep::run_parallel_ordered;
+use std::num::NonZeroUsize;
+use std::ops::{ControlFlow, Range};
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+/// Calls `run` with every search and every range of seeds. `consume` receives all results of a search, in the order of
+/// `searches`, and returns the number of failures so far. Returns the time that it all took.
+pub(super) fn search_all<T: Send>(
+    searches: &[BugSearch],
+    ranges: &[Range<u64>],
+    jobs: NonZeroUsize,
+    interrupt: &AtomicBool,
+    run: &(dyn Fn(&BugSearch, &Range<u64>) -> T + Sync),
+    consume: &mut dyn FnMut(&BugSearch, &[T]) -> u64,
+) -> Duration {
+    let per_bug = ranges.len() as u64;
+    let total = searches.len() as u64 * per_bug;
+    let locate = |number: u64| (&searches[(number / per_bug) as usize], &ranges[(number % per_bug) as usize]);
+    let work = |number| {
+        let (search, range) = locate(number);
+        run(search, range)
+    };
+    let mut progress = Progress::new(Some(total), "searches");
+    let (mut results, mut failed) = (Vec::new(), 0);
+    run_parallel_ordered(total, jobs, interrupt, &work, &mut |number, result| {
+        results.push(result);
+        if results.len() == ranges.len() {
+            failed = consume(locate(number).0, &std::mem::take(&mut results));
+        }
+        progress.advance(failed);
+        ControlFlow::Continue(())
+    });
+    progress.finish()
+}

@@ -1,0 +1,262 @@
+//! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
+
+use super::arguments::{Format, SweepArguments};
+use super::failure::{ProcessedOutcome, process_outcome};
+use super::output::{BAD, UNSURE, is_quiet};
+use super::progress::Progress;
+use super::{
+    Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
+    print_warnings, sweep_coverage, threads,
+};
+use crate::engine::report::{VERSION, headline};
+use crate::engine::run::Simulator;
+use crate::scenario::Scenario;
+use crate::search::protocol_coverage::Coverage;
+use crate::search::swarm::{random_message_order, transitions};
+use crate::search::sweep::{
+    Batch, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, ShardResult, Source, Summary,
+    bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
+};
+use std::io;
+use std::ops::{ControlFlow, Range};
+use std::sync::Mutex;
+use std::sync::atomic::Ordering;
+
+/// Default seeds of each bundled scenario. Together with [`SWARM_SEEDS`] they take about a minute on two cores.
+const BUNDLED_SEEDS: Range<u64> = 0..20;
+/// Default seeds of each scenario that is named on the command line.
+const NAMED_SEEDS: Range<u64> = 0..100;
+/// Default seeds of the swarm.
+const SWARM_SEEDS: Range<u64> = 0..2000;
+/// Default seeds of everything with `--for`.
+const ALL_SEEDS: Range<u64> = 0..u64::MAX;
+
+/// Runs all seeds of all scenarios, and prints a table and a verdict.
+pub(super) fn sweep(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let requested = requested(simulator, arguments)?;
+    let batch = |(source, seeds): &(Source, _)| Batch::new(source.clone(), seeds, arguments.shard);
+    let batches: Vec<Batch> = requested.iter().map(batch).collect();
+    if runs(&batches) == 0 {
+        let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
+        anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
+        // `merge` must be able to tell an empty shard from a lost one.
+        if arguments.shard.is_none() || !matches!(arguments.outcome.format, Format::Json | Format::Jsonl) {
+            return Ok(Exit::NothingRan);
+        }
+    }
+    let (mut summary, failed) = run_batches(simulator, arguments, &batches, output)?;
+    if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
+        // No number of runs was requested, but the verdict must show scenarios that had no turn.
+        let planned =
+            |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
+        summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
+    }
+    let exit = Exit::from(&summary);
+    match arguments.outcome.format {
+        Format::Human => print(simulator, &summary, &batches, &failed, output)?,
+        Format::Json | Format::Jsonl => match arguments.shard {
+            Some(shard) => json_output::shard(
+                output,
+                &ShardResult::new(plan(simulator, arguments, &requested), shard, summary),
+            )?,
+            None => json_output::sweep(output, &summary)?,
+        },
+        Format::Junit => junit_output::write(output, &summary)?,
+        Format::Github => github_output::verdict(output, &summary)?,
+    }
+    output.flush()?;
+    Ok(exit)
+}
+
+/// Runs the batches until they end or a limit is reached, and reports each outcome.
+fn run_batches(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    batches: &[Batch],
+    output: &mut Output,
+) -> io::Result<(Summary, Vec<FailedRun>)> {
+    let total = runs(batches);
+    let interrupt = interrupt::watch();
+    let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
+    let options = Options {
+        jobs: threads(arguments.jobs),
+        second_run: arguments.outcome.verify_determinism.then_some(&run_again),
+        interrupt,
+    };
+    let mut summary = Summary::new(batches);
+    summary.shard = arguments.shard;
+    let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
+    let mut reporter =
+        SweepReporter { simulator, arguments, batches, output, summary, progress, failed: Vec::new() };
+    let mut written = Ok(());
+    let covered = Mutex::new(Coverage::default());
+    let covering = |scenario: &Scenario, seed: u64| {
+        let (report, coverage) = Coverage::measure(simulator, scenario, seed);
+        covered.lock().expect("nothing panics while it holds the lock").add(coverage);
+        report
+    };
+    let runner: Runner<'_> =
+        if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
+    let run = if arguments.time_limit.is_some() { sweep_in_turns } else { run_all };
+    run(batches, options, runner, &mut |position, seed, outcome| {
+        reporter.log(position, seed, outcome).unwrap_or_else(|error| {
+            written = Err(error);
+            ControlFlow::Break(())
+        })
+    });
+    written?;
+    let SweepReporter { mut summary, progress, mut failed, .. } = reporter;
+    // The summary is the same whether or not the batches took turns.
+    failed.sort_by_key(|run| run.position);
+    summary.failures = failed.iter().filter_map(|run| run.processed.failure.clone()).collect();
+    summary.hash_in_order();
+    summary.interrupted = interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
+    summary.set_wall_time(progress.finish());
+    let covered = covered.into_inner().expect("nothing panics while it holds the lock");
+    summary.coverage = arguments.coverage.then_some(covered);
+    Ok((summary, failed))
+}
+
+/// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
+fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
+    let by_default = arguments.scenarios.is_empty();
+    let (sources, seeds) = if by_default {
+        (bundled_sources(simulator.system())?, BUNDLED_SEEDS)
+    } else {
+        let found = arguments.scenarios.iter().map(|argument| find_sources(argument, simulator.system()));
+        (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
+    };
+    let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { seeds };
+    let seeds = arguments.seeds.clone().unwrap_or(default(seeds));
+    let mut all: Vec<_> =
+        sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
+    let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
+    if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
+        let scaled = |factor| seeds.start.saturating_mul(factor)..seeds.end.saturating_mul(factor);
+        let small = scaled(random_message_order::PER_SWARM_SEED);
+        all.push((Source::SWARM.for_system(simulator.system()), seeds.clone()));
+        all.push((Source::MESSAGE_ORDERS.for_system(simulator.system()), small));
+        if simulator.system().is_built_in() {
+            all.push((
+                Source::TRANSITIONS.for_system(simulator.system()),
+                scaled(transitions::PER_SWARM_SEED),
+            ));
+        }
+    }
+    all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
+    Ok(all)
+}
+
+fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source, Range<u64>)]) -> Plan {
+    Plan {
+        version: VERSION.to_owned(),
+        system: simulator.system().name().to_owned(),
+        verify_determinism: arguments.outcome.verify_determinism,
+        coverage: arguments.coverage,
+        time_limit: arguments.time_limit,
+        batches: requested.iter().map(|(source, seeds)| PlannedBatch::new(source, seeds)).collect(),
+    }
+}
+
+/// Counts and reports the outcomes of a sweep.
+struct SweepReporter<'a> {
+    simulator: &'a Simulator,
+    arguments: &'a SweepArguments,
+    batches: &'a [Batch],
+    output: &'a mut Output,
+    summary: Summary,
+    progress: Progress,
+    failed: Vec<FailedRun>,
+}
+
+/// A failure, and what the final report shows of it.
+struct FailedRun {
+    position: usize,
+    seed: u64,
+    processed: ProcessedOutcome,
+}
+
+impl SweepReporter<'_> {
+    /// Counts an outcome. A failure is saved and announced at once.
+    fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
+        let source = &self.batches[position].source;
+        let out = &self.arguments.outcome.out;
+        let mut processed =
+            process_outcome(self.simulator, &mut self.summary, (position, source, seed), outcome, out, false);
+        match (self.arguments.outcome.format, &processed.failure) {
+            (Format::Jsonl, _) => json_output::run(self.output, &processed, None)?,
+            (Format::Github, Some(failure)) => github_output::error(self.output, source.file(), failure)?,
+            (Format::Github, None) | (Format::Human | Format::Json | Format::Junit, _) => {}
+        }
+        if processed.failure.is_some() {
+            self.progress.print(&announcement(source, seed, &processed.outcome));
+            // Only the first failure is explained, to keep the report short.
+            processed.recording = processed.recording.filter(|_| self.failed.is_empty());
+            self.failed.push(FailedRun { position, seed, processed });
+        }
+        let failed = self.summary.tally.failed();
+        self.progress.advance(failed);
+        let has_time = self.arguments.time_limit.is_none_or(|limit| self.progress.elapsed() < limit.into());
+        Ok(if has_time && failed < self.arguments.max_failures.get() {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        })
+    }
+}
+
+/// One line about a failure, as soon as it happens. The details are printed at the end.
+fn announcement(source: &Source, seed: u64, outcome: &Outcome) -> String {
+    let what = match outcome {
+        Outcome::Finished(report) => {
+            let (word, rest) = headline(report);
+            format!("{BAD}{word}{BAD:#} {}", rest.lines().next().unwrap_or_default())
+        }
+        Outcome::Differed { .. } => format!("{BAD}NOT DETERMINISTIC{BAD:#}"),
+        Outcome::Panicked(panic) => format!("{BAD}PANIC{BAD:#} {panic}"),
+    };
+    format!("{} seed {seed}: {what}", source.argument())
+}
+
+/// Prints the failures, the table, and the verdict last.
+fn print(
+    simulator: &Simulator,
+    summary: &Summary,
+    batches: &[Batch],
+    failed: &[FailedRun],
+    output: &mut Output,
+) -> io::Result<()> {
+    for FailedRun { position, seed, processed } in failed {
+        if let Outcome::Finished(report) = &processed.outcome {
+            human_output::verdict_and_identity(output, report)?;
+            if let Some(recording) = &processed.recording {
+                failure::print_explanation(output, Some(&batches[*position].source), report, recording)?;
+            }
+        }
+        failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;
+        output.line("")?;
+    }
+    print_summary(summary, output)
+}
+
+/// Prints the table, the warnings, and the verdict.
+pub(super) fn print_summary(summary: &Summary, output: &mut Output) -> io::Result<()> {
+    if !is_quiet() {
+        output.line(human_output::table(summary))?;
+        output.line("")?;
+    }
+    if let Some(covered) = &summary.coverage {
+        sweep_coverage::print(covered, output)?;
+    }
+    human_output::untested_faults(output, summary)?;
+    human_output::undecided(output, summary)?;
+    let [speed, verdict] = human_output::sweep_verdict(summary);
+    if !is_quiet() {
+        output.line(speed)?;
+    }
+    output.line(verdict)
+}

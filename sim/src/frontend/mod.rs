@@ -1,0 +1,9 @@
+//! The ways to start the simulator: `cargo test`, fuzz targets and the command line.
+
+pub mod system;
+pub mod cargo_test;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
+#[cfg(feature = "cli")]
+pub(crate) mod cli;
+pub mod prelude;

@@ -1,0 +1,203 @@
+//! A system under test, with the properties, commands and model of its user.
+
+use crate::base::history::ClientId;
+use crate::base::property::Property;
+use crate::base::randomness::Randomness;
+use crate::engine::run::{Simulator, run_world};
+use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
+use crate::engine::workload::Wanted;
+use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
+use crate::interface::replica::Replica;
+use crate::scenario::{OwnCommands, Scenario, SystemDescription};
+use crate::systems::builtin::raft_replica::RaftReplica;
+use arbitrary::Unstructured;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::kv::Store;
+use seaworthy_core::{Application, Raft};
+use seaworthy_history::Model;
+use std::any::{TypeId, type_name};
+use std::sync::Arc;
+
+/// A type that the simulator can run: [`Raft<A>`] for an application `A`, and every [`Replica`].
+pub trait Simulated: 'static {
+    /// The state that it replicates.
+    type Application: TestedApplication;
+    /// One node.
+    type Replica: Replica<Application = Self::Application>;
+    /// One node of a scenario with injected bugs.
+    type ReplicaWithBugs: Replica<Application = Self::Application>;
+    /// The names of its injected bugs; `None` if it has those of the [catalogue](crate::bug_catalogue).
+    const OWN_BUGS: Option<&'static [&'static str]>;
+}
+
+impl<A: TestedApplication> Simulated for Raft<A> {
+    type Application = A;
+    type Replica = RaftReplica<A>;
+    type ReplicaWithBugs = RaftReplica<A, InjectedBugs>;
+    const OWN_BUGS: Option<&'static [&'static str]> = None;
+}
+
+impl<R: Replica<Application: TestedApplication>> Simulated for R {
+    type Application = R::Application;
+    type Replica = R;
+    type ReplicaWithBugs = R;
+    const OWN_BUGS: Option<&'static [&'static str]> = Some(R::BUGS);
+}
+
+/// The commands of a system.
+pub type CommandOf<S> = <<S as Simulated>::Application as Application>::Command;
+
+/// The answers of a system.
+pub type AnswerOf<S> = <<S as Simulated>::Application as Application>::Answer;
+
+/// The system `S`, and what is demanded of it. One definition serves the command line (`main`), tests
+/// ([`Sweep::system`](crate::Sweep::system)) and fuzz targets (`fuzz`).
+///
+/// ```
+/// use seaworthy_sim::{Property, Raft, Sweep, System};
+///
+/// let system = System::<Raft>::new()
+///     .always("there is one election", |cluster| cluster.nodes().all(|node| node.view().term.0 <= 1));
+/// Sweep::swarm().system(system).assert_violates(Property::custom("there is one election"));
+/// ```
+///
+/// Each run gets a clone of the closure of a property. So a `move` closure can remember what it has seen in this run.
+#[must_use]
+pub struct System<S: Simulated> {
+    pub(crate) specification: Specification<S::Application>,
+}
+
+impl<S: Simulated> Default for System<S> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<S: Simulated> System<S> {
+    /// The system with the built-in properties that apply to it.
+    pub fn new() -> Self {
+        Self { specification: S::Application::specification() }
+    }
+
+    /// Adds a property that must hold after every step.
+    pub fn always<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        self.with(CustomProperty::new(name, When::Always, check))
+    }
+
+    /// Adds a property that must hold at some step after all faults have ended, within `liveness.within`. The run goes on
+    /// until it does. Scenarios without a liveness phase do not check it.
+    pub fn eventually<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        self.with(CustomProperty::new(name, When::Eventually, check))
+    }
+
+    /// Adds a property that must hold when a run ends. The members have converged by then, unless the scenario has no
+    /// liveness phase.
+    pub fn at_end<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        self.with(CustomProperty::new(name, When::AtEnd, check))
+    }
+
+    /// Switches a property off. Logs with gaps and conflicting entries still end a run, because nothing after them can be
+    /// judged.
+    ///
+    /// # Panics
+    /// For `Order`, `StateMachineSafety` and `NoPanic`, on which all other checkers rely.
+    #[track_caller]
+    pub fn without(mut self, property: Property) -> Self {
+        assert!(
+            property.can_be_switched_off(),
+            "{property:?} cannot be switched off: other checkers rely on it"
+        );
+        self.specification.unchecked.push(property);
+        self
+    }
+
+    /// Replaces the commands from `Arbitrary`. `generate` gets random bytes and the latest answers to all clients, the
+    /// newest last, so that a command can use an id from an answer. After an error it is called again with other bytes.
+    pub fn commands(
+        mut self,
+        generate: impl Fn(&mut Unstructured<'_>, &[AnswerOf<S>]) -> arbitrary::Result<CommandOf<S>>
+        + Send
+        + Sync
+        + 'static,
+    ) -> Self {
+        self.specification.commands = commands_from(Arc::new(generate));
+        self
+    }
+
+    /// Checks the answers against a model, instead of a single copy of the application. This also finds mistakes in the
+    /// logic of `apply`.
+    pub fn model(
+        mut self,
+        model: impl Model<Command = CommandOf<S>, Answer = AnswerOf<S>> + Clone + Send + Sync + 'static,
+    ) -> Self {
+        self.specification.linearizability = checker_of(model);
+        self
+    }
+
+    /// The system without its types, to run single scenarios.
+    pub fn simulator(self) -> Simulator {
+        Simulator::new(self.description(), move |scenario, random, options| {
+            if scenario.injected.is_empty() {
+                run_world::<S::Replica>(&self.specification, scenario, random, options)
+            } else {
+                run_world::<S::ReplicaWithBugs>(&self.specification, scenario, random, options)
+            }
+        })
+    }
+
+    pub(crate) fn description(&self) -> SystemDescription {
+        let mut description = SystemDescription {
+            name: S::Replica::SYSTEM.to_owned(),
+            capabilities: S::Replica::CAPABILITIES,
+            own_bugs: S::OWN_BUGS,
+            own_commands: None,
+            unchecked: self.specification.unchecked.clone(),
+            properties: self
+                .specification
+                .properties
+                .iter()
+                .map(|custom| (custom.property, custom.when))
+                .collect(),
+        };
+        if TypeId::of::<S::Application>() != TypeId::of::<Store>() {
+            description.name = format!("{} on {}", short_name::<S::Application>(), description.name);
+            description.own_commands = Some(Arc::new(self.specification.clone()));
+        }
+        description
+    }
+
+    fn with(mut self, custom: CustomProperty<S::Application>) -> Self {
+        self.specification.properties.push(custom);
+        self
+    }
+}
+
+/// The name of a type without module paths, which differ between a program and its tests.
+fn short_name<T>() -> String {
+    let parts = type_name::<T>().split_inclusive(['<', ',']);
+    parts.filter_map(|part| part.rsplit("::").next()).collect()
+}
+
+impl<A: Application> OwnCommands for Specification<A> {
+    fn check(&self, text: &str) -> Result<(), String> {
+        (self.text.parse)(text).map(drop)
+    }
+
+    fn draw(&self, seed: u64, is_read: bool) -> String {
+        let wanted = if is_read { Wanted::LastRead } else { Wanted::LastWrite };
+        let mut commands = (self.commands)(&Scenario::named("", ""));
+        (self.text.command)(&commands.next(ClientId(1), 0, wanted, &mut Randomness::seeded(seed)))
+    }
+}

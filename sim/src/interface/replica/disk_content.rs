@@ -1,0 +1,237 @@
+//! Records and durable state for the adapter of any Raft library, with their description for the checkers.
+
+use super::{Boot, InitialState, WriteFacts};
+use crate::base::observation::{EntryFact, HardStateFact, LogFacts, SnapshotFact};
+use seaworthy_core::kv::state_machine::StateMachine;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
+use xxhash_rust::xxh3::xxh3_64;
+
+/// An entry of the log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// Term and index.
+    pub id: EntryId,
+    /// The request of a client, or a membership change as the library encodes it; empty in a no-op entry.
+    pub data: Bytes,
+    /// The configuration to which a membership change leads; `None` in other entries.
+    pub membership: Option<Box<Membership>>,
+}
+
+/// Term, vote and commit index.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+pub struct HardState {
+    /// The current term.
+    pub term: Term,
+    /// The node that got this node's vote in the term; `None` if it has not voted.
+    pub vote: Option<NodeId>,
+    /// The commit index. It may be outdated, since it is written only together with other changes.
+    pub commit: LogIndex,
+}
+
+/// The state of the application after all entries up to `last`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Snapshot {
+    /// The last entry that the snapshot covers.
+    pub last: EntryId,
+    /// The members of the cluster.
+    pub membership: Membership,
+    /// The encoded state machine.
+    pub data: Bytes,
+}
+
+/// A record, which is written atomically.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Write {
+    /// Term and vote.
+    HardState(HardState),
+    /// Removes all entries from the first of these on, and appends these. Never empty.
+    Append(Vec<Entry>),
+    /// Removes the end of the log.
+    Truncate {
+        /// The last entry that stays.
+        after: LogIndex,
+    },
+    /// Replaces the log up to `compacted` by a snapshot; the whole log if it does not contain the snapshot's last
+    /// entry.
+    Snapshot {
+        /// The new snapshot.
+        snapshot: Snapshot,
+        /// The last entry that is removed from the log.
+        compacted: LogIndex,
+    },
+}
+
+/// The content of a disk. Also used for the writes of a running server, durable or not.
+///
+/// - The entries follow `base` without a gap.
+/// - The snapshot's last entry is in the log, or is `base`.
+/// - An initial member has a snapshot, at first of the empty log; a blank disk has none.
+#[derive(Clone, Debug, Default)]
+pub struct Disk {
+    hard_state: HardState,
+    snapshot: Option<Snapshot>,
+    base: EntryId,
+    entries: Vec<Entry>,
+}
+
+impl Disk {
+    /// The disk of an initial member of the cluster.
+    pub fn founding(initial: &InitialState) -> Self {
+        let HardStateFact { term, vote } = initial.hard_state;
+        let entries = (1..).zip(&initial.log).map(|(index, term)| Entry {
+            id: EntryId::new(term.0, index),
+            data: Bytes::default(),
+            membership: None,
+        });
+        let data = StateMachine::new(initial.limits).encode();
+        let snapshot = Snapshot { last: EntryId::ZERO, membership: initial.membership.clone(), data };
+        Self {
+            hard_state: HardState { term, vote, commit: LogIndex::ZERO },
+            snapshot: Some(snapshot),
+            base: EntryId::ZERO,
+            entries: entries.collect(),
+        }
+    }
+
+    /// Gives the blank disk of a later member the snapshot of the founders, to which the changes in the log apply. Returns
+    /// the record that does the same to the simulated disk.
+    pub fn name_founders_if_blank(&mut self, boot: &Boot<'_>) -> Option<Write> {
+        if self.snapshot.is_some() {
+            return None;
+        }
+        let (membership, limits) = (boot.founders.clone(), boot.limits);
+        *self = Self::founding(&InitialState { membership, limits, ..InitialState::default() });
+        Some(Write::Snapshot { snapshot: self.snapshot.clone()?, compacted: LogIndex::ZERO })
+    }
+
+    /// Applies a record.
+    pub fn write(&mut self, write: Write) {
+        match write {
+            Write::HardState(hard_state) => self.hard_state = hard_state,
+            Write::Append(entries) => {
+                self.entries.truncate(self.position(entries[0].id.index));
+                self.entries.extend(entries);
+            }
+            Write::Truncate { after } => self.entries.truncate(self.position(after.next())),
+            Write::Snapshot { snapshot, compacted } => {
+                if self.term(snapshot.last.index) == Some(snapshot.last.term) {
+                    let term = self.term(compacted).expect("only existing entries are compacted");
+                    self.entries.drain(..self.position(compacted.next()));
+                    self.base = EntryId { term, index: compacted };
+                } else {
+                    self.entries.clear();
+                    self.base = snapshot.last;
+                }
+                self.snapshot = Some(snapshot);
+            }
+        }
+    }
+
+    /// Term, vote and commit index. A snapshot may be newer than the stored commit index, and then raises it.
+    pub fn hard_state(&self) -> HardState {
+        let covered = self.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
+        let commit = self.hard_state.commit.max(covered);
+        HardState { commit, ..self.hard_state }
+    }
+
+    /// The snapshot; `None` on a blank disk.
+    pub fn snapshot(&self) -> Option<&Snapshot> {
+        self.snapshot.as_ref()
+    }
+
+    /// The entry before the first one of the log.
+    pub fn base(&self) -> EntryId {
+        self.base
+    }
+
+    /// The last entry of the log, or its base if it is empty.
+    pub fn last(&self) -> EntryId {
+        self.entries.last().map_or(self.base, |entry| entry.id)
+    }
+
+    /// The number of entries in the log.
+    pub fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// Whether the log has no entries.
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    /// The term of an entry or of the base; `None` if it is compacted or does not exist.
+    pub fn term(&self, index: LogIndex) -> Option<Term> {
+        if index == self.base.index {
+            return Some(self.base.term);
+        }
+        let entry = self.entries.get(self.position(index)).filter(|entry| entry.id.index == index);
+        entry.map(|entry| entry.id.term)
+    }
+
+    /// The entries from `low` to `high`, exclusive. All of them must be in the log.
+    pub fn entries(&self, low: LogIndex, high: LogIndex) -> &[Entry] {
+        &self.entries[self.position(low)..self.position(high)]
+    }
+
+    /// The configuration that results from all entries before `index`, which lies after the snapshot.
+    pub fn membership_before(&self, index: LogIndex) -> Option<&Membership> {
+        let before = &self.entries[..self.position(index)];
+        let changed = before.iter().rev().find_map(|entry| entry.membership.as_deref());
+        changed.or(self.snapshot.as_ref().map(|snapshot| &snapshot.membership))
+    }
+
+    /// The index of the last entry in the log that changes the configuration; 0 if there is none.
+    pub fn last_configuration(&self) -> LogIndex {
+        self.entries
+            .iter()
+            .rfind(|entry| entry.membership.is_some())
+            .map_or(LogIndex::ZERO, |entry| entry.id.index)
+    }
+
+    fn position(&self, index: LogIndex) -> usize {
+        usize::try_from(index.0.saturating_sub(self.base.index.0 + 1)).expect("a log fits into memory")
+    }
+
+    /// Describes the content for the checkers.
+    pub fn describe<'a>(&'a self, log: &mut LogFacts) -> (HardStateFact, Option<SnapshotFact<'a>>) {
+        log.base = self.base;
+        describe_entries(&self.entries, log);
+        (hard_state_fact(self.hard_state), self.snapshot.as_ref().map(snapshot_fact))
+    }
+}
+
+impl Write {
+    /// Describes the record for the checkers.
+    pub fn describe<'a>(&'a self, log: &mut LogFacts) -> WriteFacts<'a> {
+        match self {
+            Self::HardState(hard_state) => WriteFacts::HardState(hard_state_fact(*hard_state)),
+            Self::Append(entries) => {
+                describe_entries(entries, log);
+                WriteFacts::Append
+            }
+            Self::Truncate { after } => WriteFacts::Truncate { after: *after },
+            Self::Snapshot { snapshot, compacted } => {
+                WriteFacts::Snapshot { snapshot: snapshot_fact(snapshot), compacted: *compacted }
+            }
+        }
+    }
+}
+
+/// Describes entries. `payload` is a hash, 0 for no-op entries. `bytes` is 0, so that limits in bytes
+/// are not checked.
+fn describe_entries(entries: &[Entry], log: &mut LogFacts) {
+    for entry in entries {
+        let payload = if entry.data.is_empty() { 0 } else { xxh3_64(&entry.data) };
+        log.entries.push(EntryFact { id: entry.id, payload, bytes: 0 });
+        log.memberships.extend(entry.membership.as_deref().map(|membership| (entry.id, membership.clone())));
+    }
+}
+
+fn hard_state_fact(hard_state: HardState) -> HardStateFact {
+    HardStateFact { term: hard_state.term, vote: hard_state.vote }
+}
+
+fn snapshot_fact(snapshot: &Snapshot) -> SnapshotFact<'_> {
+    SnapshotFact { last: snapshot.last, membership: &snapshot.membership, data: xxh3_64(&snapshot.data) }
+}

@@ -1,0 +1,118 @@
+//! The effects of a step.
+
+use super::Replica;
+use crate::base::observation::View;
+use crate::base::property::Violation;
+use seaworthy_core::Application;
+use seaworthy_core::journal::DiskOperation;
+use seaworthy_core::raft::{AppliedEntry, Refusal};
+use seaworthy_core::state_machine::Outcome;
+use seaworthy_core::types::{NodeId, Token, WriteSeq};
+
+/// The reply of the replica `R` to a client or an operator.
+pub type ReplyOf<R> = Result<Outcome<<<R as Replica>::Application as Application>::Answer>, Refusal>;
+
+/// The effects of one step. The caller owns the buffers and drains them.
+pub struct Effects<R: Replica> {
+    /// Records for the disk, in order. Records with the same number become durable together or not at all.
+    pub writes: Vec<(WriteSeq, R::Write)>,
+    /// Messages, each with the write that must be durable before it leaves, and with its receiver.
+    pub sends: Vec<(WriteSeq, NodeId, R::Message)>,
+    /// Replies to clients and operators.
+    pub replies: Vec<(Token, ReplyOf<R>)>,
+    /// Entries that were applied, in order.
+    pub applied: Vec<AppliedEntry>,
+    /// Work that the replica does beside its steps. The caller decides when it is done.
+    pub background_work: Vec<BackgroundWork>,
+    /// States in the middle of the step, each with the numbers of writes, applied entries and replies before it.
+    pub(crate) shown: Vec<([usize; 3], View)>,
+    /// Lines for the trace.
+    pub(crate) logged: Vec<String>,
+    /// A mistake that the replica has found in the system behind it. It ends the run before any effect.
+    pub(crate) violation: Option<Violation>,
+    /// The last write of the node before this step.
+    pub(crate) written: WriteSeq,
+}
+
+impl<R: Replica> Effects<R> {
+    /// Queues a record for the disk. [`Input::Persisted`](super::Input::Persisted) with the returned number, or a higher
+    /// one, says that it is durable. The numbers begin at 1 with each start of the node.
+    pub fn write(&mut self, record: R::Write) -> WriteSeq {
+        self.write_atomically([record])
+    }
+
+    /// Queues records of which a crash keeps all or none. Not for a system with a
+    /// [`StorageFormat`](super::StorageFormat), which decides that itself.
+    pub fn write_atomically(&mut self, records: impl IntoIterator<Item = R::Write>) -> WriteSeq {
+        let seq = self.last_write().next();
+        self.writes.extend(records.into_iter().map(|record| (seq, record)));
+        self.last_write()
+    }
+
+    /// The number of the last write since the node has started; 0 if there is none.
+    pub fn last_write(&self) -> WriteSeq {
+        self.writes.last().map_or(self.written, |(seq, _)| *seq)
+    }
+
+    /// Sends a message as soon as all writes so far are durable.
+    pub fn send(&mut self, to: NodeId, message: R::Message) {
+        self.sends.push((self.last_write(), to, message));
+    }
+
+    /// Sends a message without waiting for the disk.
+    pub fn send_now(&mut self, to: NodeId, message: R::Message) {
+        self.sends.push((WriteSeq::ZERO, to, message));
+    }
+
+    /// Replies to a client, without waiting for the disk. Does nothing unless this node has received `token` since its
+    /// start, and has not replied yet.
+    ///
+    /// Every refusal but [`Refusal::Unknown`] promises that this attempt never takes effect. Without any reply, the
+    /// client tries again after a timeout.
+    pub fn reply(&mut self, token: Token, result: ReplyOf<R>) {
+        self.replies.push((token, result));
+    }
+
+    /// Shows the checkers the state of a Raft after the effects so far, as if its step ended here. A node that becomes
+    /// leader, appends and steps down within one step would otherwise seem to have appended as a follower.
+    pub fn show(&mut self, view: View) {
+        self.shown.push((self.counts(), view));
+    }
+
+    /// Adds a line to the trace, for debugging. It is not a part of the fingerprint.
+    pub fn log(&mut self, line: impl Into<String>) {
+        self.logged.push(line.into());
+    }
+
+    pub(crate) fn counts(&self) -> [usize; 3] {
+        [self.writes.len(), self.applied.len(), self.replies.len()]
+    }
+}
+
+impl<R: Replica> Default for Effects<R> {
+    fn default() -> Self {
+        Self {
+            writes: Vec::new(),
+            sends: Vec::new(),
+            replies: Vec::new(),
+            applied: Vec::new(),
+            background_work: Vec::new(),
+            shown: Vec::new(),
+            logged: Vec::new(),
+            violation: None,
+            written: WriteSeq::ZERO,
+        }
+    }
+}
+
+/// Work that a replica has begun, and that takes the longer the larger its state is, such as encoding that state for a
+/// snapshot. The replica takes steps meanwhile. A crash ends the work without a result.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BackgroundWork {
+    /// An id that the replica gives to no other work.
+    pub id: u64,
+    /// The bytes that are encoded or decoded.
+    pub bytes: u64,
+    /// Operations on files that belong to the work. The disk carries them out beside those of the write queue.
+    pub disk_operations: Vec<DiskOperation>,
+}

@@ -1,0 +1,221 @@
+//! The trait that a system under test implements. [`crate::raft_replica`] implements it for `seaworthy-core`.
+
+mod effects;
+mod service;
+mod message_facts;
+mod message_name;
+mod storage_format;
+pub mod disk_content;
+pub mod kv_service;
+
+pub use effects::{BackgroundWork, Effects, ReplyOf};
+pub use message_facts::{MessageFacts, MessageKind};
+pub use message_name::MessageName;
+pub use seaworthy_core::raft::Input;
+pub use service::Service;
+pub use storage_format::StorageFormat;
+
+use crate::base::capabilities::Capabilities;
+use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use seaworthy_core::Application;
+use seaworthy_core::config::Config;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::journal::{Identity, JournalConfig};
+use seaworthy_core::membership::Membership;
+use seaworthy_core::state_machine::Limits;
+use seaworthy_core::types::{Instant, LogIndex, NodeId, Term};
+use std::any::Any;
+use std::fmt::Debug;
+use std::ops::AddAssign;
+
+/// One node of the system under test: a synchronous state machine without clock, randomness or I/O.
+///
+/// Four methods are required: [`boot`](Self::boot), [`step`](Self::step), [`deadline`](Self::deadline) and
+/// [`persist`](Self::persist). A node with a [`Service`] also returns it from [`service`](Self::service). A Raft gets
+/// Raft's properties if it declares [`Shows::RaftState`](crate::Shows::RaftState) and implements [`view`](Self::view) and
+/// the three `describe_…` methods.
+///
+/// The contract of [`Effects`]: writes form one ordered queue. A message leaves only when the write that it names is
+/// durable. All other effects may happen in any order, late, or, after a crash, not at all.
+pub trait Replica: Sized + 'static {
+    /// The name of the system, such as `raft-rs 0.7`. Saved runs carry it: only a program that contains the system can
+    /// repeat them.
+    const SYSTEM: &'static str;
+    /// What the system shows, assumes and supports.
+    const CAPABILITIES: Capabilities = Capabilities::BASIC;
+    /// The names of the bugs that a scenario can inject: see [`Boot::has_bug`].
+    const BUGS: &'static [&'static str] = &[];
+
+    /// The state that it replicates. [`Store`](seaworthy_core::kv::Store) has a ready workload and model.
+    type Application: Application;
+    /// A message between replicas. Traces show its `Debug` form.
+    type Message: Clone + Debug;
+    /// One atomic record for the disk.
+    type Write: Clone;
+    /// The durable state of a node: the result of applying all its writes in order. The default is a blank disk.
+    type DurableState: Clone + Default;
+
+    /// Starts a node from its durable state, at the start of a run and after each crash.
+    fn boot(boot: &Boot<'_>, now: Instant, durable: &Self::DurableState, effects: &mut Effects<Self>)
+    -> Self;
+
+    /// Handles one input and appends what follows from it to `effects`.
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>);
+
+    /// The time of the next [`Input::Timeout`] by the node's own clock, or [`Instant::NEVER`]. Every step may change it,
+    /// and that input must move it on.
+    fn deadline(&self) -> Instant;
+
+    /// Applies one write to the durable state.
+    fn persist(durable: &mut Self::DurableState, write: Self::Write);
+
+    /// The node's [`Service`], if it has one.
+    fn service(&self) -> Option<&Service<Self::Application>> {
+        None
+    }
+
+    /// The node's copy of the application, for custom properties.
+    fn application(&self) -> Option<&Self::Application> {
+        Some(self.service()?.machine().application())
+    }
+
+    /// Updates the state that checkers see; `view` is that of the step before. Every system may set `role` and `term`, by
+    /// which faults find the leader, and `usage`. Without roles, the last node that answered a write counts as leader.
+    fn view(&self, _view: &mut View) {}
+
+    /// The durable state with which a founding member starts. Other nodes start with a blank disk.
+    fn founding_disk(_initial: &InitialState) -> Self::DurableState {
+        Self::DurableState::default()
+    }
+
+    /// The file format of a new disk that begins with `durable`. By default there is none: the disk then stores whole
+    /// records, and faults of files have no effect.
+    fn format(
+        _identity: Identity,
+        _journal_config: JournalConfig,
+        _bugs: InjectedBugs,
+        _durable: &Self::DurableState,
+    ) -> Option<Box<dyn StorageFormat<Self>>> {
+        None
+    }
+
+    /// Until when the node may answer reads on a lease, by its own clock. The default means that it has no lease.
+    fn lease_until(&self) -> Instant {
+        Instant::default()
+    }
+
+    /// The work of encoding or decoding a message, for scenarios in which work takes time.
+    fn message_work(_message: &Self::Message) -> Work {
+        Work::default()
+    }
+
+    /// The work of preparing a write, for scenarios in which work takes time.
+    fn write_work(_write: &Self::Write) -> Work {
+        Work::default()
+    }
+
+    /// The bytes that a node decodes when it starts from a durable state, for scenarios in which work takes time.
+    fn state_size(_durable: &Self::DurableState) -> u64 {
+        0
+    }
+
+    /// Describes a message, for network rules, traces and checkers. By default its kind is the first word of its `Debug`
+    /// form: the name of its variant.
+    fn describe_message(from: NodeId, to: NodeId, message: &Self::Message) -> MessageFacts {
+        MessageFacts::named(from, to, format_args!("{message:?}"))
+    }
+
+    /// Describes a write, for checkers. An append puts its entries into `log`.
+    fn describe_write<'a>(_write: &'a Self::Write, _log: &mut LogFacts) -> WriteFacts<'a> {
+        WriteFacts::Other
+    }
+
+    /// Describes a durable state, for checkers. Its log goes into `log`. A founding member has a snapshot from the
+    /// start, which ends before the first entry and holds the membership: a disk without one counts as blank.
+    fn describe_durable<'a>(
+        _durable: &'a Self::DurableState,
+        _log: &mut LogFacts,
+    ) -> (HardStateFact, Option<SnapshotFact<'a>>) {
+        (HardStateFact::default(), None)
+    }
+}
+
+/// The parameters of a replica's start.
+#[derive(Clone, Debug)]
+pub struct Boot<'a> {
+    /// The node's id, its random seed and its settings.
+    pub config: &'a Config,
+    /// The members with which the cluster was founded.
+    pub founders: &'a Membership,
+    /// The limits of client sessions.
+    pub limits: Limits,
+    /// The names of the bugs to inject.
+    pub injected: &'a [String],
+    /// Those among them that are bugs of `seaworthy-core`.
+    pub bugs: InjectedBugs,
+    /// The connection to the process, for a system in another one.
+    #[cfg_attr(not(feature = "process"), expect(dead_code))]
+    pub(crate) context: &'a dyn Any,
+}
+
+impl Boot<'_> {
+    /// Whether the scenario injects this one of [`Replica::BUGS`].
+    pub fn has_bug(&self, name: &str) -> bool {
+        self.injected.iter().any(|injected| injected == name)
+    }
+}
+
+/// The state from which a founding member starts. It need not be empty: runs can start from logs as in Raft Figure 7.
+#[derive(Clone, Debug, PartialEq, Eq, Default)]
+pub struct InitialState {
+    /// The members of the cluster.
+    pub membership: Membership,
+    /// The limits of client sessions.
+    pub limits: Limits,
+    /// Term and vote.
+    pub hard_state: HardStateFact,
+    /// The terms of the entries from index 1 on; all are no-op entries.
+    pub log: Vec<Term>,
+}
+
+/// An input of the replica `R`. [`Input::WorkFinished`] carries the id of a [`BackgroundWork`].
+pub type InputOf<R> = Input<<R as Replica>::Application, <R as Replica>::Message, u64>;
+
+/// What a step did, as far as its duration depends on it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Work {
+    /// The number of entries applied.
+    pub applied: u64,
+    /// The bytes of messages and log entries that were encoded, decoded and hashed.
+    pub bytes: u64,
+}
+
+impl AddAssign for Work {
+    fn add_assign(&mut self, other: Self) {
+        self.applied += other.applied;
+        self.bytes += other.bytes;
+    }
+}
+
+/// A write as checkers see it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WriteFacts<'a> {
+    /// Term and vote.
+    HardState(HardStateFact),
+    /// The log is truncated before the first of the entries and extended by them.
+    Append,
+    /// The log is truncated, without new entries.
+    Truncate {
+        /// The last entry that stays.
+        after: LogIndex,
+    },
+    /// Anything else, such as a commit index. Checkers ignore it.
+    Other,
+    /// A snapshot replaces the log up to an index, or all of it.
+    Snapshot {
+        /// The snapshot.
+        snapshot: SnapshotFact<'a>,
+        /// The last entry that is removed from the log.
+        compacted: LogIndex,
+    },
+}

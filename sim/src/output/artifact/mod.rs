@@ -1,0 +1,256 @@
+//! Saves failing runs, with everything that is needed to repeat them, in `OUT/<fingerprint>/`.
+//!
+//! | file | content |
+//! |---|---|
+//! | `scenario.json` | the scenario, with all defaults written out |
+//! | `result.json` | seed, version, verdict, violation, fingerprint and counts |
+//! | `history.jsonl` | the operations of the clients, one event per line |
+//! | `trace.jsonl.zst` | the trace, one record per line |
+//! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
+//!
+//! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
+
+mod replay_comparison;
+mod json_lines_reader;
+mod read;
+mod record;
+#[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
+mod platform;
+
+pub use json_lines_reader::JsonLines;
+pub use read::{Artifact, find_artifact, read};
+pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
+pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare, compare_traces};
+
+use crate::base::program::{program, test_command};
+use crate::base::property::Property;
+use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
+use crate::engine::trace::Recording;
+use crate::output::explanation::explain;
+use crate::scenario::{Diagnostics, Scenario};
+use crate::systems::builtin::raft_replica::SYSTEM;
+use serde::Serialize;
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+
+/// The default folder for saved runs.
+pub const DEFAULT_OUT: &str = "seaworthy.out";
+
+/// The folder in `SEAWORTHY_OUT`, or else the default.
+pub(crate) fn out_of_environment() -> PathBuf {
+    std::env::var_os("SEAWORTHY_OUT").map_or_else(|| DEFAULT_OUT.into(), PathBuf::from)
+}
+
+pub(crate) const SCENARIO: &str = "scenario.json";
+pub(crate) const RESULT: &str = "result.json";
+const HISTORY: &str = "history.jsonl";
+const TRACE: &str = "trace.jsonl.zst";
+const REPRO: &str = "repro.txt";
+
+/// Why a run could not be saved or read.
+#[derive(Debug, thiserror::Error)]
+pub enum ArtifactError {
+    /// The file system returned an error.
+    #[error("{}: {source}", .path.display())]
+    Io {
+        /// Path of the file or folder.
+        path: PathBuf,
+        /// The error.
+        source: io::Error,
+    },
+    /// A file does not have the right format.
+    #[error("{}, line {line}: {reason}", .path.display())]
+    Malformed {
+        /// Path of the file.
+        path: PathBuf,
+        /// Number of the line, from 1.
+        line: u64,
+        /// What is wrong with the line.
+        reason: String,
+    },
+    /// A file exceeds its size limit.
+    #[error("{} is too big: more than {limit} bytes", .path.display())]
+    TooBig {
+        /// Path of the file.
+        path: PathBuf,
+        /// The limit, in bytes.
+        limit: u64,
+    },
+    /// The run needs a system or a property that this program does not contain.
+    #[error("{} {what}, which this program does not contain. It was made by: {program}", .path.display())]
+    OtherProgram {
+        /// Path of the artifact.
+        path: PathBuf,
+        /// What is missing, as in `is a run of raft-rs 0.7`.
+        what: String,
+        /// The command of the program or test that made it.
+        program: String,
+    },
+    /// The saved scenario is not valid.
+    #[error(transparent)]
+    Scenario(#[from] Diagnostics),
+}
+
+/// The function that runs a scenario with recording: [`crate::run::run_recorded`], or a stub in tests.
+pub type Recorder<'a> = &'a dyn Fn(&Scenario, u64) -> (RunReport, Recording);
+
+/// The repetition of a failing run with recording.
+#[derive(Debug)]
+pub enum Capture {
+    /// The repetition was the same run.
+    Same {
+        /// Trace and history of the run.
+        recording: Recording,
+        /// The folder in which the run was saved, or why it could not be saved.
+        artifact: Result<PathBuf, ArtifactError>,
+    },
+    /// The report of the repetition differs from the first one.
+    Differed {
+        /// Report of the repetition.
+        report: Box<RunReport>,
+        /// Trace and history of the repetition.
+        recording: Recording,
+    },
+}
+
+/// Repeats a failing run with recording, and saves it below `out`.
+pub fn capture(out: &Path, scenario: &Scenario, report: &RunReport, recorder: Recorder<'_>) -> Capture {
+    let (again, recording) = recorder(scenario, report.seed);
+    // This violation says that the run cannot be repeated, and why.
+    if again != *report && report.violated() != Some(Property::DeterministicApplication) {
+        return Capture::Differed { report: Box::new(again), recording };
+    }
+    let artifact = write(out, scenario, report, &recording);
+    Capture::Same { recording, artifact }
+}
+
+/// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces an earlier artifact of the same run.
+pub fn write(
+    out: &Path,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &Recording,
+) -> Result<PathBuf, ArtifactError> {
+    let target = folder_for(out, report);
+    fs::create_dir_all(out).map_err(at(out))?;
+    let staging = platform::temporary_folder(out).map_err(at(out))?;
+    let fresh = staging.as_ref().join("new");
+    fs::create_dir(&fresh).map_err(at(&fresh))?;
+    write_files(&fresh, &target, scenario, report, recording)?;
+    // A folder cannot replace another one that is not empty. So the old artifact is first moved to the staging folder,
+    // which is removed when it goes out of scope.
+    match fs::rename(&target, staging.as_ref().join("old")) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&target)(error)),
+        _ => {}
+    }
+    fs::rename(&fresh, &target).map_err(at(&target))?;
+    Ok(target)
+}
+
+/// Scenarios that differ only in their expectations give the same run. The later ones get `<fingerprint>-2` and so on.
+fn folder_for(out: &Path, report: &RunReport) -> PathBuf {
+    let fingerprint = Fingerprint(report.fingerprint);
+    let names =
+        [fingerprint.to_string()].into_iter().chain((2..).map(|number| format!("{fingerprint}-{number}")));
+    let saved =
+        |folder: &Path| serde_json::from_slice::<ResultRecord>(&fs::read(folder.join(RESULT)).ok()?).ok();
+    names
+        .map(|name| out.join(name))
+        .find(|folder| saved(folder).is_none_or(|saved| saved.run.missed == report.missed))
+        .expect("the names do not end")
+}
+
+fn write_files(
+    dir: &Path,
+    target: &Path,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &Recording,
+) -> Result<(), ArtifactError> {
+    let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
+    let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
+    let result = serde_json::to_string_pretty(&result).expect("a record has no keys but strings");
+    let write_text = |name: &str, text: &str| {
+        let path = dir.join(name);
+        to_file(&path, |file| writeln!(file, "{}", text.trim_end())).map_err(at(&path))
+    };
+    write_text(SCENARIO, &scenario.to_json())?;
+    write_text(RESULT, &result)?;
+    write_text(REPRO, &repro(target, report, recording))?;
+
+    let history = dir.join(HISTORY);
+    let records = HistoryRecord::all(&recording.history);
+    to_file(&history, |file| write_lines(file, records)).map_err(at(&history))?;
+
+    let trace = dir.join(TRACE);
+    let records = recording.trace.iter().map(TraceRecord::from);
+    to_file(&trace, |file| platform::compress(file, |plain| write_lines(plain, records))).map_err(at(&trace))
+}
+
+fn write_lines(file: &mut dyn Write, records: impl Iterator<Item = impl Serialize>) -> io::Result<()> {
+    for record in records {
+        serde_json::to_writer(&mut *file, &record)?;
+        file.write_all(b"\n")?;
+    }
+    Ok(())
+}
+
+/// Creates a file, and returns once it is durable.
+fn to_file(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
+    let mut file = BufWriter::new(File::create(path)?);
+    fill(&mut file)?;
+    file.into_inner().map_err(io::IntoInnerError::into_error)?.sync_all()
+}
+
+/// Turns an I/O error into an error that names the file.
+fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
+    let path = path.to_owned();
+    |source| ArtifactError::Io { path, source }
+}
+
+/// The text of `repro.txt`.
+fn repro(target: &Path, report: &RunReport, recording: &Recording) -> String {
+    let (word, rest) = headline(report);
+    let mut lines = vec![format!("{word} {rest}"), run_identity(report), String::new()];
+    lines.extend(explain(report, recording));
+    lines.push(String::new());
+    lines.extend(
+        next_commands(target, report).into_iter().map(|(what, command)| format!("{what:8} {command}")),
+    );
+    lines.join("\n")
+}
+
+/// The commands with which to examine a saved failure, each with a label.
+pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, String)> {
+    if let Some(test) = test_command(report.seed).filter(|_| !is_built_in(report)) {
+        return vec![("Replay:", test)];
+    }
+    let program = program();
+    let artifact = shell_quoted(&artifact.to_string_lossy());
+    let fails = report.violation.is_some() || report.missed.is_some();
+    let shrink = fails.then(|| ("Shrink:", format!("{program} shrink {artifact}")));
+    let others = [
+        ("View:", format!("{program} replay {artifact} --html run.html")),
+        ("Keep:", format!("{program} keep {artifact}")),
+    ];
+    [("Replay:", format!("{program} replay {artifact}"))].into_iter().chain(shrink).chain(others).collect()
+}
+
+/// Whether the program `seaworthy` contains the system of a run, and the property that it violates.
+pub(crate) fn is_built_in(report: &RunReport) -> bool {
+    report.system == SYSTEM && !matches!(report.violated(), Some(Property::Custom(_)))
+}
+
+/// Quotes `text`, if necessary, so that a shell reads it as one word.
+pub fn shell_quoted(text: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./@:+=,".contains(c);
+    if !text.is_empty() && text.chars().all(plain) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+#[cfg(test)]
+mod tests;

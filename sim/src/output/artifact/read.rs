@@ -1,0 +1,116 @@
+//! Reads saved runs. Any change or damage of their files leads to an error, never to a panic.
+
+use super::{
+    ArtifactError, HISTORY, HistoryRecord, JsonLines, RESULT, ResultRecord, SCENARIO, TRACE, TraceRecord, at,
+};
+use crate::base::property::Property;
+use crate::base::short_text::printable;
+use crate::engine::report::{SCHEMA_VERSION, VERSION};
+use crate::scenario::{Scenario, SystemDescription};
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+/// Size limit of `result.json`, in bytes.
+const RESULT_MAX: u64 = 1 << 20;
+
+/// A saved run.
+#[derive(Clone, Debug)]
+pub struct Artifact {
+    /// Its folder.
+    pub dir: PathBuf,
+    /// Its scenario.
+    pub scenario: Scenario,
+    /// Its seed, verdict and counts.
+    pub result: ResultRecord,
+}
+
+/// The folder of the artifact at `path`, which may be that folder or the scenario file in it; `None` if there is none.
+pub fn find_artifact(path: &Path) -> Option<PathBuf> {
+    let dir = if path.is_dir() {
+        path
+    } else if path.file_name()? == SCENARIO {
+        path.parent()?
+    } else {
+        return None;
+    };
+    let dir = if dir.as_os_str().is_empty() { Path::new(".") } else { dir };
+    (path.is_dir() || dir.join(RESULT).is_file()).then(|| dir.to_owned())
+}
+
+/// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
+/// rest.
+pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
+    let path = dir.join(RESULT);
+    let bytes = bounded(&path)?;
+    let malformed = |error: serde_json::Error| ArtifactError::Malformed {
+        path: path.clone(),
+        line: error.line() as u64,
+        reason: error.to_string(),
+    };
+    let Schema { schema_version } = serde_json::from_slice(&bytes).map_err(malformed)?;
+    if schema_version != SCHEMA_VERSION {
+        let reason =
+            format!("schema_version is {schema_version}; seaworthy {VERSION} reads {SCHEMA_VERSION}");
+        return Err(ArtifactError::Malformed { path, line: 1, reason });
+    }
+    let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
+    check_program(dir, &result, system)?;
+    let (scenario, _) = system.load(&dir.join(SCENARIO))?;
+    Ok(Artifact { dir: dir.to_owned(), scenario, result })
+}
+
+/// Refuses a run that this program cannot repeat, or cannot judge.
+fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) -> Result<(), ArtifactError> {
+    let what = match result.run.violation.as_ref().map(|found| found.property) {
+        _ if result.run.system != system.name => format!("is a run of {}", result.run.system.escape_debug()),
+        Some(property @ Property::Custom(name)) if system.when(property).is_none() => {
+            format!("violates the property {:?}", name.0)
+        }
+        _ => return Ok(()),
+    };
+    let program = match result.program.as_str() {
+        "" => format!("a test, with SEAWORTHY_SEED={}", result.run.seed),
+        program => printable(program, usize::MAX),
+    };
+    Err(ArtifactError::OtherProgram { path: dir.to_owned(), what, program })
+}
+
+/// The field that is read first, since it determines the meaning of all others.
+#[derive(serde::Deserialize)]
+struct Schema {
+    schema_version: u32,
+}
+
+fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
+    let mut bytes = Vec::new();
+    let file = File::open(path).map_err(at(path))?;
+    file.take(RESULT_MAX + 1).read_to_end(&mut bytes).map_err(at(path))?;
+    if bytes.len() as u64 > RESULT_MAX {
+        return Err(ArtifactError::TooBig { path: path.to_owned(), limit: RESULT_MAX });
+    }
+    Ok(bytes)
+}
+
+impl Artifact {
+    /// A warning if another version made the run, so that a comparison may be misleading.
+    pub fn warning(&self) -> Option<String> {
+        let version = &self.result.version;
+        (version != VERSION).then(|| {
+            format!(
+                "this run was saved by seaworthy {version}; in seaworthy {VERSION} the same seed may be a different run"
+            )
+        })
+    }
+
+    /// The records of the trace, as a stream; `None` if the file was deleted.
+    pub fn trace(&self) -> Result<Option<JsonLines<TraceRecord>>, ArtifactError> {
+        let path = self.dir.join(TRACE);
+        if path.exists() { JsonLines::compressed(&path).map(Some) } else { Ok(None) }
+    }
+
+    /// The records of the history, as a stream.
+    pub fn history(&self) -> Result<JsonLines<HistoryRecord>, ArtifactError> {
+        JsonLines::plain(&self.dir.join(HISTORY))
+    }
+}

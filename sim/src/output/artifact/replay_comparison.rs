@@ -1,0 +1,167 @@
+//! Compares a saved run with a repetition of it.
+
+use super::{Artifact, ArtifactError, TraceRecord};
+use crate::base::property::Property;
+use crate::engine::report::{RunRecord, RunReport, Verdict};
+use crate::engine::trace::TraceLine;
+use std::convert::Infallible;
+
+/// The comparison of a saved run with its repetition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Comparison {
+    /// Whether the failure is still the same.
+    pub outcome: ReplayOutcome,
+    /// The first difference between the traces; `None` if the runs are equal, or if no trace was saved.
+    pub difference: Option<Difference>,
+}
+
+/// How the verdict of the repetition compares with the saved one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplayOutcome {
+    /// The same verdict for the same reason, and the same fingerprint.
+    Same,
+    /// The same property is violated or the same expectation is missed, but the fingerprint differs.
+    SameFailure,
+    /// Another property is violated, or another expectation is missed.
+    OtherFailure,
+    /// The run does not fail any more.
+    Fixed,
+    /// The run does not fail this time, which proves little: the saved failure is that runs differ.
+    NotRepeated,
+    /// The run is the same, event for event, but nothing that is checked here fails: the saved failure is that of a
+    /// property of the user's own test.
+    NotJudged,
+    /// The repetition exceeded a limit.
+    Undecided,
+}
+
+/// The first event at which two traces differ.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    /// Number of the event, from 1.
+    pub event: u64,
+    /// The event in the saved trace; `None` if that trace is shorter.
+    pub before: Option<TraceRecord>,
+    /// The event in the new trace; `None` if that trace is shorter.
+    pub now: Option<TraceRecord>,
+}
+
+/// Compares `artifact` with a repetition of its run.
+///
+/// # Errors
+/// If the saved trace is needed and cannot be read.
+pub fn compare(
+    artifact: &Artifact,
+    report: &RunReport,
+    trace: &[TraceLine],
+) -> Result<Comparison, ArtifactError> {
+    let outcome = outcome(&artifact.result.run, report);
+    let same_run = artifact.result.run.fingerprint.0 == report.fingerprint;
+    let difference = match artifact.trace()? {
+        Some(saved) if !same_run => first_difference(saved, trace)?,
+        _ => None,
+    };
+    Ok(Comparison { outcome, difference })
+}
+
+fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
+    let now = RunRecord::new(report, None);
+    let property = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.property);
+    if now.verdict == saved.verdict
+        && now.fingerprint == saved.fingerprint
+        && now.violation == saved.violation
+        && now.missed == saved.missed
+    {
+        return ReplayOutcome::Same;
+    }
+    match now.verdict {
+        Verdict::Ok if now.fingerprint == saved.fingerprint && !is_checked_at_end(property(saved)) => {
+            ReplayOutcome::NotJudged
+        }
+        Verdict::Ok if property(saved) == Some(Property::DeterministicApplication) => {
+            ReplayOutcome::NotRepeated
+        }
+        Verdict::Ok => ReplayOutcome::Fixed,
+        Verdict::Cutoff => ReplayOutcome::Undecided,
+        verdict
+            if verdict == saved.verdict
+                && property(&now) == property(saved)
+                && now.missed == saved.missed =>
+        {
+            ReplayOutcome::SameFailure
+        }
+        Verdict::Violation | Verdict::Expectation => ReplayOutcome::OtherFailure,
+    }
+}
+
+/// The first difference between the traces of two runs of the same seed.
+pub fn compare_traces(before: &[TraceLine], now: &[TraceLine]) -> Option<Difference> {
+    let before = before.iter().map(|line| Ok::<_, Infallible>(TraceRecord::from(line)));
+    match first_difference(before, now) {
+        Ok(difference) => difference,
+        Err(never) => match never {},
+    }
+}
+
+fn first_difference<E>(
+    mut before: impl Iterator<Item = Result<TraceRecord, E>>,
+    now: &[TraceLine],
+) -> Result<Option<Difference>, E> {
+    let mut now = now.iter().map(TraceRecord::from);
+    for event in 1.. {
+        let (before, now) = (before.next().transpose()?, now.next());
+        if before != now {
+            return Ok(Some(Difference { event, before, now }));
+        }
+        if now.is_none() {
+            break;
+        }
+    }
+    Ok(None)
+}
+
+/// Whether a violation may be found after the last event, so that a fix need not change the fingerprint.
+fn is_checked_at_end(property: Option<Property>) -> bool {
+    matches!(property, Some(Property::Custom(_) | Property::DeterministicApplication))
+}
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::report::tests::{line, sample};
+
+    #[test]
+    fn runs_are_compared_by_verdict_reason_and_fingerprint() {
+        let failing = sample(7, Verdict::Violation);
+        let saved = RunRecord::new(&failing, None);
+        assert_eq!(outcome(&saved, &failing), ReplayOutcome::Same);
+        let different = RunReport { fingerprint: 1, ..failing.clone() };
+        assert_eq!(outcome(&saved, &different), ReplayOutcome::SameFailure);
+        let mut other = failing.clone();
+        other.violation.as_mut().unwrap().property = crate::base::property::Property::LogMatching;
+        assert_eq!(outcome(&saved, &other), ReplayOutcome::OtherFailure);
+        assert_eq!(outcome(&saved, &sample(7, Verdict::Expectation)), ReplayOutcome::OtherFailure);
+        let holds = sample(7, Verdict::Ok);
+        assert_eq!(outcome(&saved, &RunReport { fingerprint: 1, ..holds.clone() }), ReplayOutcome::Fixed);
+        assert_eq!(
+            outcome(&saved, &RunReport { fingerprint: failing.fingerprint, ..holds }),
+            ReplayOutcome::NotJudged
+        );
+        assert_eq!(outcome(&saved, &sample(7, Verdict::Cutoff)), ReplayOutcome::Undecided);
+    }
+
+    #[test]
+    fn the_first_event_that_differs_or_is_missing_is_reported() {
+        let one =
+            [line(1, None, "boot"), line(2, Some(1), "n1@1 ⇨ candidate"), line(3, Some(1), "n1@1 ⇨ leader")];
+        assert_eq!(compare_traces(&one, &one), None);
+        let shorter = compare_traces(&one, &one[..2]).unwrap();
+        assert_eq!((shorter.event, shorter.now), (3, None));
+        let longer = compare_traces(&one[..2], &one).unwrap();
+        assert_eq!((longer.event, longer.before), (3, None));
+        let other = [one[0].clone(), line(2, Some(2), "n2@1 ⇨ candidate")];
+        let difference = compare_traces(&one, &other).unwrap();
+        assert_eq!(difference.event, 2);
+        assert_eq!(difference.before.unwrap().text, "n1@1 ⇨ candidate");
+        assert_eq!(difference.now.unwrap().text, "n2@1 ⇨ candidate");
+    }
+}

@@ -1,0 +1,213 @@
+use super::*;
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::time::Time;
+use crate::engine::report::Verdict;
+use crate::engine::report::tests::{line, sample};
+use crate::engine::trace::TraceLine;
+use crate::scenario::parse;
+use seaworthy_core::kv::{Answer, Command};
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::types::Bytes;
+
+fn scenario() -> Scenario {
+    parse("sample.json", r#"{"name": "sample", "claim": "Two leaders in one term."}"#).unwrap()
+}
+
+fn recording() -> Recording {
+    let trace = vec![
+        line(1, None, "n1, n2, n3 boot"),
+        line(11, Some(2), "n2@3 ⇨ leader"),
+        line(12, Some(1), "n1@3 ⇨ leader"),
+    ];
+    let (client, at) = (ClientId(1), |nanos| Time(nanos));
+    let get = Command::Get { key: Bytes::from("x") };
+    let del = Command::Del { key: Bytes::from("y") };
+    let history = [
+        HistoryEvent::Invoked {
+            operation: OperationId(0),
+            client,
+            command: get,
+            mode: ReadMode::Stale,
+            at: at(5),
+        },
+        HistoryEvent::Invoked {
+            operation: OperationId(1),
+            client: ClientId(2),
+            command: del,
+            mode: ReadMode::Leader,
+            at: at(6),
+        },
+        HistoryEvent::Completed {
+            operation: OperationId(0),
+            client,
+            completion: Completion::Ok(Answer::Nil),
+            at: at(9),
+        },
+        HistoryEvent::Completed {
+            operation: OperationId(1),
+            client: ClientId(2),
+            completion: Completion::Unknown,
+            at: at(12),
+        },
+    ];
+    Recording { trace, history: history.iter().map(HistoryEvent::recorded).collect(), ..Recording::default() }
+}
+
+/// An artifact of the sample in a temporary folder.
+fn written() -> (tempfile::TempDir, PathBuf) {
+    let out = tempfile::tempdir().unwrap();
+    let dir = write(out.path(), &scenario(), &sample(7, Verdict::Violation), &recording()).unwrap();
+    (out, dir)
+}
+
+fn trace_of(artifact: &Artifact) -> Result<Vec<TraceRecord>, ArtifactError> {
+    artifact.trace()?.expect("the trace was saved").collect()
+}
+
+#[test]
+fn an_artifact_reads_back_as_it_was_written() {
+    let (out, dir) = written();
+    assert_eq!(dir, out.path().join("00c0ffee00000007"));
+    let artifact = read(&dir, &Default::default()).unwrap();
+    assert_eq!(artifact.scenario, scenario());
+    assert_eq!(artifact.result.run, RunRecord::new(&sample(7, Verdict::Violation), None));
+    assert_eq!(artifact.warning(), None);
+    let lines: Vec<TraceLine> =
+        trace_of(&artifact).unwrap().into_iter().map(|record| record.try_into().unwrap()).collect();
+    assert_eq!(lines, recording().trace);
+    let history: Vec<_> = artifact.history().unwrap().map(Result::unwrap).collect();
+    assert_eq!(history, HistoryRecord::all(&recording().history).collect::<Vec<_>>());
+}
+
+#[test]
+fn the_history_and_the_text_for_people_have_the_documented_format() {
+    let (out, dir) = written();
+    let text = |name| fs::read_to_string(dir.join(name)).unwrap();
+    insta::assert_snapshot!(text(HISTORY), @r#"
+        {"process":1,"op":0,"type":"invoke","key":"x","command":"GET x","read":"stale","time":5}
+        {"process":2,"op":1,"type":"invoke","key":"y","command":"DEL y","time":6}
+        {"process":1,"op":0,"type":"ok","key":"x","command":"GET x","read":"stale","answer":"(nil)","time":9}
+        {"process":2,"op":1,"type":"info","key":"y","command":"DEL y","time":12}
+    "#);
+    let repro = text(REPRO).replace(&*out.path().to_string_lossy(), "OUT");
+    insta::assert_snapshot!(repro, @r#"
+        VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
+        seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.1.0
+
+          Property: At most one leader is ever elected in a term (Raft §5.2).
+           0.001000s       1  n1, n2, n3 boot
+           0.011000s      11  n2@3 ⇨ leader
+           0.012000s      12  n1@3 ⇨ leader
+
+        Replay:  seaworthy replay OUT/00c0ffee00000007
+        Shrink:  seaworthy shrink OUT/00c0ffee00000007
+        View:    seaworthy replay OUT/00c0ffee00000007 --html run.html
+        Keep:    seaworthy keep OUT/00c0ffee00000007
+    "#);
+}
+
+/// Saving the same run again replaces the artifact, and leaves no temporary files.
+#[test]
+fn an_artifact_is_replaced_as_a_whole() {
+    let (out, dir) = written();
+    fs::write(dir.join("old"), "").unwrap();
+    write(out.path(), &scenario(), &sample(7, Verdict::Violation), &recording()).unwrap();
+    assert!(!dir.join("old").exists());
+    assert_eq!(fs::read_dir(out.path()).unwrap().count(), 1);
+}
+
+#[test]
+fn an_artifact_is_found_by_its_folder_or_by_the_scenario_in_it() {
+    let (out, dir) = written();
+    assert_eq!(find_artifact(&dir), Some(dir.clone()));
+    assert_eq!(find_artifact(&dir.join(SCENARIO)), Some(dir.clone()));
+    assert_eq!(find_artifact(&dir.join(RESULT)), None);
+    let alone = out.path().join(SCENARIO);
+    fs::copy(dir.join(SCENARIO), &alone).unwrap();
+    assert_eq!(find_artifact(&alone), None);
+}
+
+#[test]
+fn an_artifact_of_another_version_leads_to_a_warning_that_names_both() {
+    let (_out, dir) = written();
+    let path = dir.join(RESULT);
+    let text = fs::read_to_string(&path).unwrap();
+    fs::write(&path, text.replace(&format!("\"version\": {VERSION:?}"), "\"version\": \"0.0.9\"")).unwrap();
+    let warning = read(&dir, &Default::default()).unwrap().warning().unwrap();
+    assert!(warning.starts_with("this run was saved by seaworthy 0.0.9; in seaworthy "), "{warning}");
+    fs::write(&path, text.replace("\"schema_version\": 1", "\"schema_version\": 99")).unwrap();
+    let error = read(&dir, &Default::default()).unwrap_err().to_string();
+    assert!(error.contains("result.json, line 1: schema_version is 99"), "{error}");
+}
+
+/// Any file may be cut off at any place, or have a changed byte.
+#[test]
+fn a_damaged_artifact_is_an_error_and_never_a_panic() {
+    let (_out, dir) = written();
+    for name in [RESULT, SCENARIO, TRACE, HISTORY] {
+        let path = dir.join(name);
+        let whole = fs::read(&path).unwrap();
+        for cut in (0..whole.len()).step_by(whole.len().div_ceil(40)) {
+            fs::write(&path, &whole[..cut]).unwrap();
+            let _ = read_all(&dir);
+            let mut flipped = whole.clone();
+            flipped[cut] ^= 0x41;
+            fs::write(&path, &flipped).unwrap();
+            let _ = read_all(&dir);
+        }
+        fs::write(&path, &whole).unwrap();
+    }
+    read_all(&dir).expect("the files are restored");
+}
+
+fn read_all(dir: &Path) -> Result<(), ArtifactError> {
+    let artifact = read(dir, &Default::default())?;
+    trace_of(&artifact)?;
+    artifact.history()?.try_for_each(|record| record.map(drop))
+}
+
+#[test]
+fn an_error_names_the_file_and_the_line() {
+    let (_out, dir) = written();
+    let path = dir.join(HISTORY);
+    let whole = fs::read_to_string(&path).unwrap();
+    let message = |text: &str| {
+        fs::write(&path, text).unwrap();
+        read_all(&dir).unwrap_err().to_string().replace(&*path.to_string_lossy(), "FILE")
+    };
+    let first = whole.lines().next().unwrap();
+    assert_eq!(message(&format!("{first}\n{first}")), "FILE, line 2: the file ends in the middle of a line");
+    assert!(message(&format!("{first}\nseven\n")).starts_with("FILE, line 2: expected value"));
+    assert_eq!(message(&"x".repeat(2 << 20)), "FILE, line 1: the line is longer than 1048576 bytes");
+    fs::remove_file(&path).unwrap();
+    assert!(read_all(&dir).unwrap_err().to_string().contains("history.jsonl: "));
+}
+
+/// A small file that decompresses to a huge one is refused at the limit, with at most one line in memory.
+#[test]
+fn a_decompression_bomb_is_refused() {
+    let (_out, dir) = written();
+    let bomb = zstd::encode_all(io::Read::take(io::repeat(b'x'), 64 << 20), 1).unwrap();
+    assert!(bomb.len() < 64 << 10);
+    fs::write(dir.join(TRACE), bomb).unwrap();
+    let error = trace_of(&read(&dir, &Default::default()).unwrap()).unwrap_err().to_string();
+    assert!(error.ends_with("line 1: the line is longer than 1048576 bytes"), "{error}");
+}
+
+#[test]
+fn a_text_that_a_shell_would_split_is_quoted() {
+    assert_eq!(shell_quoted("seaworthy.out/00c0ffee00000007"), "seaworthy.out/00c0ffee00000007");
+    assert_eq!(shell_quoted("my runs/it's"), r"'my runs/it'\''s'");
+    assert_eq!(shell_quoted(""), "''");
+}
+
+#[test]
+fn equal_runs_that_miss_different_expectations_are_both_kept() {
+    let out = tempfile::tempdir().unwrap();
+    let scenario = Scenario::named("a", "It holds.");
+    let [first, second, again] = ["one", "other", "one"].map(|missed| {
+        let report = RunReport { missed: Some(missed.into()), ..sample(1, Verdict::Expectation) };
+        write(out.path(), &scenario, &report, &Recording::default()).unwrap()
+    });
+    assert!(first != second && first == again);
+}

@@ -1,0 +1,105 @@
+//! The causal past of events: all that can have caused them.
+//!
+//! An event happened before another one if it came earlier at the same node or client, or sent the message that arrived
+//! there (Lamport 1978).
+
+use super::subjects::Subjects;
+use crate::base::history::ClientId;
+use crate::engine::report::{FoundViolation, RunReport};
+use crate::engine::trace::{Record, Recording, TraceLine};
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
+
+/// Number of events in the causal past of the violation: received messages, timeouts, requests, instructions, crashes
+/// and restarts. A model checker calls this the depth.
+pub fn causal_depth(report: &RunReport, recording: &Recording) -> u64 {
+    let past = CausalPast::of(report.violation.as_ref(), &recording.trace);
+    let counts = |line: &TraceLine| match line.record {
+        Some(
+            Record::Delivered { .. }
+            | Record::Timeout { .. }
+            | Record::Campaign { .. }
+            | Record::RequestDelivered { .. }
+            | Record::Instructed { .. }
+            | Record::Crashed { .. }
+            | Record::Wiped { .. },
+        ) => true,
+        // The first start of a node does not count.
+        Some(Record::Booted { .. }) => line.at.0 > 0,
+        _ => false,
+    };
+    let inside = recording.trace.iter().zip(&past.inside);
+    inside.filter(|(line, inside)| **inside && counts(line)).count() as u64
+}
+
+/// The lines of a trace that are in a causal past.
+pub(super) struct CausalPast {
+    /// For each line, whether it is in the causal past.
+    pub(super) inside: Vec<bool>,
+}
+
+impl CausalPast {
+    /// The past of all events at the nodes that a violation is about.
+    pub(super) fn of(found: Option<&FoundViolation>, trace: &[TraceLine]) -> Self {
+        let mut nodes = found.map_or(Vec::new(), |found| Subjects::new(found.node, &found.detail).nodes);
+        if nodes.is_empty() {
+            nodes.extend(trace.iter().filter_map(|line| line.node));
+        }
+        let all_clients = found.is_some_and(|found| found.node.is_none());
+        Self::up_to(nodes.into_iter().map(|node| (node, trace.len())).collect(), all_clients, trace)
+    }
+
+    /// The past of one line per node, and with `all_clients` also that of everything that clients saw.
+    pub(super) fn up_to(mut nodes: BTreeMap<NodeId, usize>, all_clients: bool, trace: &[TraceLine]) -> Self {
+        // For each client, the last of its lines that is in the causal past.
+        let mut clients: BTreeMap<ClientId, usize> = BTreeMap::new();
+        let reach = |nodes: &mut BTreeMap<NodeId, usize>, node, line| {
+            let reached = nodes.entry(node).or_insert(line);
+            *reached = (*reached).max(line);
+        };
+        let mut inside = vec![false; trace.len()];
+        for (number, line) in trace.iter().enumerate().rev() {
+            let Some(record) = line.record else {
+                // A line without a record is about a client, or was read from a file; the latter is always included.
+                let reached = |client| clients.get(&client).is_some_and(|end| number <= *end);
+                inside[number] = all_clients || client_in(&line.text).is_none_or(reached);
+                continue;
+            };
+            inside[number] = match record.node() {
+                None => true,
+                Some(node) => nodes.get(&node).is_some_and(|end| number <= *end),
+            };
+            match record {
+                Record::RequestDelivered { client, .. } if inside[number] => {
+                    clients.entry(client).or_insert(number);
+                }
+                Record::ReplyDelivered { client, node } => {
+                    inside[number] = all_clients || clients.get(&client).is_some_and(|end| number <= *end);
+                    if inside[number] {
+                        reach(&mut nodes, node, number);
+                    }
+                }
+                Record::Delivered { message } if inside[number] => {
+                    let sent = |earlier: &TraceLine| match earlier.record {
+                        Some(
+                            Record::Sent { message: sent, arrival }
+                            | Record::Duplicated { message: sent, arrival },
+                        ) => sent == message && arrival <= line.at,
+                        _ => false,
+                    };
+                    if let Some(sent) = trace[..number].iter().rposition(sent) {
+                        reach(&mut nodes, message.from, sent);
+                    }
+                }
+                _ => {}
+            }
+        }
+        Self { inside }
+    }
+}
+
+/// The client of a line such as `c3 #7 asks GET a`.
+fn client_in(text: &str) -> Option<ClientId> {
+    let (client, _) = text.strip_prefix('c')?.split_once(" #")?;
+    client.parse().ok().map(ClientId)
+}

@@ -1,0 +1,400 @@
+//! For each property: the steps that are the facts of its violation, and the steps that these facts rest on.
+//!
+//! Steps are recognized by what they do to the state of a node wherever that is possible, since not every system says
+//! what its messages mean.
+
+use super::selection::Rank::{self, Cause, Context, Fact};
+use super::selection::Selection;
+use super::steps::{Effect, Input, Step, Steps, match_index};
+use super::subjects::Subjects;
+use crate::base::history::OperationId;
+use crate::base::observation::{Promise, RequestKind, View};
+use crate::base::property::Property;
+use crate::engine::report::RunReport;
+use crate::engine::trace::Write;
+use crate::interface::replica::MessageKind;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{LogIndex, NodeId, Term};
+use std::collections::BTreeMap;
+
+/// The most entries, terms or operations of a violation that are followed through the run.
+const SUBJECTS_MAX: usize = 3;
+
+/// Ranks the steps of a run that failed.
+pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a Subjects) -> Selection<'a> {
+    let mut selection = Selection::new(run, subjects);
+    match report.violated() {
+        // It names the nodes that work, not the one that is stuck.
+        Some(Property::Availability) => selection.lack_of_progress(None),
+        None | Some(Property::Liveness) => {
+            selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2));
+            subjects.operations.iter().take(1).for_each(|operation| selection.unanswered(*operation));
+        }
+        Some(property) => {
+            let is_violating = |last: &usize| {
+                run.steps[*last].at == run.end && !matches!(run.steps[*last].input, Input::Text)
+            };
+            selection.violating = run.steps.len().checked_sub(1).filter(is_violating);
+            selection.add(Fact, selection.violating);
+            selection.quoted.extend(selection.violating);
+            selection.operations();
+            selection.request();
+            let node = subjects.nodes.first().copied().or(run.steps.last().and_then(|step| step.node));
+            if let Some(node) = node {
+                selection.violation_at(node, property);
+            }
+        }
+    }
+    selection.add_causal_past();
+    selection
+}
+
+impl Selection<'_> {
+    fn violation_at(&mut self, node: NodeId, property: Property) {
+        let term = self.run.nodes.get(&node).and_then(|node| node.view).map_or(Term::ZERO, |view| view.term);
+        let term = self.subjects.terms.iter().find(|named| named.0 == node).map_or(term, |named| named.1);
+        match property {
+            Property::VoteOnce => self.votes(node, term),
+            Property::ElectionSafety | Property::LeaderQuorum => self.election(term, Fact),
+            Property::LeaderCompleteness => {
+                self.entries(Fact);
+                let latest = self.subjects.terms.iter().map(|(_, term)| *term).max();
+                self.election(latest.unwrap_or(term), Cause);
+            }
+            Property::CommitJustified | Property::MatchSoundness => {
+                self.entries(Cause);
+                self.acknowledgements(node);
+                self.first(Cause, |step| step.becomes(Role::Leader) == Some(term));
+                self.configurations(node, Context, 1);
+            }
+            Property::LeaderAppendOnly
+            | Property::LogMatching
+            | Property::StateMachineSafety
+            | Property::Durability => self.entries(Fact),
+            Property::Monotonicity | Property::Order => self.earlier_values(node),
+            Property::PersistBeforeSend => self.disk(node),
+            Property::CrashConsistency => {
+                self.last(Fact, 1, |step| step.is_at(node) && matches!(step.input, Input::Sync));
+                self.last(Cause, 3, |step| step.is_at(node) && step.is_disturbance());
+                self.disk(node);
+                self.snapshots(node);
+            }
+            Property::MembershipSafety => {
+                self.configurations(node, Fact, 1);
+                self.configurations(node, Cause, 3);
+                self.last(Cause, 1, |step| step.is_at(node) && step.changes(|view| view.commit));
+                self.last(Context, 1, |step| step.is_at(node) && step.becomes(Role::Leader) == Some(term));
+            }
+            Property::ReplicasAgree
+            | Property::SnapshotMatchesLog
+            | Property::ExactlyOnce
+            | Property::SessionLifetime => {
+                self.applications();
+                self.subjects.nodes.iter().take(2).for_each(|node| self.snapshots(*node));
+                if property == Property::SnapshotMatchesLog {
+                    self.configurations(node, Context, 2);
+                }
+            }
+            Property::LeaseExclusivity => self.lease(),
+            Property::LeaderStability | Property::LostDisks => {
+                self.subjects.nodes.iter().skip(1).take(1).for_each(|peer| self.exchange(node, *peer));
+                self.last(Cause, 4, |step| step.changes(|view| (view.role, view.term)));
+                self.last(Cause, 4, |step| step.is_at(node) && step.received().is_some());
+                if property == Property::LeaderStability {
+                    self.missed_heartbeats(node);
+                }
+            }
+            _ => {
+                self.entries(Context);
+                self.last(Context, 4, |step| step.is_at(node));
+                self.last(Context, 1, |step| step.is_at(node) && step.changes(|view| view.role));
+                self.last(Context, 2, |step| step.is_at(node) && step.is_disturbance());
+            }
+        }
+        self.last(Context, 2, |step| step.is_at(node) && step.changes_state());
+    }
+
+    /// The votes of a node in a term, and all that may have made it forget one.
+    fn votes(&mut self, node: NodeId, term: Term) {
+        let vote = |view: &View| view.vote.filter(|_| view.term == term);
+        let grants =
+            |step: &Step| step.sends(|message| message.promise == Promise::Vote && message.term == term);
+        let votes = |step: &Step| step.is_at(node) && (step.changes(vote) || grants(step));
+        let first = self.first(Fact, votes).unwrap_or(0);
+        self.last(Fact, 2, votes);
+        self.last_in(first..self.run.steps.len(), Cause, 4, |step| {
+            step.is_at(node) && (step.is_disturbance() || step.changes(|view| view.role))
+        });
+    }
+
+    /// The leaders of a term, each with its campaign and the replies that it got.
+    fn election(&mut self, term: Term, rank: Rank) {
+        let steps = &self.run.steps;
+        for elected in self.last_in(0..steps.len(), rank, 2, |step| step.becomes(Role::Leader) == Some(term))
+        {
+            let Some(leader) = steps[elected].node else { continue };
+            let campaigns = |step: &Step| step.is_at(leader) && step.changes(|view| view.term == term);
+            let began = self.last_in(0..=elected, Cause, 1, campaigns).pop().unwrap_or(0);
+            let is_reply = |step: &Step| {
+                let kind = step.received().map(|message| message.kind);
+                step.is_at(leader) && matches!(kind, Some(MessageKind::VoteReply | MessageKind::Other(_)))
+            };
+            for reply in self.last_in(began..=elected, Cause, 4, is_reply) {
+                self.add_causes(reply, &[Cause]);
+            }
+            self.add_causes(began, &[Context, Context]);
+            self.configurations(leader, Context, 1);
+        }
+    }
+
+    /// Where the named entries were created and committed, and how they entered and left the logs of the named nodes.
+    fn entries(&mut self, rank: Rank) {
+        for entry in self.subjects.entries.iter().take(SUBJECTS_MAX) {
+            self.first(Cause, |step| step.appends(|id| id == entry));
+            self.last(Cause, 2, |step| step.removes(|id| id == entry));
+            self.last(Context, 3, |step| step.appends(|id| id == entry));
+        }
+        for &index in self.subjects.indexes.iter().take(SUBJECTS_MAX) {
+            self.first(rank, |step| step.commits(index));
+            for &node in self.subjects.nodes.iter().take(2) {
+                self.last(Cause, 2, |step| step.is_at(node) && step.appends(|id| id.index == index));
+            }
+        }
+    }
+
+    /// The replies by which a leader believes that followers have the first named entry.
+    fn acknowledgements(&mut self, leader: NodeId) {
+        let index = self.subjects.indexes.first().copied().unwrap_or(LogIndex::ZERO);
+        for &peer in self.run.nodes.keys() {
+            let acknowledges = |step: &Step| {
+                let has_it = |view: &View| index <= match_index(view, peer);
+                step.is_at(leader) && step.changes(has_it) && step.after.is_some_and(has_it)
+            };
+            for reply in self.last(Cause, 1, acknowledges) {
+                self.add_causes(reply, &[Context]);
+            }
+        }
+    }
+
+    /// The steps that had set the values which the violating step changes.
+    fn earlier_values(&mut self, node: NodeId) {
+        let Some(violating) = self.violating.map(|step| &self.run.steps[step]) else { return };
+        let peer = self.subjects.nodes.get(1).copied().unwrap_or(node);
+        let next = |view: &View| {
+            view.followers.iter().find(|follower| follower.node == peer).map_or(0, |follower| follower.next.0)
+        };
+        let values: [&dyn Fn(&View) -> u64; 6] = [
+            &|view| view.term.0,
+            &|view| view.vote.map_or(0, NodeId::get),
+            &|view| view.commit.0,
+            &|view| view.applied.0,
+            &|view| view.last.index.0,
+            &|view| match_index(view, peer).0,
+        ];
+        for value in values.into_iter().filter(|value| violating.after.is_none() || violating.changes(value))
+        {
+            let falls = violating.after.is_some() && violating.after.map(value) < violating.before.map(value);
+            self.last(if falls { Fact } else { Cause }, 1, |step| step.is_at(node) && step.changes(value));
+        }
+        self.last(Cause, 1, |step| step.is_at(node) && step.changes(next));
+        self.exchange(node, peer);
+        self.entries(Context);
+    }
+
+    /// Why a follower has left a leader: the last message that it had from it, and what the leader's timer sent before and
+    /// after that. The cause is often a message that is missing there.
+    fn missed_heartbeats(&mut self, leader: NodeId) {
+        let steps = &self.run.steps;
+        let is_elected = |step: &Step| step.is_at(leader) && step.becomes(Role::Leader).is_some();
+        let elected = steps.iter().rposition(is_elected).unwrap_or(0);
+        let gives_up = |step: &Step| {
+            matches!(step.input, Input::Timeout)
+                && step.before.is_some_and(|view| view.role == Role::Follower)
+                && step.changes(|view| view.role)
+        };
+        let Some(left) = self.last_in(elected..steps.len(), Cause, 1, gives_up).pop() else { return };
+        let is_contact = |step: &Step| {
+            step.node == steps[left].node && step.received().is_some_and(|message| message.from == leader)
+        };
+        let heard = self.last_in(elected..left, Cause, 1, is_contact).pop().unwrap_or(elected);
+        let is_heartbeat =
+            |step: &Step| step.is_at(leader) && matches!(step.input, Input::Timeout) && step.sends(|_| true);
+        self.last_in(elected..heard, Cause, 1, is_heartbeat);
+        self.last_in(heard..left, Cause, 2, is_heartbeat);
+    }
+
+    /// The last messages between two nodes.
+    fn exchange(&mut self, node: NodeId, peer: NodeId) {
+        let is_from_peer =
+            |step: &Step| step.is_at(node) && step.received().is_some_and(|message| message.from == peer);
+        for reply in self.last(Cause, 2, is_from_peer) {
+            self.add_causes(reply, &[Context]);
+        }
+    }
+
+    /// The last writes of a node, and its last syncs.
+    fn disk(&mut self, node: NodeId) {
+        self.last(Cause, 3, |step| step.is_at(node) && step.writes(|_| true));
+        self.last(Cause, 2, |step| step.is_at(node) && matches!(step.input, Input::Sync | Input::Boot));
+    }
+
+    /// The last changes of a node's configuration.
+    fn configurations(&mut self, node: NodeId, rank: Rank, count: usize) {
+        let is_change =
+            |write: &Write| matches!(write, Write::Entries { memberships, .. } if !memberships.is_empty());
+        self.last(rank, count, |step| {
+            step.is_at(node) && (step.writes(is_change) || step.changes(|view| view.membership.clone()))
+        });
+    }
+
+    /// The last snapshot of a node, the parts in which one arrived, and the last restart.
+    fn snapshots(&mut self, node: NodeId) {
+        let is_snapshot = |write: &Write| matches!(write, Write::Snapshot(_));
+        self.last(Cause, 1, |step| step.is_at(node) && step.writes(is_snapshot));
+        self.last(Context, 1, |step| {
+            step.is_at(node) && matches!(step.input, Input::Boot) && step.is_disturbance()
+        });
+        self.last(Context, 4, |step| {
+            step.is_at(node)
+                && step.received().is_some_and(|message| message.kind == MessageKind::InstallSnapshot)
+        });
+    }
+
+    /// The first application of each named entry.
+    fn applications(&mut self) {
+        self.shows_requests = true;
+        for index in self.subjects.indexes.iter().take(SUBJECTS_MAX) {
+            let applies =
+                |effect: &Effect| matches!(effect, Effect::Applied { id, .. } if id.index == *index);
+            self.first(Fact, |step| step.effects.iter().any(applies));
+        }
+    }
+
+    /// The arrivals of the named request, and the last uses of its session.
+    fn request(&mut self) {
+        let Some(named) = self.subjects.request else { return };
+        self.last(Cause, 3, |step| {
+            matches!(step.input, Input::Request(Some((_, RequestKind::Write { session, sequence })))
+                if (session.0, sequence) == named && step.changes_state())
+        });
+        let node = self.subjects.nodes.first().copied();
+        let uses_session = |effect: &Effect| matches!(effect, Effect::Applied { request: Some((session, _)), .. } if session.0 == named.0);
+        self.last(Cause, 2, |step| step.node == node && step.effects.iter().any(uses_session));
+    }
+
+    /// The replies that gave the older leader its lease, and the election of the newer one.
+    fn lease(&mut self) {
+        self.shows_leases = true;
+        let terms = || self.subjects.terms.iter().copied();
+        let (Some((holder, old)), Some((_, new))) =
+            (terms().min_by_key(|named| named.1), terms().max_by_key(|named| named.1))
+        else {
+            return;
+        };
+        let extends = |step: &Step| step.is_at(holder) && step.changes(|view| view.lease_until);
+        for extended in self.last_in(0..self.run.steps.len(), Fact, 1, extends) {
+            self.add_causes(extended, &[Cause, Cause]);
+            self.last_in(extended..self.run.steps.len(), Cause, 3, |step| {
+                step.is_disturbance() && step.node.is_some()
+            });
+        }
+        self.last(Context, 2, extends);
+        if old < new {
+            self.election(new, Fact);
+        }
+    }
+
+    /// The operations that contradict each other, and the steps that answered them.
+    fn operations(&mut self) {
+        for (position, operation) in self.subjects.operations.iter().take(SUBJECTS_MAX).enumerate() {
+            let Some(steps) = self.run.operations.get(operation) else { continue };
+            let is_wrong = position == 0;
+            self.add(if position < 2 { Fact } else { Cause }, steps.ended);
+            self.add(Cause, [steps.began]);
+            match steps.served {
+                Some((arrived, replied)) if is_wrong => self.wrong_answer(*operation, arrived, replied),
+                Some((_, replied)) => self.add(if position < 2 { Cause } else { Context }, [replied]),
+                None => {}
+            }
+        }
+    }
+
+    /// What a node knew when it answered, what it had heard since the request, and who led then.
+    fn wrong_answer(&mut self, operation: OperationId, arrived: usize, replied: usize) {
+        let run = self.run;
+        let Some(node) = run.steps[replied].node else { return };
+        self.add(Fact, [replied]);
+        self.add(Cause, [arrived]);
+        self.add_causes(replied, &[Cause, Cause, Context, Context]);
+        self.last_in(arrived..replied, Context, 3, |step| step.is_at(node) && step.received().is_some());
+        self.last_in(0..replied, Cause, 1, |step| step.is_at(node) && step.changes(|view| view.applied));
+        self.last_in(0..replied, Cause, 1, |step| {
+            step.is_at(node) && step.changes(|view| (view.role, view.term))
+        });
+        self.last_in(0..replied, Cause, 1, |step| step.becomes(Role::Leader).is_some());
+        self.last_in(0..arrived, Context, 2, |step| {
+            step.changes_state() && matches!(step.input, Input::Request(Some((caller, _))) if caller.operation == Some(operation))
+        });
+        let forwards =
+            |step: &Step| step.is_at(node) && step.sends(|message| message.kind == MessageKind::ReadIndex);
+        if run.steps[arrived..=replied].iter().any(forwards) {
+            self.last_in(0..replied, Cause, 3, forwards);
+        }
+        if let Some((_, since)) = super::summary::cut_off(run, node, run.steps[replied].at) {
+            self.first(Cause, |step| step.lines.contains(&since.line));
+        }
+    }
+
+    /// The beginning of an operation that waits too long, and the last of its requests that reached a node.
+    fn unanswered(&mut self, operation: OperationId) {
+        self.add(Cause, self.run.operations.get(&operation).map(|steps| steps.began));
+        self.last(Cause, 4, |step| {
+            matches!(step.input, Input::Request(Some((caller, _))) if caller.operation == Some(operation))
+        });
+    }
+
+    /// No step is wrong by itself. Shows the last progress, and what the nodes have been repeating since then.
+    fn lack_of_progress(&mut self, stuck: Option<NodeId>) {
+        let steps = &self.run.steps;
+        let is_stuck = |step: &Step| stuck.is_none_or(|node| step.is_at(node));
+        self.last(Cause, 1, |step| step.becomes(Role::Leader).is_some());
+        self.last(Cause, 1, |step| is_stuck(step) && step.changes(|view| view.commit));
+        self.last(Cause, 1, |step| is_stuck(step) && step.changes(|view| view.last));
+        self.last(Context, 1, |step| is_stuck(step) && step.changes(|view| view.membership.clone()));
+        self.last(Context, 1, |step| matches!(step.input, Input::Local) && !step.text.is_empty());
+        for at_leader in [true, false] {
+            self.last(Cause, 1, |step| {
+                matches!(step.input, Input::Request(_))
+                    && step.after.is_some_and(|view| (view.role == Role::Leader) == at_leader)
+            });
+        }
+        self.last(Context, 3, |step| is_stuck(step) && step.node.is_some() && step.is_disturbance());
+        let calm_since = self.last(Cause, 3, |step| step.is_disturbance()).first().copied().unwrap_or(0);
+        // For each link and kind of message, and each node's timer, the last step.
+        let mut latest = BTreeMap::new();
+        let mut by_text: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
+        for (position, step) in steps.iter().enumerate().skip(calm_since) {
+            let message = step.received();
+            let concerns_it = is_stuck(step)
+                || message.is_some_and(|message| Some(message.from) == stuck)
+                || matches!(step.input, Input::Timeout) && step.sends(|message| Some(message.to) == stuck);
+            if concerns_it
+                && (message.is_some() || matches!(step.input, Input::Timeout) && !step.effects.is_empty())
+            {
+                latest.insert(
+                    (step.node, message.map(|message| (message.from, message.kind, 0 < message.entries))),
+                    position,
+                );
+                by_text.entry(step.text).or_insert((0, position)).0 += 1;
+            }
+        }
+        let mut latest: Vec<usize> = latest.into_values().collect();
+        latest.sort_unstable();
+        for position in self.last_in(latest.into_iter(), Context, 12, |_| true) {
+            self.repetitions.insert(position, by_text[steps[position].text]);
+            if stuck.is_some() && steps[position].received().is_some() && self.quoted.len() < 2 {
+                self.quoted.push(position);
+            }
+        }
+    }
+}

@@ -1,0 +1,388 @@
+//! Groups the lines and the details of a recording into steps, and links each step to its cause.
+
+use super::action_text::action_text;
+use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps};
+use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
+use crate::base::time::Time;
+use crate::engine::trace::arrows::arrows;
+use crate::engine::trace::cut_links::cut_periods;
+use crate::engine::trace::{AppliedAction, Detail, Record, Recording, Write, WrittenLog};
+use crate::interface::replica::MessageFacts;
+use seaworthy_core::types::{NodeId, Term, Token};
+use std::collections::{BTreeMap, VecDeque};
+use std::slice::Iter;
+
+impl<'a> Steps<'a> {
+    pub(super) fn new(recording: &'a Recording, end: Time) -> Self {
+        let trace = &recording.trace;
+        let mut grouping = Grouping {
+            run: Steps {
+                trace,
+                steps: Vec::new(),
+                nodes: BTreeMap::new(),
+                operations: BTreeMap::new(),
+                cuts: cut_periods(trace, end),
+                end,
+                shows_raft_state: false,
+                shows_writes: false,
+            },
+            at: Time::ZERO,
+            number: 0,
+            line: 0,
+            actions: recording.actions.iter(),
+            history: recording.history.iter(),
+            sending_lines: arrows(trace).iter().filter_map(|arrow| Some((arrow.end?, arrow.line))).collect(),
+            pending: Pending::default(),
+        };
+        let mut details = recording.details.iter().peekable();
+        for line in 0..=trace.len() {
+            while let Some(placed) = details.next_if(|placed| placed.lines_before <= line) {
+                (grouping.at, grouping.number) = (placed.at, placed.step);
+                grouping.detail(&placed.detail);
+            }
+            let Some(traced) = trace.get(line) else { break };
+            (grouping.at, grouping.number, grouping.line) = (traced.at, traced.step, line);
+            match traced.record {
+                Some(record) => grouping.record(record, &traced.text),
+                None if traced.node.is_some() => grouping.node_line(traced.node, &traced.text),
+                None => grouping.client_line(&traced.text),
+            }
+        }
+        grouping.run
+    }
+}
+
+struct Grouping<'a> {
+    run: Steps<'a>,
+    /// Time, step and line of the current event.
+    at: Time,
+    number: u64,
+    line: usize,
+    actions: Iter<'a, AppliedAction>,
+    history: Iter<'a, RecordedEvent>,
+    /// For the line at which a message arrives or is lost, the line at which it was sent.
+    sending_lines: BTreeMap<usize, usize>,
+    pending: Pending,
+}
+
+/// The position of a step, and that of one of its effects.
+type EffectPlace = (usize, usize);
+
+/// Earlier events that later ones refer to.
+#[derive(Default)]
+struct Pending {
+    /// Messages, by the line at which they were sent.
+    sent: BTreeMap<usize, EffectPlace>,
+    held: Vec<(MessageFacts, EffectPlace)>,
+    /// For each node, the steps of its writes that are not durable.
+    writes: BTreeMap<NodeId, VecDeque<usize>>,
+    crashes: BTreeMap<NodeId, usize>,
+    operations: BTreeMap<ClientId, OperationId>,
+    callers: BTreeMap<Token, Caller>,
+    /// The step at which a request arrived, and the one that replied to it.
+    requests: BTreeMap<Token, (usize, Option<usize>)>,
+    /// The reply that has arrived in the current step.
+    reply: Option<Token>,
+}
+
+impl<'a> Grouping<'a> {
+    fn record(&mut self, record: Record, text: &'a str) {
+        let node = record.node();
+        match record {
+            Record::Sent { message, .. } => return self.sent(message, Fate::Left),
+            Record::Duplicated { .. } => {
+                let original = self.pending.sent.get(&(self.line - 1)).copied();
+                return self.pending.sent.extend(original.map(|place| (self.line, place)));
+            }
+            Record::Lost { message, cause } => {
+                return match self.sending() {
+                    // The original of a lost copy may well have arrived.
+                    Some((line, _)) if self.is_duplicate(line) => {}
+                    Some((_, place)) => self.set_fate(place, Fate::Lost(cause)),
+                    None => self.sent(message, Fate::Lost(cause)),
+                };
+            }
+            Record::CallLost { .. } => return,
+            Record::Delivered { message } => self.delivered(message, text),
+            Record::Timeout { .. } => self.begin(node, Input::Timeout, text),
+            Record::Campaign { .. } | Record::Instructed { .. } => self.begin(node, Input::Local, text),
+            Record::RequestDelivered { .. } => self.begin(node, Input::Request(None), text),
+            Record::ReplyDelivered { .. } => self.begin(None, Input::Client, text),
+            Record::Synced { node, .. } => self.continue_sync(node),
+            Record::Crashed { node, .. } => self.crashed(node, text),
+            Record::Booted { node, .. } | Record::Refused { node, .. } => {
+                self.begin(Some(node), Input::Boot, text);
+                self.current().cause = self.pending.crashes.remove(&node);
+            }
+            Record::Paused { node } | Record::Resumed { node } => {
+                self.node(node).is_paused = matches!(record, Record::Paused { .. });
+                self.begin(Some(node), Input::Fault, text);
+            }
+            Record::DiskFailed { .. }
+            | Record::DiskSpaceChanged { .. }
+            | Record::Rotted { .. }
+            | Record::ClockJumped { .. }
+            | Record::Wiped { .. }
+            | Record::BackedUp { .. }
+            | Record::BackupRestored { .. }
+            | Record::ShutDown { .. }
+            | Record::Clogged { .. }
+            | Record::Unclogged
+            | Record::LinksHealed { .. }
+            | Record::Healed => self.begin(node, Input::Fault, text),
+            // The text of their action says more.
+            Record::Cut { .. }
+            | Record::WillCrashMidStep { .. }
+            | Record::CrashPointSet { .. }
+            | Record::KillPointSet { .. }
+            | Record::SyncWillFail { .. }
+            | Record::DiskLatencyChanged { .. }
+            | Record::LossChanged { .. }
+            | Record::DuplicateChanged { .. }
+            | Record::LatencyChanged => {}
+            // The state after the step shows these.
+            Record::Became { .. } | Record::Committed { .. } | Record::Stepped { .. } => {}
+            Record::Applied { id, executed, .. } => self.add(Effect::Applied { id, executed, request: None }),
+        }
+        self.claim_line();
+    }
+
+    fn detail(&mut self, detail: &'a Detail) {
+        match *detail {
+            Detail::Action => {
+                if let Some(applied) =
+                    self.actions.next().filter(|applied| action_text(&applied.action).is_some())
+                {
+                    self.begin(None, Input::Action(&applied.action), "");
+                }
+            }
+            Detail::Content(ref text) => {
+                if let Input::Message { content, .. } = &mut self.current().input {
+                    *content = text;
+                }
+            }
+            Detail::Booted { node, snapshot, ref entries } => {
+                let log = WrittenLog::new(snapshot, entries);
+                *self.node(node) =
+                    Node { is_up: true, log: log.clone(), durable_log: log.clone(), ..Node::default() };
+                self.add(Effect::Loaded(log));
+            }
+            Detail::Wrote(node, ref write) => self.wrote(node, write),
+            Detail::Durable(node, ref write) => self.durable(node, write),
+            Detail::Held(message) => {
+                let place = self.add_message(message, true);
+                self.pending.held.push((message, place));
+            }
+            Detail::Forbidden(message) => {
+                let place = self.release(message);
+                self.set_fate(place, Fate::Left);
+                if place.0 < self.position() {
+                    self.current().cause = Some(place.0);
+                    self.add(Effect::Sent { message, waited: false, fate: Fate::Left });
+                }
+            }
+            Detail::AppliedRequest(session, sequence) => {
+                if let Some(Effect::Applied { request, .. }) = self.current().effects.last_mut() {
+                    *request = Some((session, sequence));
+                }
+            }
+            Detail::WorkFinished(node) => self.begin(Some(node), Input::Local, ""),
+            Detail::State(ref view) => {
+                self.run.shows_raft_state |= Term::ZERO < view.term;
+                self.node(view.node).view = Some(view);
+                self.current().after = Some(view);
+                self.current().number = self.number;
+            }
+            Detail::RequestSent(client, token) => {
+                let operation = self.pending.operations.get(&client).copied();
+                self.pending.callers.insert(token, Caller { client, operation });
+            }
+            Detail::RequestArrived(token, asks) => {
+                self.pending.requests.insert(token, (self.position(), None));
+                self.current().input =
+                    Input::Request(self.pending.callers.get(&token).map(|caller| (*caller, asks)));
+            }
+            Detail::ReplySent { token, ref refusal } => self.replied(token, refusal.as_deref()),
+            Detail::ReplyArrived(token) => {
+                self.pending.reply = Some(token);
+                self.current().cause = self.pending.requests.get(&token).and_then(|(_, replied)| *replied);
+            }
+        }
+    }
+
+    /// A line of a node that is only text.
+    fn node_line(&mut self, node: Option<NodeId>, text: &'a str) {
+        if self.run.steps.last().is_some_and(|step| step.node == node) {
+            self.add(Effect::Other(text));
+        } else {
+            self.begin(None, Input::Text, text);
+        }
+        self.claim_line();
+    }
+
+    /// The lines of clients correspond to the events of the history, in the same order.
+    fn client_line(&mut self, text: &'a str) {
+        // In a trace that was read from a file no line has a record, so those of clients cannot be told from others.
+        match self.history.next().filter(|_| !self.run.nodes.is_empty()) {
+            Some(&HistoryEvent::Invoked { operation, client, .. }) => {
+                self.begin(None, Input::Client, text);
+                self.pending.operations.insert(client, operation);
+                self.run
+                    .operations
+                    .insert(operation, OperationSteps { began: self.position(), ..Default::default() });
+            }
+            Some(&HistoryEvent::Completed { operation, client, .. }) => {
+                self.pending.operations.remove(&client);
+                let reply = self.pending.reply.take().filter(|_| self.current().number == self.number);
+                let request = reply.and_then(|token| self.pending.requests.get(&token));
+                let served = request.and_then(|(arrived, replied)| Some((*arrived, (*replied)?)));
+                match served {
+                    Some(_) => self.current().text = text,
+                    None => self.begin(None, Input::Client, text),
+                }
+                let ended = Some(self.position());
+                let steps = self.run.operations.entry(operation).or_default();
+                (steps.served, steps.ended) = (served, ended);
+            }
+            None => self.begin(None, Input::Text, text),
+        }
+        self.claim_line();
+    }
+
+    fn replied(&mut self, token: Token, refusal: Option<&'a str>) {
+        let position = self.position();
+        // Operators get replies too, but are no callers.
+        if let Some((_, replied @ None)) = self.pending.requests.get_mut(&token)
+            && let Some(&caller) = self.pending.callers.get(&token)
+        {
+            *replied = Some(position);
+            self.add(Effect::Replied { caller, refusal });
+        }
+    }
+
+    fn wrote(&mut self, node: NodeId, write: &'a Write) {
+        let (removed, position) = (self.node(node).log.apply(write), self.position());
+        self.pending.writes.entry(node).or_default().push_back(position);
+        self.run.shows_writes = true;
+        // Some libraries write the same term and vote again with all entries.
+        if let Write::HardState(state) = write
+            && self.node(node).hard_state.replace(*state) == Some(*state)
+        {
+            return;
+        }
+        self.add(Effect::Wrote { write, removed });
+    }
+
+    fn durable(&mut self, node: NodeId, write: &'a Write) {
+        self.continue_sync(node);
+        self.node(node).durable_log.apply(write);
+        self.current().cause = self.pending.writes.entry(node).or_default().pop_front();
+        self.add(Effect::Durable(write));
+    }
+
+    /// One sync makes several writes durable before the node takes its step.
+    fn continue_sync(&mut self, node: NodeId) {
+        let step = self.current();
+        if !(matches!(step.input, Input::Sync) && step.is_at(node) && step.after.is_none()) {
+            self.begin(Some(node), Input::Sync, "");
+        }
+    }
+
+    fn crashed(&mut self, node: NodeId, text: &'a str) {
+        self.begin(Some(node), Input::Crash, text);
+        self.pending.held.retain(|(message, _)| message.from != node);
+        self.pending.writes.remove(&node);
+        self.pending.crashes.insert(node, self.position());
+        let node = self.node(node);
+        (node.view, node.is_up, node.is_paused) = (None, false, false);
+    }
+
+    fn delivered(&mut self, message: MessageFacts, text: &'a str) {
+        let sending = self.sending();
+        let sent = sending.map_or(self.at, |(line, _)| self.run.trace[line].at);
+        let is_duplicate = sending.is_some_and(|(line, _)| self.is_duplicate(line));
+        self.begin(Some(message.to), Input::Message { message, sent, is_duplicate, content: "" }, text);
+        self.current().cause = sending.map(|(_, (step, _))| step);
+    }
+
+    /// The line and the effect that sent the message which ends at the current line.
+    fn sending(&self) -> Option<(usize, EffectPlace)> {
+        let line = *self.sending_lines.get(&self.line)?;
+        Some((line, *self.pending.sent.get(&line)?))
+    }
+
+    fn is_duplicate(&self, line: usize) -> bool {
+        matches!(self.run.trace[line].record, Some(Record::Duplicated { .. }))
+    }
+
+    fn sent(&mut self, message: MessageFacts, fate: Fate) {
+        let place = self.release(message);
+        self.set_fate(place, fate);
+        self.pending.sent.insert(self.line, place);
+        self.run.steps[place.0].lines.push(self.line);
+    }
+
+    /// A message that has waited for a sync is an effect of the step that made it, not of the sync.
+    fn release(&mut self, message: MessageFacts) -> EffectPlace {
+        let is_syncing = matches!(self.current().input, Input::Sync) && self.current().after.is_none();
+        match self.pending.held.iter().position(|(held, _)| is_syncing && *held == message) {
+            Some(position) => self.pending.held.remove(position).1,
+            None => self.add_message(message, false),
+        }
+    }
+
+    fn add_message(&mut self, message: MessageFacts, waited: bool) -> EffectPlace {
+        self.add(Effect::Sent { message, waited, fate: Fate::Held });
+        (self.position(), self.current().effects.len() - 1)
+    }
+
+    fn set_fate(&mut self, (step, effect): EffectPlace, new: Fate) {
+        if let Effect::Sent { fate, .. } = &mut self.run.steps[step].effects[effect] {
+            *fate = new;
+        }
+    }
+
+    fn begin(&mut self, node: Option<NodeId>, input: Input<'a>, text: &'a str) {
+        let (at, number, line) = (self.at, self.number, self.line);
+        let before = node.and_then(|node| self.node(node).view);
+        let (lines, effects) = (Vec::new(), Vec::new());
+        self.pending.reply = None;
+        self.run.steps.push(Step {
+            at,
+            number,
+            node,
+            input,
+            text,
+            line,
+            lines,
+            cause: None,
+            effects,
+            before,
+            after: None,
+        });
+    }
+
+    fn add(&mut self, effect: Effect<'a>) {
+        self.current().number = self.number;
+        self.current().effects.push(effect);
+    }
+
+    /// Makes the current line a part of the current step.
+    fn claim_line(&mut self) {
+        let line = self.line;
+        self.current().line = line;
+        self.current().lines.push(line);
+    }
+
+    fn current(&mut self) -> &mut Step<'a> {
+        self.run.steps.last_mut().expect("a run begins with the start of a node")
+    }
+
+    fn position(&self) -> usize {
+        self.run.steps.len() - 1
+    }
+
+    fn node(&mut self, node: NodeId) -> &mut Node<'a> {
+        self.run.nodes.entry(node).or_default()
+    }
+}

@@ -1,0 +1,199 @@
+//! The explanation of a failure: the facts that contradict each other, and the steps that led to them.
+//!
+//! 1. `steps` groups the events of a recorded run: each step is one input with all its effects.
+//! 2. `subjects` reads from the text of the violation which nodes, entries and operations it is about.
+//! 3. `evidence` knows, for each property, which steps are the facts about these subjects, and which steps bear on them.
+//! 4. `selection` adds their causes from the `causal_past`, and ranks all of them.
+//! 5. `step_text`, `action_text` and `summary` put the best ones into words.
+//!
+//! All of this uses only what checkers see, so it works for every system. The less a system shows, the more of its
+//! explanation is simply the recent causal past. The report and the [page](crate::viewer) show the same [`Explanation`].
+
+mod steps;
+mod group_events;
+mod subjects;
+mod evidence;
+mod selection;
+mod causal_past;
+mod step_text;
+mod action_text;
+mod summary;
+
+pub use causal_past::causal_depth;
+
+use crate::base::history::OperationId;
+use crate::base::property::Property;
+use crate::base::time::Time;
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use schemars::JsonSchema;
+use seaworthy_core::types::NodeId;
+use selection::Rank;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use steps::Steps;
+use subjects::Subjects;
+
+/// The most lines that the steps of an explanation take, unless the facts alone need more.
+const STEP_LINES_MAX: usize = 32;
+
+/// The column at which lines are wrapped.
+const WIDTH: usize = 120;
+
+/// Why a run failed.
+#[derive(Clone, Debug, Default)]
+pub struct Explanation {
+    /// The definition of the violated property, or the missed expectation.
+    pub statement: Option<String>,
+    /// Sentences about the circumstances, such as which node gave a wrong answer.
+    pub notes: Vec<String>,
+    /// The selected steps, in the order of the run.
+    pub steps: Vec<ShownStep>,
+    /// The number of steps that were not selected.
+    pub left_out: usize,
+    /// The state of each node at the end, one per line.
+    pub states: Vec<String>,
+    /// The operations whose answers contradict each other. The first one is wrong.
+    pub operations: Vec<OperationId>,
+}
+
+/// One input of a node with its effects, an event of a client, or a fault.
+#[derive(Clone, Debug)]
+pub struct ShownStep {
+    /// The virtual time.
+    pub at: Time,
+    /// The number of checked steps up to and including this one.
+    pub number: u64,
+    /// `None` for events of clients and of the whole network.
+    pub node: Option<NodeId>,
+    /// Whether it is one of the facts that contradict each other.
+    pub is_fact: bool,
+    /// The step in the notation of the [trace](crate::trace).
+    pub text: String,
+    /// The message that arrived, as the system prints it. Only for the step that violates the property, and for
+    /// messages that are repeated without progress.
+    pub message: Option<String>,
+    /// What the node logged in the step that violates the property, if that has several lines, as a stack trace does.
+    pub logged: Vec<String>,
+    /// The position in the trace of its last event, or of the one before it if it has none.
+    pub line: usize,
+    /// The positions in the trace of all its events. Messages that waited for the disk come after `line`.
+    pub lines: Vec<usize>,
+}
+
+impl Explanation {
+    /// Explains the violation or the missed expectation of a run.
+    pub fn new(report: &RunReport, recording: &Recording) -> Self {
+        // Without the label, the definition would seem to contradict the verdict above it.
+        let labeled = |property| match property {
+            Property::Custom(_) => statement(property),
+            _ => format!("Property: {}", statement(property)),
+        };
+        let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
+        // The cluster has no part in these.
+        if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
+        {
+            return Self { statement, ..Self::default() };
+        }
+        let run = Steps::new(recording, Time::ZERO + report.virtual_time);
+        let subjects = Subjects::of(report, recording);
+        let selection = evidence::select(report, &run, &subjects);
+        let mut shown = BTreeMap::new();
+        let mut lines = 0;
+        for (rank, position) in selection.best_first() {
+            let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
+            if selection.violating == Some(position) {
+                // A step that panics leaves only its input, which has the number of the step before.
+                step.number = report.steps;
+            }
+            lines += step.text_lines().len();
+            if STEP_LINES_MAX < lines && !step.is_fact {
+                break;
+            }
+            shown.insert(position, step);
+        }
+        Self {
+            statement,
+            notes: summary::notes(&run, &subjects),
+            left_out: run.steps.len() - shown.len(),
+            steps: shown.into_values().collect(),
+            states: summary::states(&run),
+            operations: subjects.operations.clone(),
+        }
+    }
+
+    /// The explanation as lines of text. The first line of a fact begins with `*`.
+    pub fn text_lines(&self) -> Vec<String> {
+        let sentences = self.statement.iter().chain(&self.notes);
+        let mut lines: Vec<String> = sentences.flat_map(|text| wrapped("  ", 2, text)).collect();
+        if self.steps.iter().any(|step| step.is_fact) {
+            lines.push(format!(
+                "  The facts (*) and the steps that led to them, without {} others:",
+                self.left_out
+            ));
+        } else if 0 < self.left_out && !self.steps.is_empty() {
+            lines.push(format!("  The last steps that matter, without {} others:", self.left_out));
+        }
+        lines.extend(self.steps.iter().flat_map(ShownStep::text_lines));
+        if !self.states.is_empty() {
+            lines.push("  At the end:".to_owned());
+            lines.extend(self.states.iter().flat_map(|state| wrapped("    ", 6, state)));
+        }
+        lines
+    }
+}
+
+impl ShownStep {
+    /// Time, step and text in the columns of the trace.
+    fn text_lines(&self) -> Vec<String> {
+        let (mark, at) = (if self.is_fact { '*' } else { ' ' }, Duration::from(self.at.since_start()));
+        let columns = format!("{mark}{:>3}.{:06}s {:>7}  ", at.as_secs(), at.subsec_micros(), self.number);
+        let indent = columns.len() + 3;
+        let mut lines = wrapped(&columns, indent, &self.text);
+        if let Some(message) = &self.message {
+            lines.extend(wrapped(&format!("{:indent$}input: ", ""), indent, message));
+        }
+        lines.extend(self.logged.iter().map(|line| format!("{:indent$}{line}", "")));
+        lines
+    }
+}
+
+/// The [`Explanation`] of a run as lines of text.
+pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
+    Explanation::new(report, recording).text_lines()
+}
+
+/// The definition of `property` as a sentence, with its source.
+pub fn statement(property: Property) -> String {
+    if let Property::Custom(name) = property {
+        return format!("Custom property: {}.", name.0);
+    }
+    let schema = Property::json_schema(&mut schemars::SchemaGenerator::default()).to_value();
+    let name = crate::engine::report::property_name(property);
+    let variants = schema["oneOf"].as_array().expect("there are several properties");
+    let variant = variants.iter().find(|variant| variant["const"] == name.as_str());
+    let statement = variant.and_then(|variant| variant["description"].as_str());
+    statement.expect("every property is described").replace('\n', " ")
+}
+
+/// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.
+fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
+    let width = |text: &str| text.chars().count();
+    let mut lines = Vec::new();
+    let mut line = start.to_owned();
+    for clause in text.split_inclusive("; ") {
+        let is_long = WIDTH < indent.max(width(start)) + width(clause);
+        for piece in clause.split_inclusive(|c| is_long && c == ' ') {
+            if WIDTH < width(&line) + width(piece.trim_end()) && line != start {
+                lines.push(line.trim_end().to_owned());
+                line = " ".repeat(indent);
+            }
+            line += piece;
+        }
+    }
+    lines.push(line);
+    lines
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,301 @@
+//! A step in the notation: `n2 ← n1@3 RequestVote last 7@2 ⇨ follower @3; writes term 3, vote n1`.
+
+use super::ShownStep;
+use super::action_text::action_text;
+use super::selection::Selection;
+use super::steps::{Caller, Effect, Fate, Input, Step, match_index};
+use super::summary::{LATE, clock, rounded};
+use crate::base::observation::{RequestKind, View};
+use crate::checking::check::{MembershipText, list_nodes};
+use crate::engine::trace::{Write, entries_text, write_content};
+use crate::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
+use std::{fmt, mem};
+
+/// The most effects of one kind that are shown for a step.
+const EFFECTS_MAX: usize = 4;
+
+/// The most logged lines that are shown for the step that violates the property.
+const LOGGED_MAX: usize = 24;
+
+pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
+    let step = &selection.run.steps[position];
+    let mut text = input(step);
+    if let Some((count @ 3.., first)) = selection.repetitions.get(&position) {
+        text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
+    }
+    let states = step.before.zip(step.after).filter(|_| selection.run.shows_raft_state);
+    let mut texts: Vec<String> = step.effects.iter().filter_map(other).collect();
+    let has_own_lines = selection.violating == Some(position) && 1 < texts.len();
+    let logged = if has_own_lines { without_middle(mem::take(&mut texts), LOGGED_MAX) } else { Vec::new() };
+    let effects = [
+        states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
+        at_most(writes(step)),
+        states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
+        applied(selection, step),
+        at_most(replies(selection, step)),
+        at_most(messages(step)),
+        at_most(texts),
+    ]
+    .concat();
+    if !effects.is_empty() {
+        let verb = if effects[0].starts_with(['→', '⇥']) { "sends " } else { "" };
+        text += &format!(" ⇨ {verb}{}", effects.join("; "));
+    }
+    let message = match step.input {
+        // The line of the trace has the content of other kinds already.
+        Input::Message { message: MessageFacts { kind: MessageKind::Other(_), .. }, .. } => None,
+        Input::Message { content, .. } if selection.quoted.contains(&position) => Some(content.to_owned()),
+        _ => None,
+    };
+    ShownStep {
+        at: step.at,
+        number: step.number,
+        node: step.node,
+        is_fact,
+        text,
+        message,
+        logged,
+        line: step.line,
+        lines: step.lines.clone(),
+    }
+}
+
+fn input(step: &Step) -> String {
+    let node = list_nodes(step.node.into_iter());
+    match step.input {
+        Input::Message { message, sent, is_duplicate, .. } => {
+            let mut remarks = Vec::from_iter(is_duplicate.then(|| "a duplicate".to_owned()));
+            remarks.extend((LATE <= step.at - sent).then(|| format!("sent {} ago", rounded(step.at - sent))));
+            remarks.extend(step.before.into_iter().flat_map(|view| receiver_state(&message, view)));
+            if remarks.is_empty() {
+                step.text.to_owned()
+            } else {
+                format!("{} ({})", step.text, remarks.join(", "))
+            }
+        }
+        Input::Request(Some((caller, asks))) => {
+            let asks = match asks {
+                RequestKind::Read(ReadMode::Leader) => "read".to_owned(),
+                RequestKind::Read(ReadMode::Lease) => "lease read".to_owned(),
+                RequestKind::Read(ReadMode::Follower) => "follower read".to_owned(),
+                RequestKind::Read(ReadMode::Stale) => "stale read".to_owned(),
+                RequestKind::Write { session, sequence } => request(session, sequence),
+            };
+            format!("{node} ← {caller} {asks}")
+        }
+        Input::Sync => format!("{node} sync"),
+        Input::Local if step.text.is_empty() => format!("{node} background work done"),
+        Input::Action(action) => action_text(action).unwrap_or_default(),
+        _ => step.text.to_owned(),
+    }
+}
+
+/// The parts of a node's state that Raft compares with this message, unless they are as usual.
+fn receiver_state(message: &MessageFacts, view: &View) -> impl Iterator<Item = String> + use<> {
+    let is_old = Term::ZERO < message.term && message.term < view.term;
+    let log_matters = match message.kind {
+        MessageKind::RequestVote
+        | MessageKind::PreVote
+        | MessageKind::InstallSnapshot
+        | MessageKind::TimeoutNow => true,
+        MessageKind::AppendEntries => {
+            message.about != view.last && (0 < message.entries || message.about != EntryId::ZERO)
+        }
+        _ => false,
+    };
+    let term = is_old.then(|| format!("own term {}", view.term));
+    term.into_iter().chain(log_matters.then(|| format!("own last {}", view.last)))
+}
+
+fn role_and_vote(step: &Step, before: &View, after: &View) -> Vec<String> {
+    let mut changes = Vec::new();
+    if (before.role, before.term) != (after.role, after.term) {
+        changes.push(format!("{} @{}", after.role.name(), after.term));
+    }
+    let earlier = before.vote.filter(|_| before.term == after.term);
+    if earlier != after.vote
+        && !step.writes(|write| matches!(write, Write::HardState(written) if written.vote == after.vote))
+    {
+        changes.push(format!("{} (not written)", vote(after.vote)));
+    }
+    changes
+}
+
+/// Changes of match indexes, commit index, configuration and lease.
+fn progress(step: &Step, before: &View, after: &View, shows_leases: bool) -> Vec<String> {
+    let mut changes = Vec::new();
+    for follower in after.followers.iter().filter(|follower| follower.node != after.node) {
+        let old = before.followers.iter().find(|old| old.node == follower.node);
+        if follower.matched != match_index(before, follower.node) {
+            changes.push(format!("match[{}] {}", follower.node, follower.matched));
+        }
+        if old.is_some_and(|old| follower.next < old.next) {
+            changes.push(format!("next[{}] back to {}", follower.node, follower.next));
+        }
+        if follower.given_up && old.is_none_or(|old| !old.given_up) {
+            changes.push(format!("gives up {}", follower.node));
+        }
+    }
+    let holds_it = |write: &Write| matches!(write, Write::Entries { memberships, .. } if memberships.last().is_some_and(|last| last.1 == *after.membership));
+    if before.membership != after.membership {
+        let new = MembershipText(&after.membership);
+        changes.push(if step.writes(holds_it) { "uses it".to_owned() } else { format!("uses {new}") });
+    }
+    if before.commit != after.commit {
+        changes.push(format!("commit {}", after.commit));
+    }
+    if shows_leases && before.lease_until != after.lease_until {
+        changes.extend(after.lease_until.map(|until| format!("lease until {}", clock(until))));
+    }
+    changes
+}
+
+/// A new term and the vote in it are shown as one write.
+fn writes(step: &Step) -> Vec<String> {
+    let hard_state = |effect: &Effect| match effect {
+        Effect::Wrote { write: Write::HardState(state), .. } | Effect::Durable(Write::HardState(state)) => {
+            Some(*state)
+        }
+        _ => None,
+    };
+    let groups = step.effects.chunk_by(|one, next| {
+        hard_state(one)
+            .zip(hard_state(next))
+            .is_some_and(|(one, next)| one.term == next.term && one.vote.is_none())
+    });
+    groups.filter_map(|group| storage(group.last()?)).collect()
+}
+
+fn storage(effect: &Effect) -> Option<String> {
+    Some(match effect {
+        Effect::Wrote { write, removed } if removed.is_empty() => format!("writes {}", written(write)),
+        Effect::Wrote { write, removed } => {
+            format!("deletes {}, writes {}", entries_text(removed), written(write))
+        }
+        Effect::Durable(write) => format!("durable: {}", written(write)),
+        Effect::Loaded(log) if log.last() != EntryId::ZERO => format!("log {log}"),
+        _ => return None,
+    })
+}
+
+fn written(write: &Write) -> String {
+    match write {
+        Write::HardState(state) => format!("term {}, {}", state.term, vote(state.vote)),
+        Write::Snapshot(last) => format!("snapshot {last}"),
+        Write::Entries { entries, .. } if entries.is_empty() => "no entries".to_owned(),
+        Write::Entries { entries, memberships, .. } => match memberships.last() {
+            Some((id, membership)) => format!(
+                "{} (configuration {}: {})",
+                entries_text(entries),
+                id.index,
+                MembershipText(membership)
+            ),
+            None => entries_text(entries),
+        },
+    }
+}
+
+/// The applied entries, and the requests in those that the violation names.
+fn applied(selection: &Selection, step: &Step) -> Vec<String> {
+    let (mut ids, mut requests) = (Vec::new(), Vec::new());
+    for effect in &step.effects {
+        let Effect::Applied { id, executed, request: held } = *effect else { continue };
+        ids.push(id);
+        let Some((session, sequence)) = held.filter(|_| selection.shows_requests) else { continue };
+        let subjects = selection.subjects;
+        if subjects.indexes.contains(&id.index) || subjects.request.is_some_and(|named| named.0 == session.0)
+        {
+            let outcome = if executed || session == SessionId::ZERO { "" } else { ", not executed" };
+            requests.push(format!("{id} is {}{outcome}", request(session, sequence)));
+        }
+    }
+    let all = (!ids.is_empty()).then(|| format!("applies {}", entries_text(&ids)));
+    all.into_iter().chain(at_most(requests)).collect()
+}
+
+/// Replies to clients, first those to the operations that the violation is about.
+fn replies(selection: &Selection, step: &Step) -> Vec<String> {
+    let mut replies = Vec::new();
+    for effect in &step.effects {
+        let Effect::Replied { caller, refusal } = effect else { continue };
+        let text =
+            refusal.map_or_else(|| format!("answers {caller}"), |why| format!("refuses {caller} ({why})"));
+        let is_named =
+            caller.operation.is_some_and(|operation| selection.subjects.operations.contains(&operation));
+        if !replies.contains(&text) {
+            replies.insert(if is_named { 0 } else { replies.len() }, text);
+        }
+    }
+    replies
+}
+
+/// The messages of a step. Equal ones to several nodes are joined: `→ n2, n3 ⇥ n4 (cut) RequestVote last 7@2`.
+fn messages(step: &Step) -> Vec<String> {
+    let sent = step.effects.iter().filter_map(|effect| match effect {
+        Effect::Sent { message, waited, fate } => {
+            Some(((fmt::from_fn(|f| write_content(f, message)).to_string(), *waited), (*fate, message.to)))
+        }
+        _ => None,
+    });
+    let receivers = |(fate, nodes): (Fate, Vec<NodeId>)| match (fate, list_nodes(nodes.into_iter())) {
+        (Fate::Left, nodes) => format!("→ {nodes}"),
+        (Fate::Held, nodes) => format!("→ {nodes} (not sent)"),
+        (Fate::Lost(cause), nodes) => format!("⇥ {nodes} ({})", cause.name()),
+    };
+    let text = |((content, waited), fates): ((String, bool), Vec<_>)| {
+        let receivers: Vec<String> = grouped(fates).into_iter().map(receivers).collect();
+        format!("{}{} {content}", if waited { "after sync " } else { "" }, receivers.join(" "))
+    };
+    grouped(sent).into_iter().map(text).collect()
+}
+
+/// Values by key, in the order in which the keys first appear.
+fn grouped<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, Vec<V>)> {
+    let mut groups: Vec<(K, Vec<V>)> = Vec::new();
+    for (key, value) in pairs {
+        match groups.iter_mut().find(|group| group.0 == key) {
+            Some((_, values)) => values.push(value),
+            None => groups.push((key, vec![value])),
+        }
+    }
+    groups
+}
+
+fn other(effect: &Effect) -> Option<String> {
+    if let Effect::Other(text) = effect { Some((*text).to_owned()) } else { None }
+}
+
+fn at_most(texts: Vec<String>) -> Vec<String> {
+    without_middle(texts, EFFECTS_MAX)
+}
+
+/// Leaves out the middle of a long list. The last effect stays, since it may be the violation.
+fn without_middle(mut texts: Vec<String>, length_max: usize) -> Vec<String> {
+    if length_max < texts.len() {
+        let middle = length_max / 2..texts.len() + 1 - length_max / 2;
+        texts.splice(middle.clone(), [format!("… {} more", middle.len())]);
+    }
+    texts
+}
+
+fn vote(vote: Option<NodeId>) -> String {
+    vote.map_or("no vote".to_owned(), |node| format!("vote {node}"))
+}
+
+fn request(session: SessionId, sequence: u64) -> String {
+    if session == SessionId::ZERO {
+        "a new session".to_owned()
+    } else {
+        format!("request {sequence} of session {session}")
+    }
+}
+
+impl fmt::Display for Caller {
+    /// `c3 #207`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "c{}", self.client.0)?;
+        self.operation.map_or(Ok(()), |operation| write!(f, " #{}", operation.0))
+    }
+}

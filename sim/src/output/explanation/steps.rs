@@ -1,0 +1,210 @@
+//! A recorded run as steps: each is one input with all its effects.
+
+use crate::base::history::{ClientId, OperationId};
+use crate::base::observation::{HardStateFact, RequestKind, View};
+use crate::base::time::Time;
+use crate::engine::network::LossCause;
+use crate::engine::trace::cut_links::CutPeriod;
+use crate::engine::trace::{TraceLine, Write, WrittenLog};
+use crate::interface::replica::MessageFacts;
+use crate::scenario::model::Action;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
+use std::collections::BTreeMap;
+
+/// The steps of a run. A step is named by its position in `steps`.
+pub(super) struct Steps<'a> {
+    pub(super) trace: &'a [TraceLine],
+    pub(super) steps: Vec<Step<'a>>,
+    /// The nodes after the last step.
+    pub(super) nodes: BTreeMap<NodeId, Node<'a>>,
+    pub(super) operations: BTreeMap<OperationId, OperationSteps>,
+    pub(super) cuts: Vec<CutPeriod>,
+    pub(super) end: Time,
+    /// Whether nodes have shown terms. Otherwise their roles and commit indexes mean nothing.
+    pub(super) shows_raft_state: bool,
+    /// Whether nodes have shown what they write.
+    pub(super) shows_writes: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Node<'a> {
+    /// `None` while it is down.
+    pub(super) view: Option<&'a View>,
+    pub(super) is_up: bool,
+    pub(super) is_paused: bool,
+    /// The term and the vote that it has written last.
+    pub(super) hard_state: Option<HardStateFact>,
+    pub(super) log: WrittenLog,
+    pub(super) durable_log: WrittenLog,
+}
+
+/// The steps of a client's operation.
+#[derive(Clone, Copy, Default)]
+pub(super) struct OperationSteps {
+    pub(super) began: usize,
+    /// The arrival of the request whose reply ended it, and the step that sent this reply.
+    pub(super) served: Option<(usize, usize)>,
+    pub(super) ended: Option<usize>,
+}
+
+pub(super) struct Step<'a> {
+    pub(super) at: Time,
+    pub(super) number: u64,
+    /// `None` for clients and actions.
+    pub(super) node: Option<NodeId>,
+    pub(super) input: Input<'a>,
+    /// The input as the trace has it.
+    pub(super) text: &'a str,
+    /// See [`ShownStep`](super::ShownStep).
+    pub(super) line: usize,
+    pub(super) lines: Vec<usize>,
+    /// The step that sent the message, queued the write, or crashed the node that now starts.
+    pub(super) cause: Option<usize>,
+    pub(super) effects: Vec<Effect<'a>>,
+    /// The state of the node; `None` if it was down.
+    pub(super) before: Option<&'a View>,
+    /// `None` if the node did not run, or a checker stopped it in the middle of the step.
+    pub(super) after: Option<&'a View>,
+}
+
+pub(super) enum Input<'a> {
+    Message {
+        message: MessageFacts,
+        sent: Time,
+        is_duplicate: bool,
+        content: &'a str,
+    },
+    Request(Option<(Caller, RequestKind)>),
+    Timeout,
+    /// An operator's instruction, or the end of background work.
+    Local,
+    Sync,
+    Boot,
+    Crash,
+    /// Any other fault or repair that has a line in the trace.
+    Fault,
+    Action(&'a Action),
+    /// An operation begins or ends, or a reply arrives.
+    Client,
+    /// A line that was read from a file.
+    Text,
+}
+
+/// The sender of a request.
+#[derive(Clone, Copy)]
+pub(super) struct Caller {
+    pub(super) client: ClientId,
+    pub(super) operation: Option<OperationId>,
+}
+
+pub(super) enum Effect<'a> {
+    Wrote {
+        write: &'a Write,
+        removed: Vec<EntryId>,
+    },
+    Durable(&'a Write),
+    /// The node has read this log from its disk.
+    Loaded(WrittenLog),
+    Sent {
+        message: MessageFacts,
+        waited: bool,
+        fate: Fate,
+    },
+    Applied {
+        id: EntryId,
+        executed: bool,
+        request: Option<(SessionId, u64)>,
+    },
+    Replied {
+        caller: Caller,
+        refusal: Option<&'a str>,
+    },
+    /// A line of the trace without a record.
+    Other(&'a str),
+}
+
+/// What became of a message.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fate {
+    /// The write that it waits for has not become durable.
+    Held,
+    Left,
+    Lost(LossCause),
+}
+
+impl Step<'_> {
+    pub(super) fn is_at(&self, node: NodeId) -> bool {
+        self.node == Some(node)
+    }
+
+    pub(super) fn received(&self) -> Option<MessageFacts> {
+        if let Input::Message { message, .. } = self.input { Some(message) } else { None }
+    }
+
+    pub(super) fn sends(&self, wanted: impl Fn(&MessageFacts) -> bool) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Sent { message, .. } if wanted(message)))
+    }
+
+    pub(super) fn has_lost_message(&self) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Sent { fate: Fate::Lost(_), .. }))
+    }
+
+    pub(super) fn writes(&self, wanted: impl Fn(&Write) -> bool) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Wrote { write, .. } if wanted(write)))
+    }
+
+    /// Whether such an entry comes into the log: by a write, or as part of the state with which the run begins.
+    pub(super) fn appends(&self, wanted: impl Fn(&EntryId) -> bool) -> bool {
+        self.effects.iter().any(|effect| match effect {
+            Effect::Wrote { write: Write::Entries { entries, .. }, .. } => entries.iter().any(&wanted),
+            Effect::Loaded(log) => self.at == Time::ZERO && log.entries.iter().any(&wanted),
+            _ => false,
+        })
+    }
+
+    pub(super) fn removes(&self, wanted: impl Fn(&EntryId) -> bool) -> bool {
+        let removes =
+            |effect: &Effect| matches!(effect, Effect::Wrote { removed, .. } if removed.iter().any(&wanted));
+        self.effects.iter().any(removes)
+    }
+
+    /// Whether a part of the node's state differs after the step.
+    pub(super) fn changes<T: PartialEq>(&self, part: impl Fn(&View) -> T) -> bool {
+        self.before.zip(self.after).is_some_and(|(before, after)| part(before) != part(after))
+    }
+
+    pub(super) fn commits(&self, index: LogIndex) -> bool {
+        self.changes(|view| index <= view.commit)
+    }
+
+    /// The term in which the node takes on `role` in this step.
+    pub(super) fn becomes(&self, role: Role) -> Option<Term> {
+        let is_new = self.before.is_none() || self.changes(|view| (view.role, view.term));
+        self.after.filter(|view| is_new && view.role == role).map(|view| view.term)
+    }
+
+    /// Whether it is a fault, a repair or an operator's action.
+    pub(super) fn is_disturbance(&self) -> bool {
+        match self.input {
+            Input::Crash | Input::Fault | Input::Action(_) => true,
+            Input::Boot => Time::ZERO < self.at,
+            _ => false,
+        }
+    }
+
+    /// Whether the node writes something, or changes its role, term, commit index or applied index.
+    pub(super) fn changes_state(&self) -> bool {
+        self.writes(|_| true)
+            || self.appends(|_| true)
+            || self.changes(|view| (view.role, view.term, view.commit, view.applied))
+    }
+}
+
+/// The match index that a leader has for `peer`.
+pub(super) fn match_index(view: &View, peer: NodeId) -> LogIndex {
+    view.followers
+        .iter()
+        .find(|follower| follower.node == peer)
+        .map_or(LogIndex::ZERO, |follower| follower.matched)
+}

@@ -1,0 +1,163 @@
+//! The sentences above the steps of an explanation, and the states of the nodes below them.
+
+use super::steps::{Input, Node, Step, Steps};
+use super::subjects::Subjects;
+use crate::base::observation::View;
+use crate::base::time::{Span, Time};
+use crate::checking::check::{MembershipText, list_nodes};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::engine::trace::cut_links::CutPeriod;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+use std::time::Duration;
+
+/// The age of a message or a sync is shown if it takes this long.
+pub(super) const LATE: Span = Span::millis(50);
+
+/// The missed expectation as its file has it, and the instant at which it was checked.
+pub(super) fn missed(report: &RunReport, recording: &Recording) -> Option<String> {
+    let expectation = recording.missed.as_ref()?;
+    let that = serde_json::to_string(&expectation.that).expect("an expectation is plain data");
+    let end =
+        if expectation.at.is_none() && !expectation.is_time_limit() { ", the end of the run" } else { "" };
+    Some(format!(
+        "The expectation {that} does not hold at {} (step {}){end}.",
+        report.virtual_time, report.steps
+    ))
+}
+
+/// For a wrong answer: which node gave it, in which state, whether it was cut off, and which node led then.
+pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
+    let answer = subjects.operations.first().and_then(|operation| {
+        let (arrived, replied) = run.operations.get(operation)?.served?;
+        Some((operation.0, arrived, replied, run.steps[replied].after?))
+    });
+    let Some((operation, arrived, replied, view)) = answer else { return Vec::new() };
+    let (node, at, past) = (view.node, run.steps[replied].at, &run.steps[..=replied]);
+    let wait = if arrived == replied {
+        "at once".to_owned()
+    } else {
+        format!("after {}", rounded(at - past[arrived].at))
+    };
+    let state = if run.shows_raft_state {
+        format!(
+            ", as {} of term {} with last {}, commit {}, applied {}",
+            view.role.name(),
+            view.term,
+            view.last,
+            view.commit,
+            view.applied
+        )
+    } else {
+        String::new()
+    };
+    let mut notes = vec![format!("{node} answered #{operation} {wait}, at {}{state}.", clock(at))];
+    if let Some((peers, since)) = cut_off(run, node, at) {
+        notes.push(format!(
+            "{node} was cut off from {} since {}.",
+            list_nodes(peers.into_iter()),
+            clock(Time(since.from))
+        ));
+    } else if let Some(heard) =
+        past.iter().rfind(|step| step.is_at(node) && step.received().is_some()).filter(|step| step.at < at)
+    {
+        notes.push(format!("{node} had last heard from another node at {}.", clock(heard.at)));
+    }
+    let elections = past.iter().filter_map(|step| Some((step.becomes(Role::Leader)?, step.node?, step.at)));
+    if let Some((term, leader, elected)) = elections.max() {
+        let commit =
+            past.iter().filter_map(|step| step.after).map(|view| view.commit).fold(view.commit, Ord::max);
+        notes.push(format!(
+            "The newest leader was {leader}@{term}, elected at {}. The log was committed up to {commit}.",
+            clock(elected)
+        ));
+    }
+    notes
+}
+
+/// The nodes whose messages cannot reach `node` at a time, and the period since which that is so.
+pub(super) fn cut_off<'a>(run: &'a Steps, node: NodeId, at: Time) -> Option<(Vec<NodeId>, &'a CutPeriod)> {
+    let mut periods = run.cuts.iter().rev().skip_while(|period| at.0 < period.from);
+    let mut since = periods.next().filter(|period| at.0 < period.until || period.until == run.end.0)?;
+    let links: Vec<_> = since.links.iter().filter(|(_, to)| *to == node.get()).collect();
+    for earlier in periods {
+        if earlier.until < since.from || !links.iter().all(|link| earlier.links.contains(link)) {
+            break;
+        }
+        since = earlier;
+    }
+    (!links.is_empty()).then(|| (links.iter().map(|(from, _)| NodeId::new(*from)).collect(), since))
+}
+
+/// One line per node, and one for the links that are cut.
+pub(super) fn states(run: &Steps) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (id, node) in &run.nodes {
+        let crash = run.steps.iter().rfind(|step| step.is_at(*id) && matches!(step.input, Input::Crash));
+        let since = crash.map_or(String::new(), |step| format!(" since {}", clock(step.at)));
+        lines.extend(match node.view {
+            Some(view) if run.shows_raft_state => Some(raft_state(run, node, view)),
+            Some(view) => (0 < view.applied.0).then(|| format!("{id} applied {}", view.applied)),
+            None if node.is_up => Some(format!("{id} starting")),
+            None if run.shows_writes => Some(format!("{id} down{since}; log {}", node.durable_log)),
+            None => Some(format!("{id} down{since}")),
+        });
+    }
+    if let Some(cut) = run.cuts.last().filter(|cut| cut.until == run.end.0) {
+        lines.push(format!("cut since {}: {}", clock(Time(cut.from)), cut.text));
+    }
+    lines
+}
+
+/// `n1@3 leader; commit 6; log 1..7@2; match n2 6, n3 0`. Parts that are as usual are left out.
+fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
+    let paused = if node.is_paused { ", paused" } else { "" };
+    let is_unfinished = |step: &Step| {
+        step.is_at(view.node)
+            && step.after.is_none()
+            && !matches!(step.input, Input::Sync)
+            && !step.is_disturbance()
+    };
+    let unfinished = if run.steps.last().is_some_and(is_unfinished) { " before its last step" } else { "" };
+    let applied =
+        if view.applied == view.commit { String::new() } else { format!(", applied {}", view.applied) };
+    let mut parts = vec![format!(
+        "{}@{} {}{paused}, commit {}{applied}{unfinished}",
+        view.node,
+        view.term,
+        view.role.name(),
+        view.commit
+    )];
+    parts.extend(run.shows_writes.then(|| format!("log {}", node.log)));
+    if node.durable_log.last() != node.log.last() {
+        parts.push(format!("on disk up to {}", node.durable_log.last()));
+        let own = run.steps.iter().rev().filter(|step| step.is_at(view.node));
+        let unsynced = own.take_while(|step| !matches!(step.input, Input::Sync | Input::Boot));
+        let oldest =
+            unsynced.filter(|step| step.writes(|_| true)).last().filter(|step| LATE <= run.end - step.at);
+        parts.extend(oldest.map(|step| format!("waits for a sync since {}", clock(step.at))));
+    }
+    let followers = view.followers.iter().filter(|follower| follower.node != view.node);
+    let matched: Vec<String> =
+        followers.map(|follower| format!("{} {}", follower.node, follower.matched)).collect();
+    if !matched.is_empty() {
+        parts.push(format!("match {}", matched.join(", ")));
+    }
+    if view.membership.is_joint() || view.membership.voters.incoming.voters().len() != run.nodes.len() {
+        parts.push(MembershipText(&view.membership).to_string());
+    }
+    parts.join("; ")
+}
+
+/// A time as in the first column of the trace.
+pub(super) fn clock(at: Time) -> String {
+    let at = Duration::from(at.since_start());
+    format!("{}.{:06}s", at.as_secs(), at.subsec_micros())
+}
+
+/// The first three digits of a duration.
+pub(super) fn rounded(span: Span) -> Span {
+    let unit = 10_u64.pow(span.0.checked_ilog10().unwrap_or(0).saturating_sub(2));
+    Span(span.0 / unit * unit)
+}

@@ -1,0 +1,179 @@
+use super::causal_past::CausalPast;
+use super::*;
+use crate::engine::report::FoundViolation;
+use crate::engine::run::run_recorded;
+use crate::engine::trace::{Detail, TraceLine};
+use crate::scenario::{bundled, parse};
+use seaworthy_core::types::{EntryId, LogIndex, Term};
+
+fn recorded(path: &str) -> (RunReport, Recording) {
+    let entry = bundled().iter().find(|entry| entry.path == path).expect("it is bundled");
+    run_recorded(&parse(path, entry.text).expect("it is valid"), 0)
+}
+
+/// The verdict and the explanation of a bundled scenario's run, as they are printed.
+fn explained(path: &str) -> String {
+    let (report, recording) = recorded(path);
+    let (word, rest) = crate::engine::report::headline(&report);
+    let (text, events) = (explain(&report, &recording).join("\n"), causal_depth(&report, &recording));
+    format!("{word} {rest}\n{text}\n({events} events, {} lines of trace)", recording.trace.len())
+}
+
+/// There are two votes, one of which is of the previous term.
+#[test]
+fn a_vote_that_should_not_count_is_explained_by_the_votes() {
+    insta::assert_snapshot!(explained("injected/stale-vote-counted.json"));
+}
+
+#[test]
+fn figure_8_is_explained_by_the_entry_of_term_2() {
+    insta::assert_snapshot!(explained("injected/figure-8-commits.json"));
+}
+
+#[test]
+fn an_answer_that_is_not_linearizable_is_explained_by_the_clients() {
+    let text = explained("injected/any-round-confirms.json");
+    for line in ["c10 #1 asks SET a new", "c10 #1 ⇨ OK", "c11 #2 asks GET a", "c11 #2 ⇨ \"old\""] {
+        assert!(text.contains(line), "{line} is missing\n{text}");
+    }
+}
+
+#[test]
+fn a_second_vote_is_explained_by_both_votes() {
+    insta::assert_snapshot!(explained("injected/votes-twice.json"));
+}
+
+#[test]
+fn a_stale_read_names_the_node_its_partition_and_the_leader() {
+    insta::assert_snapshot!(explained("injected/stale-read.json"));
+}
+
+#[test]
+fn a_stuck_follower_is_explained_by_the_messages_that_repeat() {
+    insta::assert_snapshot!(explained("injected/snapshots-mixed.json"));
+}
+
+#[test]
+fn a_late_answer_is_explained_by_the_requests_of_its_operation() {
+    let text = r#"{"name": "late", "claim": "It holds.", "duration": "3s", "workload": {},
+        "expect": [{"that": {"answered_within": "20ms"}}]}"#;
+    let (report, recording) = run_recorded(&parse("late.json", text).expect("it is valid"), 0);
+    let operation = Subjects::of(&report, &recording).operations[0].0;
+    let text = explain(&report, &recording).join("\n");
+    assert!(
+        text.contains(&format!("#{operation} asks")) && text.contains(&format!("#{operation} (NotLeader")),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_deposed_leader_is_explained_by_the_heartbeats_that_a_follower_missed() {
+    let mut scenario = crate::search::swarm::random_message_order::generate(516);
+    scenario.injected = vec!["heartbeats_end_at_snapshot".into()];
+    let (report, recording) = run_recorded(&scenario, 516);
+    insta::assert_snapshot!(explain(&report, &recording).join("\n"));
+}
+
+#[test]
+fn every_injected_bug_has_a_short_explanation_in_the_notation() {
+    for entry in bundled().iter().filter(|entry| entry.path.starts_with("injected/")) {
+        let (report, recording) = recorded(entry.path);
+        let explanation = Explanation::new(&report, &recording);
+        let (steps, text) = (&explanation.steps, explanation.text_lines().join("\n"));
+        assert!(
+            (1..=STEP_LINES_MAX).contains(&steps.iter().flat_map(ShownStep::text_lines).count()),
+            "{text}"
+        );
+        assert!(steps.is_sorted_by_key(|step| (step.at, step.line)), "{text}");
+        assert!(!text.contains("{\"") || report.missed.is_some(), "{text}");
+        if !matches!(report.violated(), None | Some(Property::Liveness | Property::Availability)) {
+            assert!(steps.last().unwrap().is_fact, "{text}");
+        }
+    }
+}
+
+/// With all kinds of faults: each message is linked to a step that sent it, and the writes give the logs of the nodes.
+#[test]
+fn steps_agree_with_the_run() {
+    for seed in 0..8 {
+        let (report, recording) = run_recorded(&crate::search::swarm::generate(seed), seed);
+        let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
+        for step in &run.steps {
+            assert!(step.after.is_none_or(|view| step.is_at(view.node)), "seed {seed}: {}", step.text);
+            let Some(message) = step.received() else { continue };
+            let sender = &run.steps[step.cause.unwrap_or_else(|| panic!("seed {seed}: {}", step.text))];
+            assert!(
+                sender.is_at(message.from) && sender.sends(|sent| *sent == message),
+                "seed {seed}: {}",
+                step.text
+            );
+        }
+        for node in run.nodes.values() {
+            assert!(node.view.is_none_or(|view| view.last == node.log.last()), "seed {seed}: {}", node.log);
+        }
+    }
+}
+
+#[test]
+fn without_states_and_writes_the_answering_step_and_the_messages_are_shown() {
+    let (report, mut recording) = recorded("injected/stale-read.json");
+    recording.details.retain(|placed| !matches!(placed.detail, Detail::State(_) | Detail::Wrote(..)));
+    let Explanation { steps, .. } = Explanation::new(&report, &recording);
+    assert!(steps.iter().any(|step| step.is_fact && step.text.contains("read ⇨ answers")), "{steps:#?}");
+    assert!(steps.iter().any(|step| step.text.contains("AppendReply")), "{steps:#?}");
+}
+
+#[test]
+fn a_line_of_text_at_a_node_is_shown_with_its_step() {
+    let (report, mut recording) = recorded("injected/stale-vote-counted.json");
+    let last = recording.trace.last().unwrap().clone();
+    recording.trace.push(TraceLine { text: "n1 has 2 votes".into(), record: None, ..last });
+    let step = Explanation::new(&report, &recording).steps.pop().unwrap();
+    assert!(
+        step.text.starts_with("n1 ← n2@1 VoteReply") && step.text.ends_with("; n1 has 2 votes"),
+        "{step:?}"
+    );
+}
+
+#[test]
+fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
+    let calm = crate::scenario::Scenario::named("calm", "Nothing happens.");
+    let (report, recording) = run_recorded(&calm, 1);
+    let all = CausalPast::of(None, &recording.trace);
+    assert!(all.inside.iter().all(|inside| *inside), "without a violation, every line is included");
+    let first = recording.trace.iter().position(|line| line.is_role_change()).unwrap();
+    let line = &recording.trace[first];
+    let detail = String::new();
+    let (property, at, step) = (Property::VoteOnce, line.at, line.step);
+    let found = FoundViolation { property, at, step, node: line.node, detail };
+    let past = CausalPast::of(Some(&found), &recording.trace[..=first]);
+    let others = |number: &usize| recording.trace[*number].node != line.node;
+    assert!(
+        (0..=first).filter(others).all(|number| !past.inside[number]),
+        "no other node has sent anything yet"
+    );
+    assert!(report.violation.is_none());
+}
+
+#[test]
+fn every_property_has_a_definition_with_a_source() {
+    assert_eq!(
+        statement(Property::ElectionSafety),
+        "At most one leader is ever elected in a term (Raft §5.2)."
+    );
+    assert!(statement(Property::MembershipSafety).ends_with("(thesis §4; Ongaro, raft-dev, 2015)."));
+}
+
+#[test]
+fn subjects_are_read_from_the_notation() {
+    let text = "n1@3 ran request 4 of session 2 at 17@2, but n12 at index 5, not an3 or 0@0; see operation 9";
+    let expected = Subjects {
+        nodes: vec![NodeId::new(12), NodeId::new(1)],
+        terms: vec![(NodeId::new(1), Term(3))],
+        entries: vec![EntryId::new(2, 17)],
+        indexes: vec![LogIndex(17), LogIndex(5)],
+        request: Some((2, 4)),
+        operations: vec![OperationId(9)],
+    };
+    assert_eq!(Subjects::new(Some(NodeId::new(12)), text), expected);
+}

@@ -1,0 +1,88 @@
+//! The data of a page that shows a recorded history.
+
+use super::page_data::{Kind, Line, Operation, PageData};
+use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
+use crate::output::artifact::HistoryKind;
+use seaworthy_history::report::Counterexample;
+use std::collections::BTreeMap;
+
+/// The time between two events on the page. Only the order of events is shown, since the unit of their times is not known.
+const EVENT: u64 = 1_000_000;
+
+impl PageData {
+    /// The operations of a history that is not linearizable. `name` is that of its file.
+    pub(super) fn of_counterexample(name: &str, counterexample: &Counterexample) -> Self {
+        let shown = &counterexample.operations;
+        // An operation that starts when another one ends is concurrent with it: starts come first.
+        let mut events: Vec<(u64, bool, usize)> = Vec::new();
+        for (index, operation) in shown.iter().enumerate() {
+            events.push((operation.start, false, index));
+            events.extend(operation.end.map(|end| (end, true, index)));
+        }
+        events.sort_unstable();
+        let end = events.len() as u64 * EVENT;
+        let mut processes: Vec<String> = Vec::new();
+        let mut numbers: BTreeMap<&str, u32> = BTreeMap::new();
+        let mut lines = Vec::new();
+        let mut operations = Vec::new();
+        let mut positions = BTreeMap::new();
+        for (number, (_, is_end, index)) in events.iter().enumerate() {
+            let (at, line, operation) = (number as u64 * EVENT, lines.len(), &shown[*index]);
+            let word = if *is_end { "ends:  " } else { "starts:" };
+            let text = format!("{} {word} {}", operation.process, operation.text);
+            lines.push(Line(at, number as u64, None, Kind::Client, text));
+            if *is_end {
+                let ended: &mut Operation = &mut operations[positions[index]];
+                (ended.until, ended.end, ended.outcome) = (at, Some(line), Some(HistoryKind::Ok));
+                continue;
+            }
+            let client = *numbers.entry(&operation.process).or_insert_with(|| {
+                processes.push(operation.process.clone());
+                processes.len() as u32
+            });
+            positions.insert(*index, operations.len());
+            operations.push(Operation {
+                client,
+                from: at,
+                until: end,
+                line,
+                end: None,
+                outcome: None,
+                key: String::new(),
+                command: operation.text.clone(),
+                answer: None,
+                is_involved: operation.is_involved,
+            });
+        }
+        let position = |index| positions.get(&index).copied();
+        let orders = counterexample.orders.iter().filter_map(|order| order.renamed(position));
+        let involved_ends = operations.iter().filter(|operation| operation.is_involved);
+        Self {
+            schema_version: SCHEMA_VERSION,
+            version: VERSION,
+            scenario: name.to_owned(),
+            claim: String::new(),
+            seed: String::new(),
+            fingerprint: Fingerprint(0),
+            verdict: Verdict::Violation,
+            headline: format!("VIOLATION linearizability: {}", counterexample.reason),
+            end,
+            nodes: 0,
+            clients: processes.len() as u32,
+            focus: involved_ends.filter_map(|operation| operation.end).max(),
+            lines,
+            bands: Vec::new(),
+            logs: Vec::new(),
+            progress: Vec::new(),
+            absences: Vec::new(),
+            cuts: Vec::new(),
+            arrows: Vec::new(),
+            calls: Vec::new(),
+            operations,
+            wrong: counterexample.wrong.and_then(position),
+            orders: orders.map(Into::into).collect(),
+            why: None,
+            processes: Some(processes),
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! The logs of the nodes over time, as changes that the page replays up to its cursor.
+
+use crate::engine::trace::{Detail, Recording, Write, WrittenLog};
+use seaworthy_core::types::{EntryId, NodeId};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A change of a node's log. It holds from `line` on.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct LogChange {
+    node: u64,
+    line: usize,
+    /// Index and term of the last entry that the snapshot replaces.
+    snapshot: (u64, u64),
+    /// The index at which the log ends now.
+    last: u64,
+    /// The terms of the new entries, which end at `last`.
+    terms: Vec<u64>,
+}
+
+/// The commit index and the applied index of a node from `line` on.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Progress {
+    node: u64,
+    line: usize,
+    commit: u64,
+    applied: u64,
+}
+
+pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
+    let mut logs: BTreeMap<NodeId, WrittenLog> = BTreeMap::new();
+    let mut changes = Vec::new();
+    for placed in &recording.details {
+        let (node, new): (_, &[EntryId]) = match &placed.detail {
+            Detail::Booted { node, snapshot, entries } => {
+                logs.insert(*node, WrittenLog::new(*snapshot, entries));
+                (node, entries)
+            }
+            Detail::Wrote(node, write @ (Write::Entries { .. } | Write::Snapshot(_))) => {
+                logs.entry(*node).or_default().apply(write);
+                (node, if let Write::Entries { entries, .. } = write { entries } else { &[] })
+            }
+            _ => continue,
+        };
+        let log = &logs[node];
+        changes.push(LogChange {
+            node: node.get(),
+            line: placed.lines_before.saturating_sub(1),
+            snapshot: (log.snapshot.index.0, log.snapshot.term.0),
+            last: log.last().index.0,
+            terms: new.iter().filter(|id| log.snapshot.index < id.index).map(|id| id.term.0).collect(),
+        });
+    }
+    changes
+}
+
+pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
+    let mut latest = BTreeMap::new();
+    let mut changes = Vec::new();
+    for placed in &recording.details {
+        let Detail::State(view) = &placed.detail else { continue };
+        let (node, commit, applied) = (view.node.get(), view.commit.0, view.applied.0);
+        if latest.insert(node, (commit, applied)) != Some((commit, applied)) {
+            changes.push(Progress { node, line: placed.lines_before.saturating_sub(1), commit, applied });
+        }
+    }
+    changes
+}

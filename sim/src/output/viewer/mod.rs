@@ -1,0 +1,64 @@
+//! Shows a recorded run as one self-contained HTML page: a timeline with a lane per node and client, and the trace.
+//!
+//! The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
+//! are embedded as escaped JSON, and the page shows them as text, never as markup.
+//!
+//! The playground uses the same scripts: it has the elements of `page.html`, leaves out `start.js`, and calls `showRun` as
+//! often as it likes. They need no inline script, inline style or `eval`.
+
+mod page_data;
+mod counterexample;
+mod logs;
+mod why;
+
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::scenario::Scenario;
+use page_data::PageData;
+use seaworthy_history::report::Counterexample;
+
+const PAGE: &str = include_str!("page.html");
+const STYLE: &str = include_str!("style.css");
+const SCRIPT: &str = concat!(
+    include_str!("model.js"),
+    include_str!("draw.js"),
+    include_str!("nodes.js"),
+    include_str!("messages.js"),
+    include_str!("operations.js"),
+    include_str!("logs.js"),
+    include_str!("legend.js"),
+    include_str!("list.js"),
+    include_str!("navigation.js"),
+    include_str!("interaction.js"),
+    include_str!("start.js")
+);
+
+/// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
+/// from a file is only shown as text.
+pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+    page_of(&PageData::new(scenario, report, recording))
+}
+
+/// The data of that page, which `showRun` takes as JSON.
+pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> impl serde::Serialize + use<> {
+    PageData::new(scenario, report, recording)
+}
+
+/// The page of a recorded history that is not linearizable. `name` is that of its file.
+pub fn counterexample_page(name: &str, counterexample: &Counterexample) -> String {
+    page_of(&PageData::of_counterexample(name, counterexample))
+}
+
+fn page_of(data: &PageData) -> String {
+    let data = serde_json::to_string(data).expect("the keys of the data are strings");
+    // The data is inserted last, so that a placeholder in it is not replaced.
+    PAGE.replacen("{style}", STYLE, 1).replacen("{script}", SCRIPT, 1).replacen("{data}", &escaped(&data), 1)
+}
+
+/// Escapes `<` in JSON, so that no text can end the element that contains it, or start a comment.
+fn escaped(json: &str) -> String {
+    json.replace('<', r"\u003c")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,341 @@
+//! The data of the page, which its script draws.
+
+use super::logs::{LogChange, Progress, log_changes, progress};
+use super::why::{Order, Why};
+use crate::base::history::OperationId;
+use crate::base::time::Time;
+use crate::engine::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
+use crate::engine::trace::arrows::{Arrow, arrows};
+use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
+use crate::engine::trace::{Record, Recording, TraceLine};
+use crate::output::artifact::{HistoryKind, HistoryRecord};
+use crate::output::explanation::Explanation;
+use crate::scenario::Scenario;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A run as a timeline. Times are nanoseconds since its start; lines of the trace are numbered from 0.
+#[derive(Debug, Serialize)]
+pub(super) struct PageData {
+    pub(super) schema_version: u32,
+    pub(super) version: &'static str,
+    pub(super) scenario: String,
+    pub(super) claim: String,
+    /// As text, since a number in JavaScript cannot represent every seed.
+    pub(super) seed: String,
+    pub(super) fingerprint: Fingerprint,
+    pub(super) verdict: Verdict,
+    pub(super) headline: String,
+    /// Time at which the run ended.
+    pub(super) end: u64,
+    pub(super) nodes: u64,
+    pub(super) clients: u32,
+    /// The line of the violation or missed expectation; `None` if the run did not fail.
+    pub(super) focus: Option<usize>,
+    pub(super) lines: Vec<Line>,
+    pub(super) bands: Vec<Band>,
+    pub(super) logs: Vec<LogChange>,
+    pub(super) progress: Vec<Progress>,
+    pub(super) absences: Vec<Absence>,
+    pub(super) cuts: Vec<CutPeriod>,
+    pub(super) arrows: Vec<Arrow>,
+    pub(super) calls: Vec<Call>,
+    pub(super) operations: Vec<Operation>,
+    /// The position in `operations` of the one with the wrong answer.
+    pub(super) wrong: Option<usize>,
+    pub(super) orders: Vec<Order>,
+    /// `None` if the run did not fail.
+    pub(super) why: Option<Why>,
+    /// The names of the clients in a recorded history. Then all times are numbers of events. `None` for a run.
+    pub(super) processes: Option<Vec<String>>,
+}
+
+/// A line of the trace: time, step, node, kind and text.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Line(
+    pub(super) u64,
+    pub(super) u64,
+    pub(super) Option<u64>,
+    pub(super) Kind,
+    pub(super) String,
+);
+
+/// The kind of a line, by which it can be filtered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Kind {
+    Message,
+    Role,
+    Timer,
+    Log,
+    Disk,
+    Client,
+    Fault,
+    Repair,
+}
+
+/// A period in which a node had the same role and term.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Band {
+    node: u64,
+    from: u64,
+    until: u64,
+    role: &'static str,
+    term: u64,
+    line: usize,
+}
+
+/// A period in which a node was down or paused.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Absence {
+    node: u64,
+    from: u64,
+    until: u64,
+    paused: bool,
+    line: usize,
+}
+
+/// A message between a client and a node that arrived or was lost.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Call {
+    client: u32,
+    node: u64,
+    /// `"request"`, `"reply"` or `"lost"`.
+    what: &'static str,
+    line: usize,
+}
+
+/// An operation of a client.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Operation {
+    pub(super) client: u32,
+    pub(super) from: u64,
+    pub(super) until: u64,
+    pub(super) line: usize,
+    /// The line at which the operation ended; `None` if it did not.
+    pub(super) end: Option<usize>,
+    pub(super) outcome: Option<HistoryKind>,
+    /// Empty if the application has no keys.
+    pub(super) key: String,
+    pub(super) command: String,
+    pub(super) answer: Option<String>,
+    /// Whether it is one of the operations that cannot be ordered.
+    pub(super) is_involved: bool,
+}
+
+impl PageData {
+    pub(super) fn new(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
+        let end =
+            recording.trace.last().map_or(Time::ZERO, |line| line.at).max(Time::ZERO + report.virtual_time);
+        let mut builder = PageDataBuilder::new(end);
+        let mut history = HistoryRecord::all(&recording.history);
+        for line in &recording.trace {
+            match (&line.record, line.node) {
+                (Some(record), _) => builder.record(line, record),
+                // The lines of clients correspond to the events of the history, in the same order.
+                (None, None) => builder.client(line, history.next()),
+                (None, Some(_)) => builder.line(line, Kind::Message),
+            }
+        }
+        let (word, rest) = headline(report);
+        let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
+        let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
+        let focus = recording.trace.iter().rposition(|line| line.step <= last_step);
+        let PageDataBuilder { lines, bands, absences, calls, mut operations, positions, .. } = builder;
+        let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
+        let position = |operation| positions.get(&operation).copied();
+        let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
+        let involved: Vec<usize> = involved.copied().filter_map(position).collect();
+        involved.iter().for_each(|position| operations[*position].is_involved = true);
+        let orders = recording.contradiction.iter().flat_map(|contradiction| &contradiction.orders);
+        Self {
+            schema_version: SCHEMA_VERSION,
+            version: VERSION,
+            scenario: report.scenario.clone(),
+            claim: scenario.claim.clone(),
+            seed: report.seed.to_string(),
+            fingerprint: Fingerprint(report.fingerprint),
+            verdict: report.verdict,
+            headline: format!("{word} {rest}").trim_end().to_owned(),
+            end: end.0,
+            nodes: scenario.cluster.servers(),
+            clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
+            focus: focus.filter(|_| explanation.is_some()),
+            lines,
+            bands,
+            logs: log_changes(recording),
+            progress: progress(recording),
+            absences,
+            cuts: cut_periods(&recording.trace, end),
+            arrows: arrows(&recording.trace),
+            calls,
+            operations,
+            wrong: involved.first().copied(),
+            orders: orders.filter_map(|order| order.renamed(position)).map(Order::from).collect(),
+            why: explanation.map(Why::from),
+            processes: None,
+        }
+    }
+}
+
+/// Builds the data from the trace, line by line.
+struct PageDataBuilder {
+    end: Time,
+    lines: Vec<Line>,
+    bands: Vec<Band>,
+    absences: Vec<Absence>,
+    calls: Vec<Call>,
+    operations: Vec<Operation>,
+    /// Position of the current band of each node that is up.
+    current_band: BTreeMap<u64, usize>,
+    /// Position of the current absence of each node that is down or paused.
+    current_absence: BTreeMap<u64, usize>,
+    /// Positions of the operations.
+    positions: BTreeMap<OperationId, usize>,
+}
+
+impl PageDataBuilder {
+    fn new(end: Time) -> Self {
+        Self {
+            end,
+            lines: Vec::new(),
+            bands: Vec::new(),
+            absences: Vec::new(),
+            calls: Vec::new(),
+            operations: Vec::new(),
+            current_band: BTreeMap::new(),
+            current_absence: BTreeMap::new(),
+            positions: BTreeMap::new(),
+        }
+    }
+
+    /// Adds a line of the trace that has a record.
+    fn record(&mut self, traced: &TraceLine, record: &Record) {
+        let at = traced.at;
+        let kind = match *record {
+            Record::Sent { .. }
+            | Record::Duplicated { .. }
+            | Record::Delivered { .. }
+            | Record::Lost { .. } => Kind::Message,
+            Record::Timeout { .. } | Record::Campaign { .. } => Kind::Timer,
+            Record::Became { node, term, role } => {
+                self.start_band(node, at, role, term.0);
+                Kind::Role
+            }
+            Record::Committed { .. } | Record::Applied { .. } | Record::Stepped { .. } => Kind::Log,
+            Record::Synced { .. } => Kind::Disk,
+            Record::RequestDelivered { client, node } => self.call(client.0, node, "request"),
+            Record::ReplyDelivered { client, node } => self.call(client.0, node, "reply"),
+            Record::CallLost { client, node } => self.call(client.0, node, "lost"),
+            Record::Booted { .. } | Record::Resumed { .. } | Record::LinksHealed { .. } | Record::Healed => {
+                self.repair(at, record);
+                Kind::Repair
+            }
+            _ => {
+                self.fault(at, record);
+                Kind::Fault
+            }
+        };
+        self.line(traced, kind);
+    }
+
+    /// Adds the effect of a fault.
+    fn fault(&mut self, at: Time, record: &Record) {
+        match *record {
+            Record::Crashed { node, .. } => {
+                self.end_absence(node, at);
+                self.end_band(node, at);
+                self.start_absence(node, at, false);
+            }
+            Record::Paused { node } => self.start_absence(node, at, true),
+            _ => {}
+        }
+    }
+
+    /// Adds the effect of a repair.
+    fn repair(&mut self, at: Time, record: &Record) {
+        match *record {
+            Record::Booted { node, hard_state, .. } => {
+                self.end_absence(node, at);
+                self.start_band(node, at, Role::Follower, hard_state.term.0);
+            }
+            Record::Resumed { node } => self.end_absence(node, at),
+            _ => {}
+        }
+    }
+
+    /// Adds the start or the end of a client's operation.
+    fn client(&mut self, traced: &TraceLine, event: Option<HistoryRecord>) {
+        let line = self.lines.len();
+        if let Some(event) = event {
+            match (event.kind, self.positions.get(&OperationId(event.op)).copied()) {
+                (kind, Some(operation)) => {
+                    let operation = &mut self.operations[operation];
+                    operation.until = traced.at.0;
+                    operation.end = Some(line);
+                    operation.outcome = Some(kind);
+                    operation.answer = event.answer;
+                }
+                (_, None) => {
+                    self.positions.insert(OperationId(event.op), self.operations.len());
+                    self.operations.push(Operation {
+                        client: event.process,
+                        from: traced.at.0,
+                        until: self.end.0,
+                        line,
+                        end: None,
+                        outcome: None,
+                        key: event.key,
+                        command: event.command,
+                        answer: None,
+                        is_involved: false,
+                    });
+                }
+            }
+        }
+        self.line(traced, Kind::Client);
+    }
+
+    fn call(&mut self, client: u32, node: NodeId, what: &'static str) -> Kind {
+        self.calls.push(Call { client, node: node.get(), what, line: self.lines.len() });
+        Kind::Client
+    }
+
+    fn start_band(&mut self, node: NodeId, at: Time, role: Role, term: u64) {
+        self.end_band(node, at);
+        self.current_band.insert(node.get(), self.bands.len());
+        self.bands.push(Band {
+            node: node.get(),
+            from: at.0,
+            until: self.end.0,
+            role: role.name(),
+            term,
+            line: self.lines.len(),
+        });
+    }
+
+    fn end_band(&mut self, node: NodeId, at: Time) {
+        if let Some(band) = self.current_band.remove(&node.get()) {
+            self.bands[band].until = at.0;
+        }
+    }
+
+    fn start_absence(&mut self, node: NodeId, at: Time, paused: bool) {
+        self.current_absence.insert(node.get(), self.absences.len());
+        let (from, until, line) = (at.0, self.end.0, self.lines.len());
+        self.absences.push(Absence { node: node.get(), from, until, paused, line });
+    }
+
+    fn end_absence(&mut self, node: NodeId, at: Time) {
+        if let Some(absence) = self.current_absence.remove(&node.get()) {
+            self.absences[absence].until = at.0;
+        }
+    }
+
+    fn line(&mut self, traced: &TraceLine, kind: Kind) {
+        let node = traced.node.map(NodeId::get);
+        self.lines.push(Line(traced.at.0, traced.step, node, kind, traced.text.clone()));
+    }
+}

@@ -1,0 +1,166 @@
+//! Protocol coverage: which messages arrived at nodes in which role, which changes of role happened, and how far terms
+//! and replicas were apart. It shows what a sweep has tested, and what it never reached.
+
+use crate::base::randomness::Randomness;
+use crate::engine::report::RunReport;
+use crate::engine::run::Simulator;
+use crate::engine::trace::{Record, Recording};
+use crate::engine::world::Options;
+use crate::interface::replica::{MessageFacts, MessageKind};
+use crate::scenario::Scenario;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{LogIndex, NodeId, Term};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Counts over runs. They do not depend on the order of the runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Coverage {
+    /// The number of runs.
+    pub runs: u64,
+    /// Messages that arrived, by kind, by the receiver's role, and by whether their term was lower than the receiver's,
+    /// equal or higher.
+    pub deliveries: BTreeMap<String, BTreeMap<String, [u64; 3]>>,
+    /// Changes of role, as in `"candidate to leader"`. Restarts do not count.
+    pub transitions: BTreeMap<String, u64>,
+    /// Elected leaders, by the number of terms without a leader before them, in [`SIZE_CLASSES`].
+    pub terms: [u64; 5],
+    /// Elected leaders, by the difference between the highest and the lowest commit index at their election.
+    pub lag: [u64; 5],
+    /// `AppendEntries` messages that arrived, by the number of their entries.
+    pub batches: [u64; 5],
+    /// How often each kind of fault happened.
+    #[serde(deserialize_with = "crate::base::fault::counts_by_name")]
+    pub faults: BTreeMap<&'static str, u64>,
+}
+
+/// All roles.
+pub const ROLES: [Role; 4] = [Role::Follower, Role::PreCandidate, Role::Candidate, Role::Leader];
+
+/// The size classes into which numbers are sorted.
+pub const SIZE_CLASSES: [&str; 5] = ["0", "1", "2 to 7", "8 to 31", "more"];
+
+/// The state of a node while its records are read.
+#[derive(Clone, Copy, Default)]
+struct NodeState {
+    role: usize,
+    term: Term,
+    commit: LogIndex,
+}
+
+impl Coverage {
+    /// Makes a run, and records only what its coverage needs.
+    pub fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
+        let options = Options { record: true, details: false, ..Options::default() };
+        let (report, recording) = simulator.run_with(scenario, Randomness::seeded(seed), seed, options);
+        let coverage = Self::of(&report, &recording);
+        (report, coverage)
+    }
+
+    /// The coverage of one run.
+    pub fn of(report: &RunReport, recording: &Recording) -> Self {
+        let mut coverage = Self { runs: 1, faults: report.faults.clone(), ..Self::default() };
+        let mut nodes: BTreeMap<NodeId, NodeState> = BTreeMap::new();
+        let mut led = Term::ZERO;
+        for record in recording.trace.iter().filter_map(|line| line.record.as_ref()) {
+            match *record {
+                Record::Delivered { ref message } => {
+                    coverage.deliver(message, nodes.get(&message.to).copied().unwrap_or_default());
+                }
+                Record::Booted { node, hard_state, .. } => {
+                    nodes.insert(node, NodeState { term: hard_state.term, ..NodeState::default() });
+                }
+                Record::Committed { node, term, commit } => {
+                    let seen = nodes.entry(node).or_default();
+                    (seen.term, seen.commit) = (term, commit);
+                }
+                Record::Became { node, term, role } => {
+                    let seen = nodes.entry(node).or_default();
+                    let now = ROLES.iter().position(|known| *known == role).expect("all are known");
+                    if now != seen.role {
+                        let words = format!("{} to {}", ROLES[seen.role].name(), ROLES[now].name());
+                        *coverage.transitions.entry(words).or_default() += 1;
+                    }
+                    (seen.role, seen.term) = (now, term);
+                    if role == Role::Leader {
+                        coverage.terms[size(term.0.saturating_sub(led.0 + 1))] += 1;
+                        led = led.max(term);
+                        let commits = || nodes.values().map(|seen| seen.commit.0);
+                        let lag = commits().max().unwrap_or(0) - commits().min().unwrap_or(0);
+                        coverage.lag[size(lag)] += 1;
+                    }
+                }
+                _ => {}
+            }
+        }
+        coverage
+    }
+
+    fn deliver(&mut self, message: &MessageFacts, receiver: NodeState) {
+        let by_role = self.deliveries.entry(message.kind.to_string()).or_default();
+        let counts = by_role.entry(ROLES[receiver.role].name().to_owned()).or_default();
+        counts[(message.term.cmp(&receiver.term) as i8 + 1) as usize] += 1;
+        if message.kind == MessageKind::AppendEntries {
+            self.batches[size(message.entries.into())] += 1;
+        }
+    }
+
+    /// Adds the coverage of other runs.
+    pub fn add(&mut self, other: Self) {
+        self.runs += other.runs;
+        for (kind, by_role) in other.deliveries {
+            let ours = self.deliveries.entry(kind).or_default();
+            for (role, counts) in by_role {
+                let ours = ours.entry(role).or_default();
+                ours.iter_mut().zip(counts).for_each(|(ours, more)| *ours += more);
+            }
+        }
+        for (words, count) in other.transitions {
+            *self.transitions.entry(words).or_default() += count;
+        }
+        for (name, count) in other.faults {
+            *self.faults.entry(name).or_default() += count;
+        }
+        let pairs =
+            [(&mut self.terms, other.terms), (&mut self.lag, other.lag), (&mut self.batches, other.batches)];
+        for (ours, more) in pairs {
+            ours.iter_mut().zip(more).for_each(|(ours, more)| *ours += more);
+        }
+    }
+}
+
+/// The index of a number's class in [`SIZE_CLASSES`].
+fn size(count: u64) -> usize {
+    match count {
+        0 => 0,
+        1 => 1,
+        2..=7 => 2,
+        8..=31 => 3,
+        _ => 4,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::run::run_recorded;
+    use crate::search::swarm;
+
+    #[test]
+    fn coverage_counts_the_events_of_a_run_and_adds_up_in_any_order() {
+        let one = |seed| {
+            let (report, recording) = run_recorded(&swarm::generate(seed), seed);
+            let coverage = Coverage::of(&report, &recording);
+            let delivered = coverage.deliveries.values().flat_map(BTreeMap::values).flatten().sum::<u64>();
+            assert_eq!(delivered, report.messages.delivered, "seed {seed}");
+            assert_eq!(coverage.terms.iter().sum::<u64>(), report.elections, "seed {seed}");
+            coverage
+        };
+        let (mut there, mut back) = (one(0), one(1));
+        there.add(one(1));
+        back.add(one(0));
+        assert_eq!(there, back);
+        assert_eq!(there.runs, 2);
+        assert!(there.transitions.contains_key("candidate to leader"), "{:?}", there.transitions);
+    }
+}

@@ -1,0 +1,234 @@
+//! Replaces random events by those that happened in a run, at fixed times, and removes those that the failure does not
+//! need.
+
+use super::recording_to_scenario::{
+    campaigns, healing, message_rules, operations, renumber, timeline_of, write_instructions,
+};
+use super::search::Search;
+use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_slow_disks, reset_settings};
+use crate::base::property::Property;
+use crate::base::time::Span;
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::scenario::model::{Action, Disk, Distribution, Liveness, Scenario, Workload};
+use crate::scenario::scalar::Ppm;
+use seaworthy_core::types::NodeId;
+
+/// Election timeouts that never elapse in a run that is short enough to read.
+const NEVER: (Span, Span) = (Span::seconds(60), Span::seconds(120));
+
+/// Pairs of constant durations for messages and syncs, with fast and with slow disks.
+const DELAYS: [(Span, Span); 5] = [
+    (Span::millis(5), Span::millis(1)),
+    (Span::millis(5), Span::millis(20)),
+    (Span::millis(1), Span::micros(10)),
+    (Span::millis(20), Span::millis(1)),
+    (Span::millis(5), Span::millis(100)),
+];
+
+/// The duration of a sync on a slow disk.
+const SLOW: Span = Span::millis(200);
+
+/// The most rules of a candidate. More would be too many to read.
+const MAX_RULES: usize = 900;
+
+/// Which events of a run are written on the timeline. Faults and other actions always are.
+#[derive(Clone, Copy, Debug)]
+struct TimelineOptions {
+    /// Whether to write the operations of the workload's clients.
+    clients: bool,
+    campaigns: Campaigns,
+    /// Whether to write the single requests of operators instead of the membership change that they aim at.
+    instructions: bool,
+    /// Whether to write the repairs before the liveness phase and the requests of the recovery check. The phase itself
+    /// is then left out.
+    end: bool,
+    messages: Messages,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Campaigns {
+    /// Each is on the timeline; PreVote and CheckQuorum are off.
+    Plain,
+    /// Each is on the timeline.
+    Written,
+    /// Nodes campaign when their election timeouts elapse.
+    ByTimeout,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Messages {
+    /// All messages take the same time, and all syncs do, too: the entry of [`DELAYS`] with this index.
+    Alike(usize),
+    /// As `Alike`, but each disk has another speed, and the disk of this node is slow.
+    Uneven(NodeId),
+    /// All messages take the same time, except those with a rule.
+    ByRule,
+    /// The settings of the scenario stay.
+    Unchanged,
+}
+
+/// Writes as many events on the timeline as the failure allows, and removes those that it does not need.
+pub(super) fn write_out(search: &mut Search<'_>) {
+    for _ in 0..2 {
+        search.enter("writing events on the timeline");
+        write(search);
+        search.enter("removing events");
+        drop_kinds(search);
+        drop_timeline_events(search);
+        drop_rules(search);
+        drop_slow_disks(search);
+        drop_clients(search);
+        drop_nodes(search);
+        reset_settings(search);
+    }
+}
+
+fn write(search: &mut Search<'_>) {
+    let (report, recording) = search.recorded();
+    let violating_node = report.violation.as_ref().and_then(|found| found.node);
+    let mut candidates: Vec<Scenario> = Vec::new();
+    let healed = search.best.liveness.check
+        && report.violated().is_some_and(|property| property != Property::Liveness);
+    let ends: &[bool] = if healed { &[true, false] } else { &[false] };
+    for (end, clients) in ends.iter().flat_map(|end| [(*end, true), (*end, false)]) {
+        for campaigns in [Campaigns::Plain, Campaigns::Written, Campaigns::ByTimeout] {
+            // If election timeouts never elapse, a cluster may make no progress without any bug.
+            if campaigns != Campaigns::ByTimeout && !search.can_judge_liveness() {
+                continue;
+            }
+            let alike = (0..DELAYS.len()).map(Messages::Alike);
+            let slow = violating_node.map(Messages::Uneven);
+            for messages in alike.chain(slow).chain([Messages::ByRule, Messages::Unchanged]) {
+                for instructions in [true, false] {
+                    let writing = TimelineOptions { clients, campaigns, instructions, end, messages };
+                    let candidate = written(&search.best, &recording, &report, writing);
+                    candidates.extend(candidate.filter(|scenario| !candidates.contains(scenario)));
+                }
+            }
+        }
+    }
+    let build = |_: &Scenario, number: usize| Some(candidates[number].clone());
+    if search.take_for_any_seed(candidates.len(), &build).is_none() {
+        search.take(candidates.len(), &build);
+    }
+}
+
+/// Removes all events of one kind at a time: the operations of one client, all operations with one command, or all
+/// faults of one kind.
+fn drop_kinds(search: &mut Search<'_>) {
+    let kinds = |scenario: &Scenario| {
+        let mut kinds: Vec<String> =
+            scenario.timeline.iter().flat_map(|event| kinds_of(&event.action)).collect();
+        kinds.sort_unstable();
+        kinds.dedup();
+        kinds
+    };
+    search.minimize(&|scenario| kinds(scenario).len(), &|scenario, range| {
+        let out = &kinds(scenario)[range];
+        let mut fewer = scenario.clone();
+        fewer.timeline.retain(|event| !kinds_of(&event.action).iter().any(|kind| out.contains(kind)));
+        Some(fewer)
+    });
+}
+
+/// The kinds to which an action belongs.
+fn kinds_of(action: &Action) -> Vec<String> {
+    match action {
+        Action::Invoke { client, command, .. } => {
+            let name = command.split([' ', ':']).next().unwrap_or_default();
+            vec![format!("client {client}"), format!("command {name}")]
+        }
+        other => other.fault_kind().into_iter().map(|kind| kind.name().to_owned()).collect(),
+    }
+}
+
+/// Removes events that the failure does not need.
+pub(super) fn drop_timeline_events(search: &mut Search<'_>) {
+    search.minimize(&|scenario| scenario.timeline.len(), &|scenario, range| {
+        let mut fewer = scenario.clone();
+        fewer.timeline.drain(range);
+        Some(fewer)
+    });
+}
+
+/// Removes rules that the failure does not need.
+pub(super) fn drop_rules(search: &mut Search<'_>) {
+    search.minimize(&|scenario| scenario.rules.len(), &|scenario, range| {
+        let mut fewer = scenario.clone();
+        fewer.rules.drain(range);
+        Some(fewer)
+    });
+}
+
+/// `scenario` with the chosen events of its run on the timeline; `None` if it would have more than [`MAX_RULES`] rules.
+fn written(
+    scenario: &Scenario,
+    recording: &Recording,
+    report: &RunReport,
+    writing: TimelineOptions,
+) -> Option<Scenario> {
+    let mut written = Scenario { nemesis: Vec::new(), ..scenario.clone() };
+    let mut events = timeline_of(&recording.actions, writing.end);
+    if writing.end {
+        written.duration = report.virtual_time;
+        written.liveness = Liveness { check: false, ..Liveness::default() };
+        events.extend(healing(recording));
+    }
+    if writing.instructions {
+        write_instructions(&mut events, recording);
+    }
+    if let Some(workload) = scenario.workload.as_ref().filter(|_| writing.clients) {
+        events.extend(operations(recording, workload.clients));
+        // Operations at the end that are never answered show that the cluster makes no progress.
+        let last = Workload { clients: workload.clients, start: scenario.duration, ..Workload::default() };
+        written.workload = (report.violated() == Some(Property::Liveness)).then_some(last);
+        if written.workload.is_some() {
+            let offset = workload.clients;
+            events.iter_mut().for_each(|event| renumber(&mut event.action, |client| client + offset));
+        }
+    }
+    if writing.campaigns != Campaigns::ByTimeout {
+        let plain = writing.campaigns == Campaigns::Plain;
+        let cluster = &mut written.cluster;
+        (cluster.election_timeout_min, cluster.election_timeout_max) = NEVER;
+        if plain {
+            (cluster.pre_vote, cluster.check_quorum, cluster.lease_drift) = (false, false, None);
+            // `campaigns` adds only those campaigns that went beyond PreVote.
+            events.retain(|event| !matches!(event.action, Action::Campaign(_)));
+        }
+        events.extend(campaigns(recording, plain));
+    }
+    let timing = match writing.messages {
+        Messages::Alike(timing) => Some(timing),
+        Messages::ByRule | Messages::Uneven(_) => Some(0),
+        Messages::Unchanged => None,
+    };
+    if let Some((latency, sync)) = timing.map(|timing| DELAYS[timing]) {
+        let network = &mut written.network;
+        (network.loss, network.duplicate, network.client_loss) = (Ppm::ZERO, Ppm::ZERO, Ppm::ZERO);
+        (network.latency, network.client_latency) = (Distribution::Constant(latency), CLIENT_LATENCY);
+        (network.capacity, network.fifo) = (None, false);
+        network.links.clear();
+        (written.disk.sync, written.disk.nodes) = (Distribution::Constant(sync), Vec::new());
+        events.retain(|event| {
+            !matches!(event.action, Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_))
+        });
+    }
+    if let Messages::Uneven(slow) = writing.messages {
+        let sync = |node| if node == slow.get() { SLOW } else { Span::millis(10 * node) };
+        let disk = |node| Disk { node, sync: Distribution::Constant(sync(node)) };
+        written.disk.nodes = (1..=written.cluster.servers()).map(disk).collect();
+    }
+    if writing.messages == Messages::ByRule {
+        written.rules = message_rules(recording, DELAYS[0].0);
+        if MAX_RULES < written.rules.len() {
+            return None;
+        }
+    }
+    // At the same time, actions come before operations.
+    events.sort_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
+    events.retain(|event| event.at <= written.duration);
+    written.timeline = events;
+    Some(written)
+}

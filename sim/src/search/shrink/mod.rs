@@ -1,0 +1,235 @@
+//! Shrinks a failing run: finds a scenario that violates the same property with as few nodes, faults and operations as
+//! possible, all of them at fixed times on the timeline.
+//!
+//! A scenario of the swarm describes many runs, and one of them fails. The shrinker replaces random events by those
+//! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it
+//! violates the same property. If bugs are injected, the property must also hold without them, so that no other bug is
+//! found.
+//!
+//! The steps, in the order in which to read them:
+//!
+//! 1. `drop_features` removes faults, settings, clients and nodes while faults still happen at random.
+//! 2. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
+//!    single messages become rules.
+//! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
+//!    keep the count of a rule right.
+//! 4. `round_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
+//!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
+//!
+//! As soon as a candidate fails at every seed, all further candidates must do so too: then the failure does not depend
+//! on randomness, and [`ShrunkScenario::any_seed`] is true. Bugs that depend on a random outcome of a disk may never
+//! get there.
+//!
+//! A missed expectation takes the first three steps only, see `missed_expectation`.
+//!
+//! The result is a function of the scenario, the seed and the number of candidates. It does not depend on the number of
+//! threads, but on when the shrinker is stopped.
+
+mod name_and_claim;
+mod regression;
+mod explicit_timeline;
+mod recording_to_scenario;
+mod timing;
+mod simplify_rules;
+mod simplify_values;
+mod search;
+mod missed_expectation;
+mod size;
+mod simplify_scenario;
+
+use crate::base::property::Property;
+use crate::engine::report::property_name;
+use crate::engine::run::Simulator;
+use crate::scenario::model::{Expectation, Liveness, Predicate};
+use crate::scenario::{Scenario, json_text};
+use crate::search::sweep::Panic;
+use search::{Checkpoint, Search};
+pub use size::Size;
+use std::fmt;
+use std::num::{NonZeroU64, NonZeroUsize};
+use timing::Timing;
+
+/// The default number of candidates. More have hardly made any run smaller.
+pub const CANDIDATES: NonZeroU64 = NonZeroU64::new(20_000).expect("it is not zero");
+
+/// The most runs of the reduced scenario that are written out. The first with a short explanation ends the search.
+const ATTEMPTS: u64 = 6;
+
+/// The most candidates for each of these runs. The best run gets all remaining candidates.
+const CANDIDATES_PER_ATTEMPT: u64 = 1_500;
+
+/// Options of [`shrink`].
+pub struct Options<'a> {
+    /// The system under test.
+    pub simulator: &'a Simulator,
+    /// The number of threads. It does not change the result.
+    pub jobs: NonZeroUsize,
+    /// The most candidates to try.
+    pub candidates: u64,
+    /// Called often. Returns whether to stop with the best scenario so far.
+    pub stop: &'a (dyn Fn() -> bool + Sync),
+    /// Called whenever a smaller scenario is found.
+    pub progress: &'a (dyn Fn(&Progress) + Sync),
+}
+
+/// The progress of shrinking.
+#[derive(Clone, Copy, Debug)]
+pub struct Progress {
+    /// The number of candidates tried so far.
+    pub candidates: u64,
+    /// The current step, as in "dropping features".
+    pub stage: &'static str,
+    /// The size of the smallest failing scenario so far.
+    pub size: Size,
+}
+
+/// How a run fails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Failure {
+    /// It violates this property.
+    Violates(Property),
+    /// It misses this expectation.
+    Misses(Expectation),
+}
+
+impl Failure {
+    /// The property that is violated, if any.
+    pub fn property(&self) -> Option<Property> {
+        match self {
+            Self::Violates(property) => Some(*property),
+            Self::Misses(_) => None,
+        }
+    }
+
+    /// Whether it ends a run early, so that the length of the run does not matter.
+    fn ends_run(&self) -> bool {
+        !matches!(self, Self::Misses(expectation) if expectation.at.is_none() && !expectation.is_time_limit())
+    }
+
+    /// The scenario with no other expectations, and without the liveness phase unless it `heals`.
+    fn alone_in(&self, scenario: &Scenario, heals: bool) -> Scenario {
+        let expectation = match self {
+            Self::Violates(property) => Expectation { at: None, that: Predicate::Violated(*property) },
+            Self::Misses(expectation) => expectation.clone(),
+        };
+        let mut scenario = Scenario { expect: vec![expectation], ..scenario.clone() };
+        if !heals && self.ends_run() {
+            scenario.liveness = Liveness { check: false, ..Liveness::default() };
+        }
+        scenario
+    }
+}
+
+impl fmt::Display for Failure {
+    /// `violates vote_once`, `misses {"leads":1}`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Violates(property) => write!(f, "violates {}", property_name(*property)),
+            Self::Misses(expectation) => write!(f, "misses {}", json_text::write(&expectation.that)),
+        }
+    }
+}
+
+/// The result of shrinking.
+#[derive(Clone, Debug)]
+pub struct ShrunkScenario {
+    /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
+    pub scenario: Scenario,
+    /// A seed at which it fails.
+    pub seed: u64,
+    /// Whether it fails at all seeds that were tried.
+    pub any_seed: bool,
+    /// How it fails.
+    pub failure: Failure,
+    /// The size of the scenario.
+    pub size: Size,
+    /// The number of candidates tried.
+    pub candidates: u64,
+    /// Whether [`Options::stop`] ended the search early.
+    pub stopped: bool,
+}
+
+/// The reason why a run cannot be shrunk.
+#[derive(Debug, thiserror::Error)]
+pub enum ShrinkError {
+    /// The scenario is not valid.
+    #[error("the scenario is not valid: {0}")]
+    Invalid(String),
+    /// [`Options::stop`] ended the search before the first run had failed.
+    #[error("the time was over before shrinking began: it needs a larger budget")]
+    Stopped,
+    /// The run panics.
+    #[error("the run at seed {seed} panics, and only violations can be shrunk: {panic}")]
+    Panics {
+        /// The seed.
+        seed: u64,
+        /// The panic message and its place.
+        panic: Panic,
+    },
+    /// The run violates the property without the injected bugs, too.
+    #[error("{} is also violated without the injected bugs: remove them from the scenario, and shrink it again", property_name(*.property))]
+    FailsWithoutBug {
+        /// The property.
+        property: Property,
+    },
+    /// The run violates no property, and misses no expectation other than that of a violation.
+    #[error("there is nothing to shrink: the run at seed {seed} violates no property")]
+    Holds {
+        /// The seed.
+        seed: u64,
+    },
+}
+
+/// Shrinks the run of `scenario` at `seed`.
+///
+/// # Errors
+/// If the scenario is not valid, or the run does not fail.
+pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<ShrunkScenario, ShrinkError> {
+    options
+        .simulator
+        .system()
+        .validate(scenario)
+        .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
+    let mut search = Search::begin(scenario, seed, options)?;
+    simplify_scenario::drop_features(&mut search);
+    if let Failure::Misses(_) = search.failure {
+        // With other times or names, the expectation would say something else.
+        explicit_timeline::write_out(&mut search);
+        simplify_rules::drop_counted_events(&mut search);
+        return Ok(search.finish());
+    }
+    let reduced = search.checkpoint();
+    let mut best = reduced.clone();
+    for attempt in 0..ATTEMPTS {
+        search.restore(reduced.clone());
+        search.limit_candidates(CANDIDATES_PER_ATTEMPT);
+        if attempt > 0 && !search.take_another(attempt) {
+            break;
+        }
+        explicit_timeline::write_out(&mut search);
+        simplify_values::simplify(&mut search, Timing::Rare);
+        let checkpoint = search.checkpoint();
+        if checkpoint.cost() < best.cost() {
+            best = checkpoint;
+        }
+        if best.is_short() {
+            break;
+        }
+    }
+    search.restore(best);
+    search.limit_candidates(u64::MAX);
+    explicit_timeline::write_out(&mut search);
+    let written = search.checkpoint();
+    // Default timeouts are easier to read; rare heartbeats make a shorter explanation.
+    let simplified = [Timing::Rare, Timing::Usual].map(|timing| {
+        search.restore(written.clone());
+        simplify_values::simplify(&mut search, timing);
+        search.checkpoint()
+    });
+    let least = simplified.into_iter().min_by_key(Checkpoint::cost).expect("there are two");
+    search.restore(least);
+    Ok(search.finish())
+}
+
+#[cfg(test)]
+mod tests;

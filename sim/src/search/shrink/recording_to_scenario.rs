@@ -1,0 +1,276 @@
+//! Reads the events of a recorded run in the form in which scenarios have them: actions, operations, campaigns and rules.
+
+use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
+use crate::base::time::{Span, Time};
+use crate::engine::network::{LossCause, Owner};
+use crate::engine::trace::{AppliedAction, Record, Recording};
+use crate::interface::replica::{MessageFacts, MessageKind};
+use crate::scenario::model::{Action, ReadModeName, Rule, TimelineEvent, Verdict};
+use crate::scenario::scalar::Target;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
+
+/// The applied actions with their times, with or without those of the recovery check. A `heal` of a nemesis only
+/// restores the links that this nemesis has cut, but a `heal` on the timeline restores all links. Therefore the cuts of
+/// others are repeated after it.
+pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Vec<TimelineEvent> {
+    let mut events: Vec<TimelineEvent> = Vec::new();
+    let mut in_force: Vec<&AppliedAction> = Vec::new();
+    for applied in actions.iter().filter(|applied| recovery_check || applied.owner != Owner::RecoveryCheck) {
+        events.push(TimelineEvent { at: applied.at - Time::ZERO, action: applied.action.clone() });
+        let cuts = |action: &Action| {
+            matches!(
+                action,
+                Action::Partition { .. } | Action::Cut { .. } | Action::Sever { .. } | Action::Isolate(_)
+            )
+        };
+        let clogs = |action: &Action| matches!(action, Action::Clog(_));
+        let undone: Option<&dyn Fn(&Action) -> bool> = match applied.action {
+            Action::Heal {} => Some(&cuts),
+            Action::Unclog {} => Some(&clogs),
+            _ => None,
+        };
+        match undone {
+            Some(undone) => {
+                in_force.retain(|other| {
+                    !undone(&other.action) || applied.owner != Owner::Timeline && other.owner != applied.owner
+                });
+                let again = in_force.iter().filter(|other| undone(&other.action));
+                events.extend(again.map(|other| TimelineEvent {
+                    at: applied.at - Time::ZERO,
+                    action: other.action.clone(),
+                }));
+            }
+            None if cuts(&applied.action) || clogs(&applied.action) => in_force.push(applied),
+            None => {}
+        }
+    }
+    events
+}
+
+/// The actions that repair all faults before the liveness phase, if the run got there.
+pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
+    let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
+    let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
+    let undone = recording.actions.iter().filter_map(|applied| match &applied.action {
+        Action::Pause(node) => Some(Action::Resume(*node)),
+        Action::FillDisk(node) => Some(Action::FreeDisk(*node)),
+        _ => None,
+    });
+    let mut actions: Vec<Action> = Vec::new();
+    for action in undone.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
+        if !actions.contains(&action) {
+            actions.push(action);
+        }
+    }
+    actions.into_iter().map(|action| TimelineEvent { at, action }).collect()
+}
+
+/// Replaces membership changes, which operators retry, by the single requests that they sent.
+pub(super) fn write_instructions(events: &mut Vec<TimelineEvent>, recording: &Recording) {
+    use crate::engine::trace::InstructionName::ChangeMembership;
+    let changes: Vec<TimelineEvent> =
+        events.extract_if(.., |event| is_retried_change(&event.action)).collect();
+    let requests = recording.trace.iter().filter_map(|line| match line.record {
+        Some(Record::Instructed { node, instruction: ChangeMembership }) => {
+            Some((line.at - Time::ZERO, node))
+        }
+        _ => None,
+    });
+    let mut learnt: Vec<usize> = Vec::new();
+    for (at, node) in requests {
+        let change = changes.iter().rposition(|change| change.at <= at);
+        let Some((number, Action::ChangeMembership { add, learn, remove, .. })) =
+            change.map(|number| (number, &changes[number].action))
+        else {
+            continue;
+        };
+        let node = Some(node.into());
+        // The first request adds new voters as learners.
+        let first = !add.is_empty() && !learnt.contains(&number);
+        learnt.push(number);
+        let action = if first {
+            Action::ChangeMembership { add: Vec::new(), learn: add.clone(), remove: Vec::new(), node }
+        } else {
+            Action::ChangeMembership { add: add.clone(), learn: learn.clone(), remove: remove.clone(), node }
+        };
+        events.push(TimelineEvent { at, action });
+    }
+}
+
+fn is_retried_change(action: &Action) -> bool {
+    matches!(action, Action::ChangeMembership { node: None, .. })
+}
+
+/// The latency of a client's request.
+const REQUEST_LATENCY: Span = Span::millis(1);
+
+/// The operations of the first `clients` clients. Each is sent to the node that the client asked last, which is the one
+/// that answered, if any did.
+pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEvent> {
+    let mut asked: BTreeMap<ClientId, Vec<(Time, NodeId)>> = BTreeMap::new();
+    for line in &recording.trace {
+        if let Some(Record::RequestDelivered { client, node }) = line.record {
+            asked.entry(client).or_default().push((line.at, node));
+        }
+    }
+    let ended = |operation, client| {
+        recording
+            .history
+            .iter()
+            .find_map(|event| match event {
+                HistoryEvent::Completed { operation: other, at, .. } if *other == operation => Some(*at),
+                HistoryEvent::Invoked { .. } | HistoryEvent::Completed { .. } => None,
+            })
+            .unwrap_or_else(|| {
+                asked.get(&client).and_then(|asked| asked.last()).map_or(Time::ZERO, |last| last.0)
+            })
+    };
+    let to_timeline = |event: &RecordedEvent| match event {
+        HistoryEvent::Invoked { operation, client, command, mode, at } if client.0 <= clients => {
+            let until = ended(*operation, *client);
+            let asked = asked.get(client)?.iter().rev().filter(|(when, _)| at <= when && *when <= until);
+            let mut last = asked.peekable();
+            let (_, node) = **last.peek()?;
+            // The time from which the client asked only that node.
+            let (first, _) = last.take_while(|(_, other)| *other == node).last()?;
+            let travelled = (*first - *at).min(REQUEST_LATENCY);
+            let at = Span((*first - Time::ZERO).0 - travelled.0);
+            Some(TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
+        }
+        _ => None,
+    };
+    recording.history.iter().filter_map(to_timeline).collect()
+}
+
+fn invoke(client: ClientId, command: &str, mode: ReadMode, node: NodeId) -> Action {
+    Action::Invoke {
+        client: client.0,
+        command: command.to_owned(),
+        node: Some(node.into()),
+        stay: false,
+        read: ReadModeName::non_default(mode),
+    }
+}
+
+/// Changes the number of the client, if the action is an operation.
+pub(super) fn renumber(action: &mut Action, number: impl FnOnce(u32) -> u32) {
+    if let Action::Invoke { client, .. } = action {
+        *client = number(*client);
+    }
+}
+
+/// All campaigns of the run. If `plain`, only those that went beyond PreVote, without those of leadership transfers.
+pub(super) fn campaigns(recording: &Recording, plain: bool) -> Vec<TimelineEvent> {
+    let mut events = Vec::new();
+    let mut cause = None;
+    for line in &recording.trace {
+        let Some(record) = line.record else { continue };
+        let campaigns = match (record, cause) {
+            (Record::Became { role: Role::Candidate, node, .. }, cause) if plain => {
+                let transfer = |message: MessageFacts| message.kind == MessageKind::TimeoutNow;
+                (!matches!(cause, Some(Record::Delivered { message }) if transfer(message))).then_some(node)
+            }
+            (
+                Record::Became { role: Role::PreCandidate | Role::Candidate, .. },
+                Some(Record::Timeout { node }),
+            ) => (!plain).then_some(node),
+            (Record::Sent { message, .. } | Record::Lost { message, .. }, Some(Record::Timeout { node }))
+                if message.kind == MessageKind::PreVote && message.from == node =>
+            {
+                (!plain).then_some(node)
+            }
+            _ => None,
+        };
+        if let Some(node) = campaigns {
+            events.push(TimelineEvent { at: line.at - Time::ZERO, action: Action::Campaign(node.into()) });
+            cause = None;
+        } else if begins_step(&record) {
+            cause = Some(record);
+        }
+    }
+    events
+}
+
+/// Whether the record is the first of a step, and the cause of the records that follow.
+fn begins_step(record: &Record) -> bool {
+    matches!(
+        record,
+        Record::Delivered { .. }
+            | Record::Timeout { .. }
+            | Record::Campaign { .. }
+            | Record::RequestDelivered { .. }
+            | Record::Instructed { .. }
+            | Record::Synced { .. }
+            | Record::Booted { .. }
+    )
+}
+
+/// A message between nodes.
+pub(super) struct SentMessage {
+    pub(super) at: Time,
+    pub(super) facts: MessageFacts,
+    /// What became of it; `None` if its link was cut, which is on the timeline.
+    verdict: Option<Verdict>,
+}
+
+/// The messages of a run, in the order in which rules count them.
+pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
+    let mut in_flight: Vec<(Time, MessageFacts)> = Vec::new();
+    let mut sent: Vec<SentMessage> = Vec::new();
+    for line in &recording.trace {
+        let at = line.at;
+        match line.record {
+            Some(Record::Sent { message, arrival }) => {
+                in_flight.push((arrival, message));
+                sent.push(SentMessage { at, facts: message, verdict: Some(Verdict::Delay(arrival - at)) });
+            }
+            Some(Record::Duplicated { message, arrival }) => {
+                in_flight.push((arrival, message));
+                if let Some(original) = sent.last_mut() {
+                    original.verdict = Some(Verdict::Duplicate(arrival - at));
+                }
+            }
+            Some(Record::Lost { message, cause }) => {
+                if let Some(arrived) = in_flight.iter().position(|way| *way == (at, message)) {
+                    in_flight.swap_remove(arrived);
+                    continue;
+                }
+                let is_dropped = matches!(cause, LossCause::Random | LossCause::Full | LossCause::Rule);
+                sent.push(SentMessage { at, facts: message, verdict: is_dropped.then_some(Verdict::Drop) });
+            }
+            Some(Record::Delivered { message }) => in_flight.retain(|way| *way != (at, message)),
+            _ => {}
+        }
+    }
+    sent
+}
+
+/// A rule for each message that was lost, duplicated, or did not arrive after the `usual` latency.
+pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
+    let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u64> = BTreeMap::new();
+    let rule = |SentMessage { facts, verdict, .. }| {
+        let count = counts.entry((facts.from, facts.to, facts.kind)).or_default();
+        *count += 1;
+        verdict
+            .filter(|verdict| *verdict != Verdict::Delay(usual))
+            .map(|verdict| rule_for(&facts, *count, verdict))
+    };
+    sent_messages(recording).into_iter().filter_map(rule).collect()
+}
+
+fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
+    Rule {
+        from: Some(message.from.get()),
+        to: Some(message.to.get()),
+        kind: Some(message.kind),
+        term: None,
+        with_entries: None,
+        nth: Some(nth),
+        after: None,
+        before: None,
+        verdict,
+    }
+}

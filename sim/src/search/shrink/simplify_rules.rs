@@ -1,0 +1,109 @@
+//! Simplifies rules that count messages. While a rule means "the 15th append", none of the 14 writes before it can be
+//! removed alone, although the failure needs none of them.
+
+use super::explicit_timeline::{drop_rules, drop_timeline_events};
+use super::recording_to_scenario::{SentMessage, sent_messages};
+use super::search::Search;
+use crate::base::time::{Span, Time};
+use crate::engine::network::rule::matches;
+use crate::scenario::model::{Rule, Scenario};
+
+/// With more rules, trying each of them would take too many candidates.
+const MAX_RULES: usize = 12;
+
+/// Changes that make a rule easier to read.
+const SIMPLER: [fn(&mut Rule); 6] = [
+    |rule| rule.before = None,
+    |rule| rule.after = None,
+    |rule| rule.term = None,
+    |rule| rule.nth = rule.nth.min(Some(1)),
+    |rule| rule.nth = rule.nth.min(Some(2)),
+    |rule| rule.nth = rule.nth.min(Some(3)),
+];
+
+/// Removes the events that only keep the count of a rule right. For that, each rule counts from just before its message.
+pub(super) fn drop_counted_events(search: &mut Search<'_>) {
+    if_cheaper(search, |search| {
+        if recount(search, round_time_between) {
+            drop_timeline_events(search);
+            drop_rules(search);
+            recount(search, |_, _| None);
+        }
+    });
+}
+
+/// Applies rules to other messages, if that makes the rules simpler or fewer.
+pub(super) fn simplify_rules(search: &mut Search<'_>) {
+    drop_counted_events(search);
+    if MAX_RULES < search.best.rules.len() {
+        return;
+    }
+    for number in (0..search.best.rules.len()).rev() {
+        // One rule for all messages of a kind may replace several for single ones.
+        if_cheaper(search, |search| {
+            if change_rule(search, number, |rule| rule.nth = None) {
+                drop_rules(search);
+                drop_timeline_events(search);
+            }
+        });
+        for change in SIMPLER {
+            let before = search.checkpoint();
+            if change_rule(search, number, change) && before.cost() < search.checkpoint().cost() {
+                search.restore(before);
+            }
+        }
+    }
+}
+
+/// Undoes `steps` unless they lower the cost.
+fn if_cheaper(search: &mut Search<'_>, steps: impl FnOnce(&mut Search<'_>)) {
+    let before = search.checkpoint();
+    steps(search);
+    if before.cost() <= search.checkpoint().cost() {
+        search.restore(before);
+    }
+}
+
+fn change_rule(search: &mut Search<'_>, number: usize, change: fn(&mut Rule)) -> bool {
+    let changed = |scenario: &Scenario, _| {
+        let mut changed = scenario.clone();
+        change(changed.rules.get_mut(number)?);
+        (changed != *scenario).then_some(changed)
+    };
+    search.take(1, &changed).is_some()
+}
+
+/// Chooses the `after` of a rule, from the times of the message before its own and of its own.
+type Start = fn(Time, Time) -> Option<Span>;
+
+/// Lets all rules count from another time, and mean the same messages. Returns whether one has changed.
+fn recount(search: &mut Search<'_>, start: Start) -> bool {
+    if search.best.rules.is_empty() {
+        return false;
+    }
+    let sent = sent_messages(&search.recorded().1);
+    let changed = |scenario: &Scenario, _| {
+        let rules =
+            scenario.rules.iter().map(|rule| recounted(rule, &sent, start).unwrap_or_else(|| rule.clone()));
+        Some(Scenario { rules: rules.collect(), ..scenario.clone() }).filter(|changed| changed != scenario)
+    };
+    search.take(1, &changed).is_some()
+}
+
+fn recounted(rule: &Rule, sent: &[SentMessage], start: Start) -> Option<Rule> {
+    let counts = |rule: &Rule, position: usize| matches(rule, sent[position].at, &sent[position].facts);
+    let own = (0..sent.len())
+        .filter(|position| counts(rule, *position))
+        .nth(usize::try_from(rule.nth? - 1).ok()?)?;
+    let mut rule = Rule { after: None, ..rule.clone() };
+    let previous = (0..own).rfind(|position| counts(&rule, *position));
+    rule.after = previous.and_then(|previous| start(sent[previous].at, sent[own].at));
+    rule.nth = Some((0..=own).filter(|position| counts(&rule, *position)).count() as u64);
+    Some(rule)
+}
+
+/// The roundest time after `previous` and not after `own`.
+fn round_time_between(previous: Time, own: Time) -> Option<Span> {
+    let mut rounded = (0..=9).rev().map(|digits| own.0 - own.0 % 10_u64.pow(digits));
+    Some(Span(rounded.find(|time| previous.0 < *time).unwrap_or(own.0)))
+}

@@ -1,0 +1,317 @@
+//! Removes faults, settings, clients and nodes that a failure does not need, while faults still happen at random.
+
+use super::search::Search;
+use crate::base::property::Property;
+use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
+use crate::scenario::model::{
+    Cluster, CommandName, Cpus, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
+    TimelineEvent, Workload,
+};
+use crate::scenario::scalar::{Ppm, Target};
+use std::collections::BTreeMap;
+
+/// The number of seeds among which the one with the shortest run is chosen.
+const SEEDS_TRIED: u64 = 160;
+
+/// Sets one part of a scenario to its simplest value.
+type Simplification = fn(&mut Scenario);
+
+/// All simplifications, those with the greatest effect first.
+const SIMPLIFICATIONS: [Simplification; 39] = [
+    |scenario| scenario.network.loss = Ppm::ZERO,
+    |scenario| scenario.network.duplicate = Ppm::ZERO,
+    |scenario| scenario.network.client_loss = Ppm::ZERO,
+    |scenario| scenario.network.links.clear(),
+    |scenario| scenario.network.capacity = None,
+    |scenario| scenario.network.fifo = false,
+    |scenario| scenario.network.latency = LATENCY,
+    |scenario| scenario.network.client_latency = CLIENT_LATENCY,
+    |scenario| scenario.disk.nodes.clear(),
+    |scenario| scenario.disk.sync = SYNC,
+    |scenario| scenario.disk.torn_sectors = !scenario.disk.files,
+    |scenario| (scenario.disk.files, scenario.disk.torn_sectors) = (false, Disks::default().torn_sectors),
+    |scenario| scenario.disk.sector_size = Disks::default().sector_size,
+    |scenario| scenario.disk.segment_size = Disks::default().segment_size,
+    |scenario| scenario.clocks.clear(),
+    |scenario| scenario.cpu = Cpus::default(),
+    |scenario| scenario.liveness.surviving_quorum = false,
+    |scenario| scenario.liveness.recovery_check = false,
+    |scenario| scenario.cluster.learners.clear(),
+    |scenario| scenario.cluster.max_batch_entries = Cluster::default().max_batch_entries,
+    |scenario| scenario.cluster.max_batch_bytes = Cluster::default().max_batch_bytes,
+    |scenario| scenario.cluster.max_inflight_messages = Cluster::default().max_inflight_messages,
+    |scenario| scenario.cluster.max_inflight_bytes = Cluster::default().max_inflight_bytes,
+    |scenario| scenario.cluster.max_entry_bytes = Cluster::default().max_entry_bytes,
+    |scenario| scenario.cluster.max_uncommitted_bytes = Cluster::default().max_uncommitted_bytes,
+    |scenario| scenario.cluster.max_pending_reads = Cluster::default().max_pending_reads,
+    |scenario| scenario.cluster.max_apply_entries = Cluster::default().max_apply_entries,
+    |scenario| scenario.cluster.max_chunk_bytes = Cluster::default().max_chunk_bytes,
+    |scenario| scenario.cluster.snapshot_bytes = Cluster::default().snapshot_bytes,
+    |scenario| change_workload(scenario, |workload| workload.misdirected = Ppm::ZERO),
+    |scenario| change_workload(scenario, |workload| workload.resend = Ppm::ZERO),
+    |scenario| change_workload(scenario, |workload| workload.sticky_readers = 0),
+    |scenario| change_workload(scenario, |workload| workload.sticky_writers = 0),
+    |scenario| change_workload(scenario, |workload| workload.keys = 1),
+    |scenario| change_workload(scenario, |workload| workload.stop = None),
+    |scenario| {
+        change_workload(scenario, |workload| workload.reads = BTreeMap::from([(ReadModeName::Leader, 1)]));
+    },
+    |scenario| {
+        let commands = BTreeMap::from([(CommandName::Set, 1), (CommandName::Get, 1)]);
+        change_workload(scenario, |workload| workload.commands = commands);
+    },
+    |scenario| {
+        let think = Distribution::Uniform { min: Span::ZERO, max: Span::millis(50) };
+        change_workload(scenario, |workload| workload.think_time = think);
+    },
+    without_leases,
+];
+
+/// Sets the limits that trigger snapshots and close sessions to their defaults.
+///
+/// Clients that issue operations without end reach any limit, only later. Therefore these simplifications are last,
+/// when the operations are on the timeline.
+const USUAL_LIMITS: [Simplification; 4] = [
+    |scenario| scenario.cluster.max_sessions = Cluster::default().max_sessions,
+    |scenario| scenario.cluster.session_lifetime = Cluster::default().session_lifetime,
+    |scenario| scenario.cluster.snapshot_interval = Cluster::default().snapshot_interval,
+    |scenario| scenario.cluster.trailing_entries = Cluster::default().trailing_entries,
+];
+
+/// The latency between nodes where it does not matter.
+const LATENCY: Distribution = Distribution::Constant(Span::millis(5));
+
+/// The latency between clients and nodes where it does not matter.
+pub(super) const CLIENT_LATENCY: Distribution = Distribution::Constant(Span::millis(1));
+
+/// The duration of a sync where it does not matter.
+const SYNC: Distribution = Distribution::Constant(Span::millis(1));
+
+/// Removes everything that the failure does not need.
+pub(super) fn drop_features(search: &mut Search<'_>) {
+    search.enter("dropping features");
+    shorten_run(search);
+    for _ in 0..2 {
+        drop_nemeses(search);
+        reset_some_settings(search, &SIMPLIFICATIONS);
+        tighten_limits(search);
+        drop_clients(search);
+        drop_nodes(search);
+        search.take_fastest_seed(SEEDS_TRIED);
+    }
+}
+
+/// Shortens the run and the liveness phase if the property is liveness: a cluster that makes no progress often stops
+/// early.
+pub(super) fn shorten_run(search: &mut Search<'_>) {
+    if !search.is_about(Property::Liveness) || !search.can_judge_liveness() {
+        return;
+    }
+    search.take(1, &|scenario, _| {
+        let within = Liveness::default().within.min(scenario.liveness.within);
+        Some(Scenario { liveness: Liveness { within, ..scenario.liveness.clone() }, ..scenario.clone() })
+            .filter(|changed| changed != scenario)
+    });
+    const PARTS: [u64; 4] = [16, 8, 4, 2];
+    search.take(PARTS.len(), &|scenario, number| {
+        let duration = Span::millis((scenario.duration.0 / 1_000_000 / PARTS[number]).max(1));
+        let mut shorter = Scenario { duration, ..scenario.clone() };
+        shorter.timeline.retain(|event| event.at <= duration);
+        shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
+        change_workload(&mut shorter, |workload| {
+            workload.start = workload.start.min(duration);
+            workload.stop = workload.stop.filter(|stop| *stop <= duration);
+        });
+        (shorter != *scenario).then_some(shorter)
+    });
+}
+
+/// Applies as many simplifications as possible, including the limits.
+pub(super) fn reset_settings(search: &mut Search<'_>) {
+    reset_some_settings(search, &[SIMPLIFICATIONS.as_slice(), &USUAL_LIMITS].concat());
+}
+
+/// Applies as many of these simplifications as possible.
+fn reset_some_settings(search: &mut Search<'_>, simplifications: &[Simplification]) {
+    let open = |scenario: &Scenario| {
+        let changes = |simplify: &Simplification| {
+            let mut changed = scenario.clone();
+            simplify(&mut changed);
+            changed != *scenario
+        };
+        simplifications.iter().copied().filter(changes).collect::<Vec<_>>()
+    };
+    search.minimize(&|scenario| open(scenario).len(), &|scenario, range| {
+        let mut simpler = scenario.clone();
+        open(scenario)[range].iter().for_each(|simplify| simplify(&mut simpler));
+        Some(simpler)
+    });
+    for flags in [(false, false), (false, true), (true, false)] {
+        search.take(1, &|scenario, _| with_flags(scenario, flags));
+    }
+}
+
+/// Lowers limits, so that they are reached earlier.
+fn tighten_limits(search: &mut Search<'_>) {
+    if !search.can_judge_liveness() {
+        return;
+    }
+    const TIGHT: [u64; 5] = [0, 1, 2, 4, 8];
+    for tighten in LIMITS {
+        let tighter = |scenario: &Scenario, number: usize| {
+            let mut tighter = scenario.clone();
+            tighten(&mut tighter.cluster, TIGHT[number]);
+            (tighter != *scenario).then_some(tighter)
+        };
+        search.take(TIGHT.len(), &tighter);
+    }
+}
+
+/// The limits that may be lowered.
+const LIMITS: [fn(&mut Cluster, u64); 4] = [
+    |cluster, limit| {
+        lower(&mut cluster.snapshot_interval, Cluster::default().snapshot_interval, limit.max(1));
+    },
+    |cluster, limit| lower(&mut cluster.trailing_entries, Cluster::default().trailing_entries, limit),
+    |cluster, limit| lower(&mut cluster.session_lifetime, Cluster::default().session_lifetime, limit.max(1)),
+    |cluster, limit| {
+        let mut sessions = cluster.max_sessions.into();
+        lower(&mut sessions, Cluster::default().max_sessions.into(), limit.max(1));
+        cluster.max_sessions = u32::try_from(sessions).expect("it is no larger than it was");
+    },
+];
+
+/// Lowers `value` to `limit`, unless it is the default `usual`: then the failure does not need the limit.
+fn lower(value: &mut u64, usual: u64, limit: u64) {
+    if *value != usual {
+        *value = limit.min(*value);
+    }
+}
+
+/// The scenario without PreVote, CheckQuorum, or both, where a flag is `false`.
+fn with_flags(scenario: &Scenario, (pre_vote, check_quorum): (bool, bool)) -> Option<Scenario> {
+    let mut changed = scenario.clone();
+    let cluster = &mut changed.cluster;
+    cluster.pre_vote &= pre_vote;
+    cluster.check_quorum &= check_quorum;
+    if !cluster.check_quorum {
+        without_leases(&mut changed);
+    }
+    if !changed.cluster.pre_vote {
+        let pre_votes = [Some(MessageKind::PreVote), Some(MessageKind::PreVoteReply)];
+        changed.rules.retain(|rule| !pre_votes.contains(&rule.kind));
+    }
+    (changed != *scenario).then_some(changed)
+}
+
+fn without_leases(scenario: &mut Scenario) {
+    scenario.cluster.lease_drift = None;
+    change_workload(scenario, |workload| {
+        workload.reads.remove(&ReadModeName::Lease);
+    });
+}
+
+fn change_workload(scenario: &mut Scenario, change: impl FnOnce(&mut Workload)) {
+    if let Some(workload) = &mut scenario.workload {
+        change(workload);
+    }
+}
+
+fn drop_nemeses(search: &mut Search<'_>) {
+    search.minimize(&|scenario| scenario.nemesis.len(), &|scenario, range| {
+        let mut fewer = scenario.clone();
+        fewer.nemesis.drain(range);
+        Some(fewer)
+    });
+}
+
+/// Removes clients: all of them, all but one that starts at the end, or some.
+pub(super) fn drop_clients(search: &mut Search<'_>) {
+    search.take(1, &|scenario, _| {
+        scenario.workload.is_some().then(|| Scenario { workload: None, ..scenario.clone() })
+    });
+    // An operation at the end that is never answered may be what shows that the cluster makes no progress.
+    if search.is_about(Property::Liveness) {
+        search.take(1, &|scenario, _| {
+            let start = scenario.duration;
+            let last = Workload { clients: 1, start, ..Workload::default() };
+            let more = scenario.workload.as_ref()?.start < start;
+            more.then(|| Scenario { workload: Some(last), ..scenario.clone() })
+        });
+    }
+    const COUNTS: [u32; 3] = [1, 2, 3];
+    search.take(COUNTS.len(), &|scenario, number| {
+        let mut fewer = scenario.clone();
+        let workload = fewer.workload.as_mut()?;
+        workload.clients = COUNTS[number].min(workload.clients);
+        workload.sticky_readers = workload.sticky_readers.min(workload.clients);
+        workload.sticky_writers = workload.sticky_writers.min(workload.clients - workload.sticky_readers);
+        (fewer != *scenario).then_some(fewer)
+    });
+}
+
+/// Removes the exceptions for the disks of single nodes.
+pub(super) fn drop_slow_disks(search: &mut Search<'_>) {
+    search.minimize(&|scenario| scenario.disk.nodes.len(), &|scenario, range| {
+        let mut fewer = scenario.clone();
+        fewer.disk.nodes.drain(range);
+        Some(fewer)
+    });
+}
+
+/// Removes nodes, one by one.
+pub(super) fn drop_nodes(search: &mut Search<'_>) {
+    search.minimize(&|scenario| scenario.cluster.servers() as usize, &|scenario, range| match range.len() {
+        1 => without_node(scenario, range.end as u64),
+        _ => None,
+    });
+}
+
+/// The scenario without the node `gone`. Higher numbers decrease by one.
+pub(super) fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
+    let moved = |node: u64| if node > gone { Some(node - 1) } else { Some(node).filter(|_| node < gone) };
+    let mut fewer = scenario.clone();
+    let cluster = &mut fewer.cluster;
+    if gone <= cluster.nodes {
+        cluster.nodes = cluster.nodes.checked_sub(1).filter(|nodes| 0 < *nodes)?;
+    } else {
+        cluster.spares -= 1;
+    }
+    cluster.learners = cluster.learners.iter().filter_map(|node| moved(*node)).collect();
+    cluster.initial.retain(|disk| disk.node != gone);
+    for disk in &mut cluster.initial {
+        disk.node = moved(disk.node)?;
+        disk.vote = disk.vote.and_then(moved);
+    }
+    let Network { links, .. } = &mut fewer.network;
+    links.retain(|link| link.from != gone && link.to != gone);
+    for link in links {
+        (link.from, link.to) = (moved(link.from)?, moved(link.to)?);
+    }
+    fewer.disk.nodes.retain(|disk| disk.node != gone);
+    fewer.disk.nodes.iter_mut().try_for_each(|disk| moved(disk.node).map(|node| disk.node = node))?;
+    fewer.clocks.retain(|clock| clock.node != gone);
+    fewer.clocks.iter_mut().try_for_each(|clock| moved(clock.node).map(|node| clock.node = node))?;
+    fewer.cpu.nodes.retain(|cpu| cpu.node != gone);
+    fewer.cpu.nodes.iter_mut().try_for_each(|cpu| moved(cpu.node).map(|node| cpu.node = node))?;
+    fewer.rules = scenario.rules.iter().filter_map(|rule| moved_rule(rule, &moved)).collect();
+    let aim = &mut |target| match target {
+        Target::Node(node) => moved(node).map(Target::Node).into_iter().collect(),
+        role => vec![role],
+    };
+    let aimed = |event: &TimelineEvent| {
+        let actions = event.action.map_targets(aim);
+        actions.into_iter().map(|action| TimelineEvent { at: event.at, action }).collect::<Vec<_>>()
+    };
+    fewer.timeline = scenario.timeline.iter().flat_map(aimed).collect();
+    Some(fewer)
+}
+
+fn moved_rule(rule: &Rule, moved: &dyn Fn(u64) -> Option<u64>) -> Option<Rule> {
+    let end = |node: Option<u64>| match node {
+        None => Some(None),
+        Some(node) => moved(node).map(Some),
+    };
+    Some(Rule { from: end(rule.from)?, to: end(rule.to)?, ..rule.clone() })
+}

@@ -1,0 +1,128 @@
+//! Simplifies a shrunk scenario: round times, short names and default values.
+
+use super::explicit_timeline::{drop_rules, drop_timeline_events};
+use super::recording_to_scenario::renumber;
+use super::search::Search;
+use super::simplify_rules::simplify_rules;
+use super::simplify_scenario::{drop_nodes, reset_settings};
+use super::timing::{Timing, reduce_causal_events, simplify_timing, space_evenly};
+use crate::base::time::Span;
+use crate::scenario::model::{Action, Scenario, Verdict};
+use std::collections::BTreeMap;
+
+/// The units to which times are rounded, the coarsest first.
+const GRAINS: [Span; 4] = [Span::millis(100), Span::millis(10), Span::millis(1), Span::micros(100)];
+
+/// Simplifies all values as far as the failure allows.
+pub(super) fn simplify(search: &mut Search<'_>, timing: Timing) {
+    search.enter("rounding values");
+    if !search.any_seed {
+        search.take_for_any_seed(1, &|best, _| Some(best.clone()));
+    }
+    simplify_rules(search);
+    space_evenly(search);
+    simplify_timing(search, timing);
+    round_instants(search);
+    round_delays(search);
+    drop_timeline_events(search);
+    drop_rules(search);
+    drop_nodes(search);
+    reset_settings(search);
+    simplify_timing(search, timing);
+    if search.checkpoint().is_small() {
+        reduce_causal_events(search);
+    }
+    shorten_names(search);
+}
+
+/// Rounds the time of each event to the coarsest possible unit.
+fn round_instants(search: &mut Search<'_>) {
+    for number in 0.. {
+        if search.best.timeline.len() <= number || search.is_over() {
+            break;
+        }
+        let rounded = |scenario: &Scenario, choice: usize| {
+            let grain = GRAINS[choice / 2].0;
+            let at = scenario.timeline[number].at.0;
+            let round =
+                if choice.is_multiple_of(2) { at / grain * grain } else { at.div_ceil(grain) * grain };
+            let mut changed = scenario.clone();
+            changed.timeline[number].at = Span(round);
+            changed.duration = changed.duration.max(Span(round));
+            let ordered = changed.timeline.is_sorted_by_key(|event| event.at);
+            (ordered && round != at).then_some(changed)
+        };
+        search.take(2 * GRAINS.len(), &rounded);
+    }
+}
+
+/// Rounds the delay of each rule to the coarsest possible unit.
+fn round_delays(search: &mut Search<'_>) {
+    for number in 0.. {
+        if search.best.rules.len() <= number || search.is_over() {
+            break;
+        }
+        let rounded = |scenario: &Scenario, choice: usize| {
+            let mut changed = scenario.clone();
+            match &mut changed.rules[number].verdict {
+                Verdict::Delay(span) | Verdict::Duplicate(span) => {
+                    let grain = GRAINS[choice].0;
+                    *span = Span(span.0.div_ceil(grain) * grain);
+                }
+                Verdict::Deliver | Verdict::Drop => {}
+            }
+            (changed != *scenario).then_some(changed)
+        };
+        search.take(GRAINS.len(), &rounded);
+    }
+}
+
+/// Renumbers clients and renames keys and values in the order of their first use.
+fn shorten_names(search: &mut Search<'_>) {
+    let renamed = |scenario: &Scenario, _| {
+        let mut renamed = scenario.clone();
+        let first = scenario.workload.as_ref().map_or(1, |workload| workload.clients + 1);
+        let (mut clients, mut words) = (Vec::new(), BTreeMap::new());
+        for event in &mut renamed.timeline {
+            renumber(&mut event.action, |client| {
+                let known = clients.iter().position(|other| *other == client);
+                let place = known.unwrap_or_else(|| {
+                    clients.push(client);
+                    clients.len() - 1
+                });
+                first + place as u32
+            });
+            if let Action::Invoke { command, .. } = &mut event.action {
+                *command = short(command, &mut words);
+            }
+        }
+        (renamed != *scenario).then_some(renamed)
+    };
+    search.take(1, &renamed);
+}
+
+/// The command with a short key (its second word) and short values (all further words).
+fn short(command: &str, words: &mut BTreeMap<(bool, String), String>) -> String {
+    let mut parts = command.split(' ').enumerate();
+    let mut next = |(place, word): (usize, &str)| match place {
+        0 => word.to_owned(),
+        place => {
+            let is_key = place == 1;
+            let count = words.keys().filter(|(key, _)| *key == is_key).count();
+            let fresh = if is_key {
+                char::from(b'a' + (count % 26) as u8).to_string()
+            } else {
+                format!("v{}", count + 1)
+            };
+            words.entry((is_key, word.to_owned())).or_insert(fresh).clone()
+        }
+    };
+    let mut short = String::new();
+    for part in parts.by_ref() {
+        if part.0 > 0 {
+            short.push(' ');
+        }
+        short.push_str(&next(part));
+    }
+    short
+}

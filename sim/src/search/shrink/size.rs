@@ -1,0 +1,53 @@
+//! The size of a failing run.
+
+use crate::base::history::HistoryEvent;
+use crate::engine::network::Owner;
+use crate::engine::report::RunReport;
+use crate::engine::trace::{AppliedAction, Recording};
+use crate::output::explanation::causal_depth;
+use crate::scenario::Scenario;
+use crate::scenario::message_wording::count;
+use crate::scenario::model::Action;
+use std::fmt;
+
+/// The size of a failing run up to the violation: how much there is to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, serde::Serialize)]
+pub struct Size {
+    /// The number of nodes.
+    pub nodes: u64,
+    /// The number of faults and other actions, including the rules for single messages.
+    pub faults: u64,
+    /// The number of client operations.
+    pub operations: u64,
+    /// The number of events that led to the violation, see [`causal_depth`].
+    pub events: u64,
+    /// The number of checked steps.
+    pub steps: u64,
+}
+
+impl Size {
+    /// The size of a run of `scenario`.
+    pub fn of(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
+        // The actions of the recovery check are not on the timeline.
+        let is_fault = |applied: &&AppliedAction| {
+            !matches!(applied.action, Action::Invoke { .. }) && applied.owner != Owner::RecoveryCheck
+        };
+        let faults = recording.actions.iter().filter(is_fault).count();
+        let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
+        Self {
+            nodes: scenario.cluster.servers(),
+            faults: (faults + scenario.rules.len()) as u64,
+            operations: recording.history.iter().filter(invoked).count() as u64,
+            events: causal_depth(report, recording),
+            steps: report.steps,
+        }
+    }
+}
+
+impl fmt::Display for Size {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { nodes, faults, operations, events, .. } = self;
+        let parts = [(nodes, "node"), (faults, "fault"), (operations, "operation"), (events, "event")];
+        f.write_str(&parts.map(|(number, noun)| count(*number, noun)).join(", "))
+    }
+}

@@ -1,0 +1,88 @@
+//! Describes a scenario by its features.
+
+use crate::base::serialized_name::serialized_name;
+use crate::scenario::Scenario;
+use crate::scenario::message_wording::count;
+use crate::scenario::model::{Action, ReadModeName, TimelineEvent, Verdict, Workload};
+use crate::scenario::scalar::Ppm;
+use std::fmt::Write;
+
+/// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
+/// crash, one_way`.
+pub fn describe(scenario: &Scenario) -> String {
+    let Scenario { cluster, network, .. } = scenario;
+    let mut features = vec![count(cluster.nodes, "node")];
+    let mut add = |condition: bool, feature: &str| {
+        if condition {
+            features.push(feature.to_owned());
+        }
+    };
+    add(!cluster.pre_vote, "no PreVote");
+    add(!cluster.check_quorum, "no CheckQuorum");
+    add(cluster.max_batch_entries == 1, "one entry per message");
+    add(cluster.max_inflight_messages == 1, "one message in flight");
+    add(0 < cluster.spares, &count(cluster.spares, "spare"));
+    add(!cluster.learners.is_empty(), "a learner");
+    add(0 < cluster.snapshot_interval && cluster.snapshot_interval < 1_000, "frequent snapshots");
+    add(0 < cluster.snapshot_bytes, "snapshots by size");
+    add(cluster.max_chunk_bytes < 1_000, "small snapshot chunks");
+    add(cluster.max_batch_bytes < 1_000, "small messages");
+    add(cluster.max_inflight_bytes < 1_000, "few bytes in flight");
+    add(cluster.max_uncommitted_bytes < 1_000, "few uncommitted bytes");
+    add(cluster.max_pending_reads < 10, "few pending reads");
+    add(cluster.max_sessions < 100, "few sessions");
+    add(cluster.session_lifetime < 1_000, "short sessions");
+    add(network.fifo, "ordered links");
+    add(network.capacity.is_some(), "links with little capacity");
+    add(Ppm::ZERO < network.loss, &format!("loss {}", decimal(network.loss)));
+    add(Ppm::ZERO < network.duplicate, &format!("duplicates {}", decimal(network.duplicate)));
+    add(Ppm::ZERO < network.client_loss, &format!("client loss {}", decimal(network.client_loss)));
+    add(!network.links.is_empty(), "one bad link");
+    add(!scenario.disk.nodes.is_empty(), "one slow disk");
+    add(scenario.disk.files, "files");
+    add(scenario.disk.files && scenario.disk.segment_size < 1_000, "small segments");
+    add(scenario.disk.files && scenario.disk.torn_sectors, "torn sectors");
+    add(0 < scenario.cpu.slowdown, "work that takes time");
+    add(1 < scenario.cpu.state_scale, "a large state");
+    add(!scenario.cpu.nodes.is_empty(), "one slow host");
+    add(!scenario.clocks.is_empty(), "wrong clocks");
+    add(scenario.liveness.surviving_quorum, "only a quorum survives");
+    add(scenario.liveness.recovery_check, "recovery check");
+    add(!cluster.initial.is_empty(), "diverged logs");
+    let scheduled = |which: fn(&TimelineEvent) -> bool| scenario.timeline.iter().any(which);
+    let hangs = |event: &TimelineEvent| matches!(event.action, Action::SlowDisk { .. });
+    let cuts = |event: &TimelineEvent| matches!(event.action, Action::Sever { .. } | Action::Cut { .. });
+    add(scheduled(|event| matches!(event.action, Action::Isolate(_))), "isolated at the start");
+    add(scheduled(hangs), "disks that hang");
+    add(scheduled(cuts), "a lasting partial partition");
+    for rule in &scenario.rules {
+        let kind = rule.kind.as_ref().map_or_else(|| "messages".to_owned(), ToString::to_string);
+        let fault = if matches!(rule.verdict, Verdict::Duplicate(_)) { "duplicated" } else { "delayed" };
+        add(true, &format!("{fault} {kind}"));
+    }
+    if let Some(workload) = &scenario.workload {
+        let Workload { clients, keys, sticky_readers, sticky_writers, .. } = workload;
+        add(true, &count((*clients).into(), "client"));
+        add(0 < *sticky_readers, &count((*sticky_readers).into(), "sticky reader"));
+        add(0 < *sticky_writers, &count((*sticky_writers).into(), "sticky writer"));
+        add(*keys == 1, "one key");
+        add(Ppm::ZERO < workload.misdirected, "misdirected requests");
+        add(Ppm::ZERO < workload.resend, "unnecessary retries");
+        add(workload.stop.is_some(), "clients that stop early");
+        add(workload.reads.contains_key(&ReadModeName::Lease), "lease reads");
+        add(workload.reads.contains_key(&ReadModeName::Follower), "follower reads");
+        add(workload.reads.contains_key(&ReadModeName::Stale), "stale reads");
+    }
+    for nemesis in &scenario.nemesis {
+        add(true, &serialized_name(&nemesis.fault));
+    }
+    features.join(", ")
+}
+
+/// The probability as a decimal number: `0.012`.
+fn decimal(probability: Ppm) -> String {
+    let mut text = String::new();
+    let parts = probability.get();
+    write!(text, "{}.{:06}", parts / 1_000_000, parts % 1_000_000).expect("a string takes all text");
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}

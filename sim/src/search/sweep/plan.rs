@@ -1,0 +1,91 @@
+//! What all shards of a sweep have in common. Each result carries it, so that one of another sweep is recognised.
+
+use super::{Seeds, Shard, Source};
+use crate::base::time::Span;
+use crate::engine::report::Fingerprint;
+use serde::{Deserialize, Serialize};
+use std::ops::Range;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// A whole sweep, without the options that may differ between machines.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Plan {
+    /// The version of the simulator.
+    pub version: String,
+    /// The name of the system under test.
+    pub system: String,
+    /// Whether each seed is run twice.
+    pub verify_determinism: bool,
+    /// Whether coverage is counted.
+    pub coverage: bool,
+    /// The real time after which each shard ends.
+    pub time_limit: Option<Span>,
+    /// The scenarios, in the order of the summary.
+    pub batches: Vec<PlannedBatch>,
+}
+
+/// A scenario, and its seeds in all shards together.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlannedBatch {
+    /// [`Source::argument`].
+    pub argument: String,
+    /// [`Source::file`].
+    pub file: Option<String>,
+    /// A hash of the scenario; `None` for random ones.
+    content: Option<Fingerprint>,
+    listed_seeds: Vec<u64>,
+    seeds: Range<u64>,
+}
+
+impl Plan {
+    /// What is different in `other`; `None` if it is the same sweep.
+    pub(super) fn difference(&self, other: &Self) -> Option<String> {
+        let batches = self.batches.iter().zip(&other.batches).find(|(ours, theirs)| ours != theirs);
+        Some(match batches {
+            _ if self == other => return None,
+            _ if self.version != other.version => {
+                format!("its version is {}, not {}", other.version, self.version)
+            }
+            _ if self.system != other.system => format!("it tests {}, not {}", other.system, self.system),
+            Some((ours, theirs)) if ours.argument != theirs.argument => {
+                format!("it runs {}, not {}", theirs.argument, ours.argument)
+            }
+            Some((ours, theirs)) if ours.seeds != theirs.seeds => {
+                format!("its seeds are {:?}, not {:?}", theirs.seeds, ours.seeds)
+            }
+            Some((ours, _)) => format!("its {} has another content", ours.argument),
+            None if self.batches.len() != other.batches.len() => "it has another number of scenarios".into(),
+            None => "it differs in --for, --coverage or --verify-determinism".into(),
+        })
+    }
+}
+
+impl PlannedBatch {
+    /// The plan of what [`Batch::new`](super::Batch::new) divides among the shards.
+    pub fn new(source: &Source, seeds: &Range<u64>) -> Self {
+        Self {
+            argument: source.argument().to_owned(),
+            file: source.file().map(str::to_owned),
+            content: match source {
+                Source::Fixed { scenario, .. } => Some(Fingerprint(xxh3_64(scenario.to_json().as_bytes()))),
+                Source::Generated { .. } => None,
+            },
+            listed_seeds: source
+                .listed_seeds()
+                .iter()
+                .copied()
+                .filter(|seed| !seeds.contains(seed))
+                .collect(),
+            seeds: seeds.clone(),
+        }
+    }
+
+    pub(super) fn seeds_of(&self, shard: Shard) -> Seeds {
+        Seeds::of_shard(&self.seeds, shard).after(&self.listed_seeds, Some(shard))
+    }
+
+    /// A key that sorts seeds as a sweep without shards runs them.
+    pub(super) fn order(&self, seed: u64) -> (usize, u64) {
+        (self.listed_seeds.iter().position(|listed| *listed == seed).unwrap_or(usize::MAX), seed)
+    }
+}

@@ -1,0 +1,102 @@
+//! The result of one shard as JSON: its summary, and what [`merge`](super::merge) needs besides.
+
+use super::summary::UNDECIDED_KEPT;
+use super::{Plan, Shard, Summary, Tally};
+use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::time::Duration;
+
+/// The result of one shard. Its counts, runs and failures agree with each other and with the plan.
+#[derive(Debug, Serialize)]
+pub struct ShardResult {
+    #[serde(flatten)]
+    pub(super) summary: Summary,
+    pub(super) plan: Plan,
+    runs_by_scenario: Vec<Runs>,
+    #[serde(skip)]
+    pub(super) shard: Shard,
+}
+
+/// What the JSON of a summary rounds or leaves out.
+#[derive(Debug, Serialize, Deserialize)]
+struct Runs {
+    virtual_time: Duration,
+    fingerprints: Vec<Option<Fingerprint>>,
+}
+
+impl ShardResult {
+    /// The result of running `shard` of `plan`.
+    pub fn new(plan: Plan, shard: Shard, summary: Summary) -> Self {
+        let runs = summary.scenarios.iter().map(|figures| Runs {
+            virtual_time: figures.tally.virtual_time,
+            fingerprints: figures.fingerprints.clone(),
+        });
+        Self { runs_by_scenario: runs.collect(), summary, plan, shard }
+    }
+
+    /// Reads the JSON of a result.
+    ///
+    /// # Errors
+    /// If it is not that of a shard, or contradicts itself. The text is a sentence about "it".
+    pub fn read(json: &Value) -> Result<Self, String> {
+        if json["schema_version"] != SCHEMA_VERSION {
+            return Err(format!(
+                "its schema_version is {}; seaworthy {VERSION} reads {SCHEMA_VERSION}",
+                json["schema_version"]
+            ));
+        }
+        let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
+        let mut summary = Summary::deserialize(json).map_err(damaged)?;
+        let shard = summary.shard.ok_or("it is the result of a sweep without --shard")?;
+        let plan = Plan::deserialize(&json["plan"]).map_err(damaged)?;
+        let runs = Vec::<Runs>::deserialize(&json["runs_by_scenario"]).map_err(damaged)?;
+        for (figures, runs) in summary.scenarios.iter_mut().zip(runs) {
+            (figures.tally.virtual_time, figures.fingerprints) = (runs.virtual_time, runs.fingerprints);
+        }
+        // With this limit, no sum over all shards overflows.
+        let counts = ["scenarios", "coverage", "runs_by_scenario"].map(|field| sum_of_numbers(&json[field]));
+        if u128::from(u64::MAX / shard.of) < counts.iter().sum() {
+            return Err("it is damaged: its counts are too large".into());
+        }
+        let stated = summary.fingerprint;
+        summary.hash_in_order();
+        if summary.fingerprint != stated {
+            return Err("it is damaged: its fingerprint is not that of its runs".into());
+        }
+        let result = Self::new(plan, shard, summary);
+        if result.adds_up() { Ok(result) } else { Err("it is damaged: its counts do not add up".into()) }
+    }
+
+    fn adds_up(&self) -> bool {
+        let Self { summary, plan, shard, .. } = self;
+        let (mut all, mut planned) = (Tally::default(), 0_u64);
+        for (figures, batch) in summary.scenarios.iter().zip(&plan.batches) {
+            let (tally, seeds) = (&figures.tally, batch.seeds_of(*shard).len());
+            if tally.runs != tally.ok + tally.failed() + tally.cutoffs
+                || tally.runs != figures.fingerprints.len() as u64
+                || seeds < tally.runs
+            {
+                return false;
+            }
+            all.add(tally);
+            planned = planned.saturating_add(seeds);
+        }
+        let may_have_stopped = summary.interrupted || 0 < all.failed();
+        let follows_plan = summary.planned == planned && (all.runs == planned || may_have_stopped);
+        (follows_plan || plan.time_limit.is_some())
+            && summary.scenarios.len() == plan.batches.len()
+            && summary.coverage.is_some() == plan.coverage
+            && summary.failures.len() as u64 == all.failed()
+            && summary.undecided.len() as u64 == all.cutoffs.min(UNDECIDED_KEPT as u64)
+            && summary.tally == Tally { virtual_time: Duration::ZERO, ..all }
+    }
+}
+
+fn sum_of_numbers(json: &Value) -> u128 {
+    match json {
+        Value::Array(elements) => elements.iter().map(sum_of_numbers).sum(),
+        Value::Object(fields) => fields.values().map(sum_of_numbers).sum(),
+        other => other.as_u64().unwrap_or(0).into(),
+    }
+}

@@ -1,0 +1,407 @@
+//! The summary of a sweep: counts per scenario and in total, and the failures in the order of their seeds.
+
+use super::{Batch, Outcome, Shard, runs};
+use crate::base::program::program;
+use crate::engine::report::{
+    Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, RunReport, SCHEMA_VERSION, Verdict,
+    property_name,
+};
+use crate::engine::trace;
+use crate::output::artifact::shell_quoted;
+use crate::search::protocol_coverage::Coverage;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// A sweep as one JSON object. Everything except [`Summary::speed`] is a function of the batches.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Summary {
+    /// [`SCHEMA_VERSION`].
+    pub schema_version: u32,
+    /// Number of requested runs. Fewer are made if the sweep is interrupted or reaches its limit of failures.
+    pub planned: u64,
+    /// The shard that was run, such as `"2/3"`; `None` if the sweep is not divided.
+    pub shard: Option<Shard>,
+    /// Whether the sweep was interrupted.
+    pub interrupted: bool,
+    /// The counts over all scenarios.
+    #[serde(flatten)]
+    pub tally: Tally,
+    /// Number of different runs.
+    pub distinct_fingerprints: usize,
+    /// A hash over the fingerprints of all runs in their order. Two sweeps of the same seeds have the same one, on any
+    /// machine, with any number of threads and in any build profile.
+    pub fingerprint: Fingerprint,
+    /// Real time and speed.
+    #[serde(flatten)]
+    pub speed: Speed,
+    /// What the runs covered; `None` unless it was requested.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub coverage: Option<Coverage>,
+    /// The counts of each scenario, in the order in which they were run.
+    pub scenarios: Vec<ScenarioFigures>,
+    /// The failures, in the order of batches and seeds.
+    pub failures: Vec<Failure>,
+    /// The first ten undecided runs, in the same order.
+    pub undecided: Vec<UndecidedRun>,
+    #[serde(skip)]
+    fingerprints: BTreeSet<u64>,
+    #[serde(skip)]
+    running: trace::fingerprint_hasher::FingerprintHasher,
+}
+
+/// How many undecided runs are listed.
+pub(super) const UNDECIDED_KEPT: usize = 10;
+
+/// A run that exceeded a limit, so that its verdict is unknown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UndecidedRun {
+    /// Name of the scenario.
+    pub scenario: String,
+    /// The argument that selects the scenario on the command line.
+    pub argument: String,
+    /// The seed.
+    pub seed: u64,
+    /// The limit that was exceeded.
+    pub cutoff: Cutoff,
+}
+
+/// Counts over several runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    /// Finished runs.
+    pub runs: u64,
+    /// Runs in which all properties and expectations held.
+    pub ok: u64,
+    /// Runs with a violation.
+    pub violations: u64,
+    /// Runs that missed an expectation.
+    pub expectations: u64,
+    /// Runs that exceeded a limit and are undecided.
+    pub cutoffs: u64,
+    /// Runs in which the simulator or the core panicked.
+    pub panics: u64,
+    /// Runs that differed when they were repeated.
+    pub not_deterministic: u64,
+    /// Checked steps.
+    pub steps: u64,
+    /// Virtual time; in JSON a rounded number of seconds, which is not read back.
+    #[serde(rename = "virtual_seconds", serialize_with = "seconds", skip_deserializing)]
+    pub virtual_time: Duration,
+    /// Messages between nodes, by outcome.
+    pub messages: MessageCounts,
+    /// Operations of clients, by outcome.
+    pub operations: OperationCounts,
+    /// Elections won.
+    pub elections: u64,
+    /// How often each kind of fault happened.
+    #[serde(deserialize_with = "crate::base::fault::counts_by_name")]
+    pub faults: BTreeMap<&'static str, u64>,
+    /// Each kind of fault that was enabled but never happened, and the number of runs in which it was enabled.
+    #[serde(deserialize_with = "crate::base::fault::counts_by_name")]
+    pub never_fired: BTreeMap<&'static str, u64>,
+}
+
+/// Real time and speed. They depend on the machine, and have no influence on the runs.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Speed {
+    /// Real time, in seconds.
+    pub wall_seconds: f64,
+    /// Checked steps per second of real time.
+    pub steps_per_second: f64,
+    /// Virtual seconds per second of real time.
+    pub virtual_per_wall: f64,
+}
+
+/// The counts of one scenario.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ScenarioFigures {
+    /// Name of the scenario.
+    pub scenario: String,
+    /// The argument that selects the scenario on the command line.
+    pub argument: String,
+    /// The counts.
+    #[serde(flatten)]
+    pub tally: Tally,
+    /// Of each run, in the order of the seeds; `None` for a run without a verdict.
+    #[serde(skip)]
+    pub(super) fingerprints: Vec<Option<Fingerprint>>,
+}
+
+/// A failed run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// Name of the scenario.
+    pub scenario: String,
+    /// The argument that selects the scenario on the command line.
+    pub argument: String,
+    /// The seed.
+    pub seed: u64,
+    /// Why the run failed.
+    pub cause: FailureCause,
+    /// The run's fingerprint; `None` if the run did not end.
+    pub fingerprint: Option<Fingerprint>,
+    /// The artifact of the run; `None` if none was written.
+    pub artifact: Option<PathBuf>,
+}
+
+/// Why a run failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FailureCause {
+    /// A property was violated.
+    Violation(FoundViolation),
+    /// An expectation of the scenario was missed. The text describes it.
+    Expectation(String),
+    /// Two runs of the same seed differed. The text describes the difference.
+    NotDeterministic(String),
+    /// The simulator or the core panicked. The text is the panic message.
+    Panic(String),
+}
+
+impl Summary {
+    /// An empty summary of `batches`.
+    pub fn new(batches: &[Batch]) -> Self {
+        let scenarios = batches.iter().map(|batch| ScenarioFigures {
+            scenario: batch.source.name().to_owned(),
+            argument: batch.source.argument().to_owned(),
+            tally: Tally::default(),
+            fingerprints: Vec::new(),
+        });
+        let running = trace::fingerprint_hasher::FingerprintHasher::default();
+        Self {
+            schema_version: SCHEMA_VERSION,
+            planned: runs(batches),
+            shard: None,
+            interrupted: false,
+            tally: Tally::default(),
+            distinct_fingerprints: 0,
+            fingerprint: Fingerprint(running.value()),
+            speed: Speed::default(),
+            scenarios: scenarios.collect(),
+            coverage: None,
+            failures: Vec::new(),
+            undecided: Vec::new(),
+            fingerprints: BTreeSet::new(),
+            running,
+        }
+    }
+
+    /// Counts one outcome of the batch at `position`. Returns the failure, if it is one: the caller saves the run, and
+    /// then adds the failure to [`Summary::failures`].
+    pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
+        let figures = &mut self.scenarios[position];
+        let tally = Tally::of(outcome);
+        figures.tally.add(&tally);
+        let failure = Failure::of(figures, seed, outcome);
+        self.tally.add(&tally);
+        let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
+        if let Some(cutoff) = report.and_then(|report| report.cutoff)
+            && self.undecided.len() < UNDECIDED_KEPT
+        {
+            let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
+            self.undecided.push(UndecidedRun { scenario, argument, seed, cutoff });
+        }
+        let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
+        figures.fingerprints.push(fingerprint);
+        self.hash(fingerprint);
+        failure
+    }
+
+    /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
+    pub fn hash_in_order(&mut self) {
+        self.running = Default::default();
+        self.fingerprint = Fingerprint(self.running.value());
+        let scenarios = std::mem::take(&mut self.scenarios);
+        scenarios.iter().flat_map(|figures| &figures.fingerprints).for_each(|run| self.hash(*run));
+        self.scenarios = scenarios;
+    }
+
+    fn hash(&mut self, run: Option<Fingerprint>) {
+        // A run without a fingerprint also changes the hash.
+        self.running.word(0);
+        if let Some(Fingerprint(fingerprint)) = run {
+            self.fingerprints.insert(fingerprint);
+            self.distinct_fingerprints = self.fingerprints.len();
+            self.running.word(fingerprint);
+        }
+        self.fingerprint = Fingerprint(self.running.value());
+    }
+
+    /// Sets the real time of the sweep, and calculates its speed.
+    #[allow(clippy::float_arithmetic, reason = "the rates are only printed; no run sees them")]
+    pub fn set_wall_time(&mut self, wall: Duration) {
+        let wall = wall.as_secs_f64();
+        let rate = |amount: f64| if wall > 0.0 { amount / wall } else { 0.0 };
+        self.speed = Speed {
+            wall_seconds: wall,
+            steps_per_second: rate(self.tally.steps as f64),
+            virtual_per_wall: rate(self.tally.virtual_time.as_secs_f64()),
+        };
+    }
+}
+
+impl Tally {
+    /// Number of failed runs.
+    pub fn failed(&self) -> u64 {
+        self.violations + self.expectations + self.panics + self.not_deterministic
+    }
+
+    /// Number of faults of all kinds.
+    pub fn faults_fired(&self) -> u64 {
+        self.faults.values().sum()
+    }
+
+    fn of(outcome: &Outcome) -> Self {
+        let one = Self { runs: 1, ..Self::default() };
+        match outcome {
+            Outcome::Differed { .. } => Self { not_deterministic: 1, ..one },
+            Outcome::Panicked(_) => Self { panics: 1, ..one },
+            Outcome::Finished(report) => Self {
+                ok: (report.verdict == Verdict::Ok).into(),
+                violations: (report.verdict == Verdict::Violation).into(),
+                expectations: (report.verdict == Verdict::Expectation).into(),
+                cutoffs: (report.verdict == Verdict::Cutoff).into(),
+                steps: report.steps,
+                virtual_time: report.virtual_time.into(),
+                messages: report.messages,
+                operations: report.operations,
+                elections: report.elections,
+                faults: report.faults.clone(),
+                never_fired: report.enabled_faults.iter().map(|kind| (kind.name(), 1)).collect(),
+                ..one
+            },
+        }
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        self.runs += other.runs;
+        self.ok += other.ok;
+        self.violations += other.violations;
+        self.expectations += other.expectations;
+        self.cutoffs += other.cutoffs;
+        self.panics += other.panics;
+        self.not_deterministic += other.not_deterministic;
+        self.steps += other.steps;
+        self.virtual_time += other.virtual_time;
+        self.messages.sent += other.messages.sent;
+        self.messages.delivered += other.messages.delivered;
+        self.messages.dropped += other.messages.dropped;
+        self.messages.duplicated += other.messages.duplicated;
+        self.operations.ok += other.operations.ok;
+        self.operations.fail += other.operations.fail;
+        self.operations.info += other.operations.info;
+        self.elections += other.elections;
+        for (name, count) in &other.faults {
+            *self.faults.entry(name).or_default() += count;
+        }
+        for (name, runs) in &other.never_fired {
+            *self.never_fired.entry(name).or_default() += runs;
+        }
+        self.never_fired.retain(|name, _| !self.faults.contains_key(name));
+    }
+}
+
+impl UndecidedRun {
+    /// The command that repeats the run.
+    pub fn replay_command(&self) -> String {
+        replay_command(&self.argument, self.seed)
+    }
+}
+
+impl FailureCause {
+    /// The cause as one of a few names, as in files.
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            Self::Violation(_) => "violation",
+            Self::Expectation(_) => "expectation",
+            Self::NotDeterministic(_) => "not_deterministic",
+            Self::Panic(_) => "panic",
+        }
+    }
+
+    pub(super) fn detail(&self) -> &str {
+        match self {
+            Self::Violation(found) => &found.detail,
+            Self::Expectation(detail) | Self::NotDeterministic(detail) | Self::Panic(detail) => detail,
+        }
+    }
+
+    pub(super) fn violation(&self) -> Option<&FoundViolation> {
+        if let Self::Violation(found) = self { Some(found) } else { None }
+    }
+}
+
+impl Failure {
+    /// The name of the violated property, or else of the cause, as in files.
+    pub fn short_name(&self) -> String {
+        self.cause
+            .violation()
+            .map_or_else(|| self.cause.name().to_owned(), |found| property_name(found.property))
+    }
+
+    /// The cause in one sentence: `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
+    pub fn headline(&self) -> String {
+        match &self.cause {
+            FailureCause::Violation(found) => found.to_string(),
+            other => format!("{}: {}", other.name(), other.detail()),
+        }
+    }
+
+    /// The command that repeats the run.
+    pub fn replay_command(&self) -> String {
+        match (&self.artifact, &self.cause) {
+            (Some(artifact), _) => {
+                format!("{} replay {}", program(), shell_quoted(&artifact.to_string_lossy()))
+            }
+            (None, FailureCause::NotDeterministic(_)) => verify_command(&self.argument, self.seed),
+            (None, _) => replay_command(&self.argument, self.seed),
+        }
+    }
+
+    fn of(figures: &ScenarioFigures, seed: u64, outcome: &Outcome) -> Option<Self> {
+        let cause = match outcome {
+            Outcome::Panicked(panic) => FailureCause::Panic(panic.to_string()),
+            Outcome::Differed { first, second } => FailureCause::NotDeterministic(difference(first, second)),
+            Outcome::Finished(report) => match report.verdict {
+                Verdict::Ok | Verdict::Cutoff => return None,
+                Verdict::Violation => FailureCause::Violation(
+                    report.violation.clone().expect("the verdict rests on a violation"),
+                ),
+                Verdict::Expectation => FailureCause::Expectation(
+                    report.missed.clone().expect("the verdict rests on an expectation"),
+                ),
+            },
+        };
+        let fingerprint = match outcome {
+            Outcome::Finished(report) => Some(Fingerprint(report.fingerprint)),
+            Outcome::Panicked(_) | Outcome::Differed { .. } => None,
+        };
+        let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
+        Some(Self { scenario, argument, seed, cause, fingerprint, artifact: None })
+    }
+}
+
+/// The command that repeats a run that was not saved.
+pub fn replay_command(argument: &str, seed: u64) -> String {
+    format!("{} replay {} --seed {seed}", program(), shell_quoted(argument))
+}
+
+/// The command that runs a seed twice and compares the runs.
+pub fn verify_command(argument: &str, seed: u64) -> String {
+    format!("{} run {} --seed {seed} --verify-determinism", program(), shell_quoted(argument))
+}
+
+/// How two runs of the same seed differ, as text.
+pub fn difference(first: &RunReport, second: &RunReport) -> String {
+    let [one, other] = [first, second].map(|report| Fingerprint(report.fingerprint));
+    if one == other {
+        format!("two runs of the seed have the same fingerprint {one}, but different counts")
+    } else {
+        format!("two runs of the seed have the fingerprints {one} and {other}")
+    }
+}
+
+fn seconds<S: serde::Serializer>(time: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_f64(time.as_secs_f64())
+}

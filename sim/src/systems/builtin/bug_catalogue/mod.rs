@@ -1,0 +1,178 @@
+//! The catalogue of injected bugs: deliberate deviations from Raft, which test whether the checkers find them.
+//!
+//! To add a bug:
+//! 1. Add a variant to [`Bug`], and what it does to `core/src/node/injected`.
+//! 2. Add an entry to `BUGS` of its group, such as [`elections`]: its name, its variant, what the node does wrong, where
+//!    the bug is documented, the properties that must find it, and the size of the smallest cluster that shows it.
+//! 3. Run `seaworthy bugs NAME`. If the swarm finds it too rarely, add a scenario to `scenarios/injected`, and name it
+//!    with `shown_by`.
+//! 4. Run `cargo test -p seaworthy-tests --test injected_bugs`.
+
+pub mod elections;
+pub mod replication;
+pub mod reads_and_sessions;
+pub mod membership_and_transfers;
+pub mod snapshots;
+pub mod storage;
+
+use crate::base::nearest_name;
+use crate::base::property::Property;
+use seaworthy_core::injected_bug::{Bug, InjectedBugs};
+
+/// One injected bug.
+#[derive(Clone, Copy, Debug)]
+pub struct InjectedBug {
+    /// Name in scenario files.
+    pub name: &'static str,
+    /// An earlier name, which scenario files may still use.
+    pub former_name: Option<&'static str>,
+    /// The deviations of the core: the bug itself, and others that remove what would mask it.
+    pub bugs: &'static [Bug],
+    /// What the node does wrong, as a sentence without a capital letter and a full stop.
+    pub wrong: &'static str,
+    /// Where the bug is documented.
+    pub source: &'static str,
+    /// The properties of which one must be the first that is violated, the most frequent one first. Empty for a bug
+    /// that violates no property of a single run: two runs of the same seed differ.
+    pub caught_by: &'static [Property],
+    /// Number of nodes of the smallest cluster in which the bug has an effect.
+    pub nodes: u64,
+    /// The scenario that shows the bug; `None` if the swarm finds it.
+    pub directed: Option<DirectedScenario>,
+    /// Number of events in which a model checker showed the bug in another system, where that is known.
+    pub depth: Option<u64>,
+}
+
+/// A scenario that shows a bug which the swarm finds too rarely, or never.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DirectedScenario {
+    /// Name of a bundled scenario that injects the bug, and in which it is found with every seed.
+    pub scenario: &'static str,
+    /// Why the swarm finds the bug too rarely.
+    pub why: &'static str,
+}
+
+/// All injected bugs, by group.
+pub const CATALOGUE: [&[InjectedBug]; 6] = [
+    elections::BUGS,
+    replication::BUGS,
+    reads_and_sessions::BUGS,
+    membership_and_transfers::BUGS,
+    snapshots::BUGS,
+    storage::BUGS,
+];
+
+/// All injected bugs, in the order of the catalogue.
+pub fn all() -> impl Iterator<Item = &'static InjectedBug> {
+    CATALOGUE.into_iter().flatten()
+}
+
+/// The bug with this name or former name.
+pub fn find(name: &str) -> Option<&'static InjectedBug> {
+    all().find(|bug| bug.name == name || bug.former_name == Some(name))
+}
+
+/// All names, in the order of the catalogue.
+pub fn names() -> impl Iterator<Item = &'static str> {
+    all().map(|bug| bug.name)
+}
+
+/// The most similar name, if one is similar enough to be what was meant.
+pub fn nearest(name: &str) -> Option<&'static str> {
+    nearest_name::nearest(name, names())
+}
+
+/// The deviations of all the named bugs together. Unknown names are ignored; a valid scenario has none.
+pub fn bugs<'a>(names: impl IntoIterator<Item = &'a str>) -> InjectedBugs {
+    InjectedBugs::new(names.into_iter().filter_map(find).flat_map(|bug| bug.bugs.iter().copied()))
+}
+
+const fn bug(
+    name: &'static str,
+    bugs: &'static [Bug],
+    wrong: &'static str,
+    source: &'static str,
+    caught_by: &'static [Property],
+    nodes: u64,
+) -> InjectedBug {
+    InjectedBug {
+        name,
+        former_name: None,
+        bugs,
+        wrong,
+        source,
+        caught_by,
+        nodes,
+        directed: None,
+        depth: None,
+    }
+}
+
+impl InjectedBug {
+    /// Accepts an earlier name, too.
+    const fn formerly(self, name: &'static str) -> Self {
+        Self { former_name: Some(name), ..self }
+    }
+
+    /// Names the scenario that shows the bug, and why the swarm finds it too rarely.
+    const fn shown_by(self, scenario: &'static str, why: &'static str) -> Self {
+        Self { directed: Some(DirectedScenario { scenario, why }), ..self }
+    }
+
+    /// Adds the number of events in which a model checker showed the bug (SandTable, EuroSys'24, table 2).
+    const fn with_known_depth(self, events: u64) -> Self {
+        Self { depth: Some(events), ..self }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_bug_has_a_unique_name_a_source_and_properties_that_find_it() {
+        let all_names = || all().flat_map(|bug| [Some(bug.name), bug.former_name]).flatten();
+        for (position, name) in all_names().enumerate() {
+            assert!(all_names().take(position).all(|other| other != name), "{name} is used twice");
+        }
+        for bug in all() {
+            assert!(!bug.source.is_empty() && !bug.bugs.is_empty(), "{}", bug.name);
+            assert_eq!(bug.caught_by.is_empty(), bug.name == "address_leak");
+            let Some(directed) = bug.directed else { continue };
+            let path = format!("{}.json", directed.scenario);
+            let file = crate::scenario::bundled().iter().find(|bundled| bundled.path == path);
+            let file = file.unwrap_or_else(|| panic!("{} names {path}, which does not exist", bug.name));
+            let scenario = crate::scenario::parse(file.path, file.text).expect("bundled scenarios are valid");
+            let injects = |name: &String| find(name).is_some_and(|injected| injected.name == bug.name);
+            assert!(scenario.injected.iter().any(injects), "{path} does not inject {}", bug.name);
+        }
+    }
+
+    /// The protocol bugs that SandTable (EuroSys'24) found in eight implementations: its name for each, and the name of
+    /// the corresponding injected bug. Crashes of a single implementation are left out.
+    const SANDTABLE: [(&str, &str); 16] = [
+        ("Xraft#1", "stale_vote_counted"),
+        ("Xraft-KV#1", "read_unconfirmed"),
+        ("DaosRaft#1", "own_vote_forgotten"),
+        ("RaftOS#1", "match_regresses"),
+        ("RaftOS#2", "truncates_always"),
+        ("RaftOS#4", "commit_stops_at_earlier_term"),
+        ("PySyncObj#2", "commit_regresses"),
+        ("PySyncObj#3", "next_not_raised"),
+        ("PySyncObj#4", "match_regresses"),
+        ("PySyncObj#5", "commits_earlier_term"),
+        ("WRaft#1", "first_append_taken_again"),
+        ("WRaft#2", "empty_append_at_base"),
+        ("WRaft#3", "chunk_sent_once"),
+        ("WRaft#4", "snapshot_restores_term"),
+        ("WRaft#7", "next_not_raised"),
+        ("WRaft#8", "heartbeats_end_at_snapshot"),
+    ];
+
+    #[test]
+    fn every_protocol_bug_that_sandtable_found_is_injected() {
+        for (theirs, ours) in SANDTABLE {
+            assert!(names().any(|name| name == ours), "there is no {ours}, which stands for {theirs}");
+        }
+    }
+}

@@ -1,0 +1,359 @@
+//! `seaworthy-core` as a [`Replica`]: the simulator runs the same code as the real server.
+
+use crate::base::capabilities::Capabilities;
+use crate::base::observation::{
+    EntryFact, FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact, View,
+};
+use crate::interface::replica::{
+    BackgroundWork, Boot, Effects, InitialState, Input, InputOf, MessageFacts, MessageKind, Replica,
+    StorageFormat, Work, WriteFacts,
+};
+use seaworthy_core::Application;
+use seaworthy_core::background_work::FinishedWork;
+use seaworthy_core::durable_state::DurableState;
+use seaworthy_core::effect::{HardState, Record};
+use seaworthy_core::injected_bug::{Bugs, InjectedBugs, NoBugs};
+use seaworthy_core::journal::{
+    DiskOperation, File, Identity, Journal, JournalConfig, RecoveryError, write_snapshot_file,
+};
+use seaworthy_core::kv::Store;
+use seaworthy_core::log::Log;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
+use seaworthy_core::raft::{self, Raft, founding_disk};
+use seaworthy_core::snapshot::Snapshot;
+use seaworthy_core::types::{EntryId, Instant, LogIndex, NodeId, WriteSeq};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The name of the system that the command line runs.
+pub const SYSTEM: &str = "seaworthy-core";
+
+/// A [`Raft`] as a replica, without or with injected bugs.
+pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
+    raft: Raft<A, F>,
+    bugs: F,
+    /// A buffer that is reused between steps.
+    effects: raft::Effects<A>,
+    /// The results of work that the world has not reported as done yet, by id. The work is a function of the state, so
+    /// that it can be done at once.
+    finished_work: BTreeMap<u64, FinishedWork<A>>,
+    /// The number of pieces of work so far.
+    work_count: u64,
+}
+
+/// Converts the bugs to inject into the type parameter of a replica and its journal.
+pub trait FromInjected: Bugs + fmt::Debug + 'static {
+    /// The bugs that this type can inject.
+    fn from_injected(injected: InjectedBugs) -> Self;
+}
+
+impl FromInjected for NoBugs {
+    fn from_injected(_: InjectedBugs) -> Self {
+        Self
+    }
+}
+
+impl FromInjected for InjectedBugs {
+    fn from_injected(injected: InjectedBugs) -> Self {
+        injected
+    }
+}
+
+impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
+    const SYSTEM: &'static str = SYSTEM;
+    const CAPABILITIES: Capabilities = Capabilities::FULL_RAFT;
+
+    type Application = A;
+    type Message = Message;
+    type Write = Record;
+    type DurableState = DurableState;
+
+    fn founding_disk(initial: &InitialState) -> DurableState {
+        let founding = founding_disk::<A>(initial.membership.clone(), initial.limits);
+        let entry = |(position, term): (usize, _)| Entry {
+            id: EntryId { term, index: LogIndex(position as u64 + 1) },
+            payload: Payload::Noop,
+        };
+        DurableState {
+            hard_state: HardState { term: initial.hard_state.term, vote: initial.hard_state.vote },
+            log: Log::new(initial.log.iter().copied().enumerate().map(entry).collect()),
+            ..founding
+        }
+    }
+
+    fn persist(durable: &mut DurableState, write: Record) {
+        durable.persist(write);
+    }
+
+    fn format(
+        identity: Identity,
+        journal_config: JournalConfig,
+        bugs: InjectedBugs,
+        durable: &DurableState,
+    ) -> Option<Box<dyn StorageFormat<Self>>> {
+        let bugs = F::from_injected(bugs);
+        let journal = Journal::format(identity, journal_config, bugs, durable);
+        Some(Box::new(JournalFormat { identity, journal_config, bugs, journal }))
+    }
+
+    fn boot(boot: &Boot<'_>, now: Instant, durable: &DurableState, _: &mut Effects<Self>) -> Self {
+        let bugs = F::from_injected(boot.bugs);
+        let raft = Raft::with_bugs(boot.config.clone(), durable, now, bugs);
+        Self {
+            raft: raft.expect("a valid scenario makes valid settings"),
+            bugs,
+            effects: raft::Effects::default(),
+            finished_work: BTreeMap::new(),
+            work_count: 0,
+        }
+    }
+
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        let input = match input {
+            Input::Timeout => Input::Timeout,
+            Input::Message(message) => Input::Message(message),
+            Input::Request { token, request, mode } => Input::Request { token, request, mode },
+            Input::Instruct { token, instruction } => Input::Instruct { token, instruction },
+            Input::Persisted { seq } => Input::Persisted { seq },
+            Input::WorkFinished(id) => {
+                let finished = self.finished_work.remove(&id).expect("work is done once");
+                Input::WorkFinished(finished)
+            }
+            Input::Campaign => Input::Campaign,
+        };
+        let out = &mut self.effects;
+        self.raft.step(now, input, out);
+        move_all(&mut out.writes, &mut effects.writes, |write| (write.seq, write.record));
+        move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
+        move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
+        effects.applied.append(&mut out.applied);
+        for mut finished in out.background_work.drain(..).filter_map(|work| work.run(|| true)) {
+            self.work_count += 1;
+            let (id, bytes) = (self.work_count, finished.bytes());
+            let mut disk_operations = Vec::new();
+            if let Some((file, state)) = finished.snapshot_file() {
+                disk_operations.extend(write_snapshot_file(file, state, self.bugs));
+                let state = Arc::new(state.clone());
+                finished.stored(state);
+            }
+            effects.background_work.push(BackgroundWork { id, bytes, disk_operations });
+            self.finished_work.insert(id, finished);
+        }
+    }
+
+    fn deadline(&self) -> Instant {
+        self.raft.deadline()
+    }
+
+    fn application(&self) -> Option<&A> {
+        Some(self.raft.machine().application())
+    }
+
+    fn view(&self, view: &mut View) {
+        let ours = self.raft.view();
+        view.node = ours.id;
+        view.role = ours.role;
+        view.term = ours.term;
+        view.vote = ours.vote;
+        view.leader = ours.leader;
+        view.commit = ours.commit;
+        view.applied = self.raft.applied();
+        view.last = ours.last;
+        view.snapshot = ours.snapshot;
+        view.state_hash = self.raft.machine().hash();
+        view.followers.clear();
+        view.followers.extend(ours.followers.iter().map(|follower| FollowerView {
+            node: follower.node,
+            matched: follower.matched,
+            next: follower.next,
+            given_up: follower.has_lost_state(),
+        }));
+        let membership = self.raft.node().shared_membership();
+        if !Arc::ptr_eq(&view.membership, membership) {
+            view.membership = Arc::clone(membership);
+        }
+        view.membership_index = ours.membership_index;
+        view.usage = ours.usage.into();
+    }
+
+    fn lease_until(&self) -> Instant {
+        self.raft.node().lease_until()
+    }
+
+    fn message_work(message: &Message) -> Work {
+        let bytes = match &message.body {
+            Body::AppendEntries { entries, .. } => entries.iter().map(Entry::size).sum(),
+            Body::InstallSnapshot(chunk) => chunk.bytes.len(),
+            _ => 0,
+        };
+        Work { bytes: bytes as u64, ..Work::default() }
+    }
+
+    fn write_work(write: &Record) -> Work {
+        let Record::Append(entries) = write else { return Work::default() };
+        Work { bytes: entries.iter().map(Entry::size).sum::<usize>() as u64, ..Work::default() }
+    }
+
+    fn state_size(durable: &DurableState) -> u64 {
+        durable.snapshot.as_ref().map_or(0, |snapshot| snapshot.data.size())
+    }
+
+    fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
+        let facts = |kind, promise, about, entries, granted| MessageFacts {
+            from,
+            to,
+            term: message.term,
+            kind,
+            promise,
+            about,
+            entries,
+            granted,
+        };
+        let nothing = Promise::Nothing;
+        match &message.body {
+            Body::PreVote { last } => facts(MessageKind::PreVote, nothing, *last, 0, false),
+            Body::PreVoteReply { granted } => {
+                facts(MessageKind::PreVoteReply, nothing, EntryId::ZERO, 0, *granted)
+            }
+            Body::RequestVote { last, .. } => {
+                facts(MessageKind::RequestVote, Promise::Campaign { last: *last }, *last, 0, false)
+            }
+            Body::VoteReply { granted } => {
+                let promise = if *granted { Promise::Vote } else { nothing };
+                facts(MessageKind::VoteReply, promise, EntryId::ZERO, 0, *granted)
+            }
+            Body::AppendEntries { prev, entries, .. } => {
+                let count = u32::try_from(entries.len()).unwrap_or(u32::MAX);
+                facts(MessageKind::AppendEntries, Promise::Lead, *prev, count, false)
+            }
+            Body::AppendReply { outcome: AppendOutcome::Accepted { matched }, .. } => {
+                let about = EntryId { index: *matched, ..EntryId::ZERO };
+                facts(MessageKind::AppendReply, Promise::Acknowledge { matched: *matched }, about, 0, true)
+            }
+            Body::AppendReply { outcome: AppendOutcome::Rejected { hint, .. }, .. } => {
+                facts(MessageKind::AppendReply, nothing, *hint, 0, false)
+            }
+            Body::InstallSnapshot(chunk) => {
+                facts(MessageKind::InstallSnapshot, Promise::Lead, chunk.snapshot.last, 0, false)
+            }
+            Body::SnapshotReply { snapshot, .. } => {
+                facts(MessageKind::SnapshotReply, nothing, snapshot.last, 0, true)
+            }
+            Body::TimeoutNow => facts(MessageKind::TimeoutNow, Promise::Lead, EntryId::ZERO, 0, false),
+            Body::ReadIndex { .. } => facts(MessageKind::ReadIndex, nothing, EntryId::ZERO, 0, false),
+            Body::ReadIndexReply { index, .. } => {
+                let about = EntryId { index: *index, ..EntryId::ZERO };
+                facts(MessageKind::ReadIndexReply, nothing, about, 0, true)
+            }
+            Body::Stale => facts(MessageKind::Stale, nothing, EntryId::ZERO, 0, false),
+            Body::Blank { .. } => facts(MessageKind::Blank, nothing, EntryId::ZERO, 0, false),
+        }
+    }
+
+    fn describe_write<'a>(write: &'a Record, log: &mut LogFacts) -> WriteFacts<'a> {
+        match write {
+            Record::HardState(hard_state) => WriteFacts::HardState(hard_state_fact(*hard_state)),
+            Record::Append(appended) => {
+                describe_entries(appended, log);
+                WriteFacts::Append
+            }
+            Record::Snapshot { snapshot, compacted } => {
+                WriteFacts::Snapshot { snapshot: snapshot_fact(snapshot), compacted: *compacted }
+            }
+        }
+    }
+
+    fn describe_durable<'a>(
+        durable: &'a DurableState,
+        log: &mut LogFacts,
+    ) -> (HardStateFact, Option<SnapshotFact<'a>>) {
+        log.base = durable.log.base();
+        describe_entries(durable.log.entries(), log);
+        (hard_state_fact(durable.hard_state), durable.snapshot.as_ref().map(snapshot_fact))
+    }
+}
+
+/// Moves all elements of `from` to the end of `to`. Checks first whether there are any, because in most steps there are
+/// none.
+fn move_all<T, U>(from: &mut Vec<T>, to: &mut Vec<U>, each: impl FnMut(T) -> U) {
+    if !from.is_empty() {
+        to.extend(from.drain(..).map(each));
+    }
+}
+
+/// A journal, with the parameters of its recovery.
+#[derive(Debug)]
+struct JournalFormat<F: Bugs> {
+    identity: Identity,
+    journal_config: JournalConfig,
+    bugs: F,
+    journal: Journal<F>,
+}
+
+impl<A: Application, F: FromInjected> StorageFormat<RaftReplica<A, F>> for JournalFormat<F> {
+    fn append(&mut self, write: Record) {
+        self.journal.append(write);
+    }
+
+    fn sync(&mut self) {
+        self.journal.sync();
+    }
+
+    fn next_operation(&mut self) -> Option<DiskOperation> {
+        self.journal.next_operation()
+    }
+
+    fn durable(&self) -> WriteSeq {
+        self.journal.durable()
+    }
+
+    fn recover(&mut self, files: &[(String, &[u8])]) -> Result<DurableState, RecoveryError> {
+        let files = files.iter().map(|(name, bytes)| (name.as_str(), *bytes));
+        let recovery = Journal::recover(self.identity, self.journal_config, self.bugs, files)?;
+        self.journal = recovery.journal;
+        Ok(recovery.durable)
+    }
+
+    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File> {
+        let files = files.iter().map(|(name, bytes)| (name.as_str(), *bytes));
+        // Files that recovery refuses are judged at the next start.
+        Journal::recover(self.identity, self.journal_config, NoBugs, files)
+            .map_or_else(|_| Vec::new(), |recovery| recovery.report.leftovers)
+    }
+}
+
+fn describe_entries(entries: &[Entry], log: &mut LogFacts) {
+    for entry in entries {
+        let payload = match &entry.payload {
+            Payload::Noop => 0,
+            Payload::Data(data) => xxh3_64(data),
+            Payload::Membership(membership) => {
+                log.memberships.push((entry.id, Membership::clone(membership)));
+                membership_hash(membership)
+            }
+        };
+        log.entries.push(EntryFact { id: entry.id, payload, bytes: entry.size() as u64 });
+    }
+}
+
+/// A hash of a configuration: its nodes in order, and the part of each.
+fn membership_hash(membership: &Membership) -> u64 {
+    let mut bytes = vec![u8::from(membership.auto_leave)];
+    let Membership { voters, learners, learners_next, .. } = membership;
+    for nodes in [voters.incoming.voters(), voters.outgoing.voters(), learners, learners_next] {
+        bytes.extend_from_slice(&nodes.len().to_le_bytes());
+        nodes.iter().for_each(|node| bytes.extend_from_slice(&node.get().to_le_bytes()));
+    }
+    xxh3_64(&bytes)
+}
+
+fn snapshot_fact(snapshot: &Snapshot) -> SnapshotFact<'_> {
+    SnapshotFact { last: snapshot.last, membership: &snapshot.membership, data: snapshot.data.checksum() }
+}
+
+fn hard_state_fact(hard_state: HardState) -> HardStateFact {
+    HardStateFact { term: hard_state.term, vote: hard_state.vote }
+}

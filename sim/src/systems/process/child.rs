@@ -1,0 +1,81 @@
+//! One process that has answered `hello`. Turns a missing output into a violation.
+
+use super::hello::Hello;
+use super::input::{HELLO, RESET};
+use super::output::{invalid, parse, quote};
+use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
+use crate::base::property::{Property, Violation};
+use serde_json::{Map, Value};
+use std::time::Duration;
+
+/// The first output may take this many times as long as others, because a runtime starts or a compiler runs.
+const START_TIMEOUT_FACTOR: u32 = 4;
+
+/// The most lines of stderr in an error message.
+const STDERR_LINES_MAX: usize = 20;
+
+pub(super) struct Child {
+    pub(super) pipes: Pipes,
+    timeout: Duration,
+}
+
+impl Child {
+    pub(super) fn start(command: &str, timeout: Duration) -> Result<(Self, Hello), Violation> {
+        let pipes = Pipes::spawn(command).map_err(|error| {
+            Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
+        })?;
+        let mut child = Self { pipes, timeout: timeout.saturating_mul(START_TIMEOUT_FACTOR) };
+        let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
+        Ok((Self { timeout, ..child }, hello))
+    }
+
+    fn greet(&mut self) -> Result<Hello, Violation> {
+        let line = self.exchange(HELLO)?;
+        let hello = parse::<Hello>(&line).and_then(|hello| hello.validate().map(|()| hello));
+        let hello = hello.map_err(|mistake| invalid(&mistake, HELLO, &line))?;
+        self.reset()?;
+        Ok(hello)
+    }
+
+    /// Makes the process forget its nodes. This also shows that it has printed one line per input so far.
+    pub(super) fn reset(&mut self) -> Result<(), Violation> {
+        let line = self.exchange(RESET)?;
+        if !parse::<Map<String, Value>>(&line)
+            .is_ok_and(|fields| ["role", "protocol", "error"].iter().all(|key| !fields.contains_key(*key)))
+        {
+            return Err(invalid(
+                "`reset` needs the output {}; did an earlier input get more than one line?",
+                RESET,
+                &line,
+            ));
+        }
+        self.pipes.take_stderr();
+        Ok(())
+    }
+
+    /// The output for an input.
+    pub(super) fn exchange(&mut self, input: &str) -> Result<String, Violation> {
+        self.pipes.exchange(input, self.timeout).map_err(|cause| {
+            let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
+            let what = match cause {
+                NoLine::Closed(Some(status)) => format!("ended ({status})"),
+                NoLine::Closed(None) => "closed its stdout".into(),
+                NoLine::TimedOut => format!(
+                    "printed no whole line within {:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout",
+                    self.timeout
+                ),
+                NoLine::TooLong => format!("printed a line of more than {} MiB", LINE_BYTES_MAX >> 20),
+                NoLine::Io(error) => format!("cannot be read: {error}"),
+            };
+            Violation::new(property, format!("the process {what}{}", quote("input", input)))
+        })
+    }
+
+    /// Adds the end of stderr to a violation outside of a run, where there is no trace for it.
+    pub(super) fn with_stderr(&mut self, mut violation: Violation) -> Violation {
+        let lines = self.pipes.take_stderr();
+        let last = &lines[lines.len().saturating_sub(STDERR_LINES_MAX)..];
+        violation.detail.extend(last.iter().map(|line| quote("stderr", line)));
+        violation
+    }
+}

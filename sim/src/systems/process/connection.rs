@@ -1,0 +1,151 @@
+//! The processes of one run, which it takes from a pool and gives back.
+
+use super::child::Child;
+use super::hello::Hello;
+use super::output::Output;
+use super::shared_fields::NodeCount;
+use crate::base::property::{Property, Violation};
+use seaworthy_core::types::NodeId;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
+
+/// The processes that no run uses. A new one is started only if there is none, so that there is one per thread.
+pub(super) struct Pool {
+    command: String,
+    timeout: Duration,
+    idle: Mutex<Vec<Child>>,
+}
+
+impl Pool {
+    pub(super) fn new(command: &str, timeout: Duration, first: Child) -> Self {
+        Self { command: command.to_owned(), timeout, idle: Mutex::new(vec![first]) }
+    }
+
+    /// A process that no run has used.
+    pub(super) fn start_child(&self) -> Result<Child, Violation> {
+        Child::start(&self.command, self.timeout).map(|(child, _)| child)
+    }
+
+    fn take(&self) -> Result<Child, Violation> {
+        let child = self.idle().pop();
+        child.map_or_else(|| self.start_child(), Ok)
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<Child>> {
+        self.idle.lock().expect("nothing panics while it holds the lock")
+    }
+}
+
+impl Drop for Pool {
+    fn drop(&mut self) {
+        for mut child in self.idle().drain(..) {
+            child.pipes.wait_for_exit();
+        }
+    }
+}
+
+/// Which process serves which node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Placement {
+    OneProcess,
+    /// One process that has served no other run, and serves none afterwards.
+    NewProcess,
+    ProcessPerNode,
+}
+
+/// An input for a node, and the line that answered it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Exchange {
+    /// The node that got the input.
+    pub node: NodeId,
+    /// The line on stdin.
+    pub input: String,
+    /// The line on stdout; `None` if the process ended or hung instead.
+    pub output: Option<String>,
+}
+
+/// What the nodes of one run share.
+pub(super) struct Connection {
+    pub(super) hello: Arc<Hello>,
+    pub(super) nodes: NodeCount,
+    /// Hashes of the states that nodes were given for snapshots. They may write no other.
+    pub(super) snapshot_hashes: BTreeSet<u64>,
+    /// Lines of stderr that are not in the trace yet.
+    pub(super) stderr: Vec<String>,
+    pool: Arc<Pool>,
+    placement: Placement,
+    /// By the node that each serves; `None` for the one that serves all.
+    children: BTreeMap<Option<NodeId>, Child>,
+    transcript: Vec<Exchange>,
+    transcript_bytes_left: usize,
+}
+
+impl Connection {
+    pub(super) fn new(pool: &Arc<Pool>, hello: &Arc<Hello>, nodes: u64, placement: Placement) -> Self {
+        Self {
+            hello: Arc::clone(hello),
+            nodes: NodeCount(nodes),
+            snapshot_hashes: BTreeSet::new(),
+            stderr: Vec::new(),
+            pool: Arc::clone(pool),
+            placement,
+            children: BTreeMap::new(),
+            transcript: Vec::new(),
+            transcript_bytes_left: 0,
+        }
+    }
+
+    pub(super) fn with_transcript(self) -> Self {
+        Self { transcript_bytes_left: TRANSCRIPT_BYTES_MAX, ..self }
+    }
+
+    pub(super) fn take_transcript(&mut self) -> Vec<Exchange> {
+        mem::take(&mut self.transcript)
+    }
+
+    /// The outputs for an input. A process that gives none is killed, unless it has reported an error.
+    pub(super) fn exchange(&mut self, node: NodeId, input: &str) -> Result<Vec<Output>, Violation> {
+        let key = (self.placement == Placement::ProcessPerNode).then_some(node);
+        let child = match self.children.entry(key) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) if self.placement == Placement::NewProcess => {
+                entry.insert(self.pool.start_child()?)
+            }
+            Entry::Vacant(entry) => entry.insert(self.pool.take()?),
+        };
+        let line = child.exchange(input);
+        self.stderr.extend(child.pipes.take_stderr());
+        if 0 < self.transcript_bytes_left {
+            let bytes = input.len() + line.as_ref().map_or(0, String::len);
+            self.transcript_bytes_left = self.transcript_bytes_left.saturating_sub(bytes);
+            self.transcript.push(Exchange { node, input: input.to_owned(), output: line.clone().ok() });
+        }
+        let has_line = line.is_ok();
+        let outputs = line.and_then(|line| Output::parse_all(input, &line));
+        if let Err(violation) = &outputs {
+            let is_usable = has_line && violation.property == Property::NoPanic && child.reset().is_ok();
+            if !is_usable {
+                self.children.remove(&key);
+            }
+        }
+        outputs
+    }
+
+    /// Ends the run, and gives its processes back.
+    pub(super) fn finish(&mut self) -> Result<(), Violation> {
+        for mut child in mem::take(&mut self.children).into_values() {
+            child.reset().map_err(|violation| child.with_stderr(violation))?;
+            if self.placement == Placement::NewProcess {
+                child.pipes.wait_for_exit();
+            } else {
+                self.pool.idle().push(child);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,147 @@
+//! The lines that a process reads.
+
+use super::shared_fields::{Data, EntryJson, MembershipJson};
+use crate::interface::replica::Boot;
+use crate::interface::replica::disk_content::Disk;
+use seaworthy_core::membership::Change;
+use seaworthy_core::types::{EntryId, Instant, NodeId};
+use serde::Serialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::time::Duration;
+
+pub(crate) const HELLO: &str = r#"{"type":"hello","protocol":1}"#;
+pub(super) const RESET: &str = r#"{"type":"reset"}"#;
+
+/// Nanoseconds in the protocol's unit of time.
+pub(super) const MICROSECOND: u64 = 1_000;
+
+/// An input for a node.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub(super) enum NodeInput<'a> {
+    Start(Box<Start<'a>>),
+    Timeout,
+    Message { from: u64, message: &'a RawValue },
+    Propose { data: Data },
+    Campaign,
+    Persisted { count: u64 },
+    Read { id: Data },
+    Snapshot { index: u64, term: u64, data: Data, compacted: u64, membership: MembershipJson },
+    Transfer { to: u64 },
+    StepDown,
+    ChangeMembership { changes: Vec<ChangeJson> },
+}
+
+impl NodeInput<'_> {
+    pub(super) fn line(&self, node: NodeId, now: Instant) -> String {
+        #[derive(Serialize)]
+        struct Line<'a> {
+            node: u64,
+            now: u64,
+            #[serde(flatten)]
+            input: &'a NodeInput<'a>,
+        }
+        let line = Line { node: node.get(), now: now.0 / MICROSECOND, input: self };
+        serde_json::to_string(&line).expect("all keys are strings")
+    }
+}
+
+#[derive(Serialize)]
+pub(super) struct Start<'a> {
+    seed: u32,
+    bugs: &'a [String],
+    settings: Settings,
+    membership: MembershipJson,
+    term: u64,
+    vote: Option<u64>,
+    commit: u64,
+    snapshot: SnapshotJson,
+    base: Position,
+    log: Vec<EntryJson>,
+    other: &'a Value,
+}
+
+impl<'a> Start<'a> {
+    pub(super) fn new(boot: &Boot<'a>, disk: &Disk, other: &'a Value) -> Self {
+        let (config, hard_state) = (boot.config, disk.hard_state());
+        let snapshot = disk.snapshot().expect("a running node has a snapshot");
+        let micros = |duration: Duration| duration.as_micros().max(1) as u64;
+        Self {
+            // Hashed, so that all 64 bits count.
+            seed: xxhash_rust::xxh3::xxh3_64(&config.seed.to_le_bytes()) as u32,
+            bugs: boot.injected,
+            settings: Settings {
+                heartbeat_interval: micros(config.heartbeat_interval),
+                election_timeout_min: micros(config.election_timeout_min),
+                election_timeout_max: micros(config.election_timeout_max)
+                    .max(micros(config.election_timeout_min) + 1),
+                max_batch_entries: config.max_batch_entries,
+                max_inflight_messages: config.max_inflight_messages,
+                max_chunk_bytes: config.max_chunk_bytes,
+                pre_vote: config.pre_vote,
+                check_quorum: config.check_quorum,
+            },
+            membership: (&snapshot.membership).into(),
+            term: hard_state.term.0,
+            vote: hard_state.vote.map(NodeId::get),
+            commit: hard_state.commit.0,
+            snapshot: SnapshotJson { last: snapshot.last.into(), data: Data(snapshot.data.clone()) },
+            base: disk.base().into(),
+            log: disk
+                .entries(disk.base().index.next(), disk.last().index.next())
+                .iter()
+                .map(Into::into)
+                .collect(),
+            other,
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Settings {
+    heartbeat_interval: u64,
+    election_timeout_min: u64,
+    election_timeout_max: u64,
+    max_batch_entries: usize,
+    max_inflight_messages: usize,
+    max_chunk_bytes: usize,
+    pre_vote: bool,
+    check_quorum: bool,
+}
+
+#[derive(Serialize)]
+struct SnapshotJson {
+    #[serde(flatten)]
+    last: Position,
+    data: Data,
+}
+
+#[derive(Serialize)]
+struct Position {
+    index: u64,
+    term: u64,
+}
+
+impl From<EntryId> for Position {
+    fn from(id: EntryId) -> Self {
+        Self { index: id.index.0, term: id.term.0 }
+    }
+}
+
+#[derive(Serialize)]
+pub(super) struct ChangeJson {
+    node: u64,
+    becomes: &'static str,
+}
+
+impl From<&Change> for ChangeJson {
+    fn from(change: &Change) -> Self {
+        let (node, becomes) = match change {
+            Change::AddVoter(node) => (node, "voter"),
+            Change::AddLearner(node) => (node, "learner"),
+            Change::Remove(node) => (node, "removed"),
+        };
+        Self { node: node.get(), becomes }
+    }
+}

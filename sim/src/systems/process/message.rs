@@ -1,0 +1,141 @@
+//! A message between nodes: its JSON, which is delivered unchanged, and the fields that checkers read.
+
+use super::output::parse;
+use super::shared_fields::{NodeCount, Number, or_default};
+use crate::base::observation::Promise;
+use crate::base::short_text::printable;
+use crate::interface::replica::{MessageFacts, MessageKind, MessageName};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use serde::de::value::{self, StrDeserializer};
+use serde::de::{Error, IgnoredAny, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+use std::cell::Cell;
+use std::fmt;
+use std::rc::Rc;
+
+/// A message in the network.
+#[derive(Clone)]
+pub(super) struct Message {
+    pub(super) facts: MessageFacts,
+    pub(super) json: Box<RawValue>,
+    /// The number of messages that have followed from the same cause as this one, without a write on the way.
+    pub(super) chain_length: Rc<Cell<u64>>,
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&printable(self.json.get(), super::output::QUOTED_MAX))
+    }
+}
+
+/// A message in an output.
+#[derive(Debug)]
+pub(super) struct SentMessage {
+    pub(super) json: Box<RawValue>,
+    pub(super) fields: Fields,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "a message with `to`, `type` and `term`")]
+pub(super) struct Fields {
+    to: Number,
+    #[serde(rename = "type")]
+    kind: String,
+    term: Number,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) early: bool,
+    last_index: Option<Number>,
+    last_term: Option<Number>,
+    prev_index: Option<Number>,
+    prev_term: Option<Number>,
+    entries: Option<EntryCount>,
+    granted: Option<bool>,
+    success: Option<bool>,
+    match_index: Option<Number>,
+}
+
+impl<'de> Deserialize<'de> for SentMessage {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let json = Box::<RawValue>::deserialize(deserializer)?;
+        Ok(Self { fields: parse(json.get()).map_err(D::Error::custom)?, json })
+    }
+}
+
+impl Fields {
+    /// The message as checkers see it. A missing field is an error, because it would switch a check off unnoticed.
+    pub(super) fn facts(&self, from: NodeId, nodes: NodeCount) -> Result<MessageFacts, String> {
+        let kind = MessageKind::deserialize(StrDeserializer::<value::Error>::new(&self.kind))
+            .unwrap_or_else(|_| MessageKind::Other(MessageName::new(&self.kind)));
+        let needs = |fields: &str| format!("a message of type {kind} needs {fields}");
+        let id = |term: Option<Number>, index: Option<Number>| {
+            EntryId::new(term.unwrap_or_default().0, index.unwrap_or_default().0)
+        };
+        let about = match kind {
+            MessageKind::RequestVote | MessageKind::PreVote | MessageKind::InstallSnapshot => {
+                self.last_term.and(self.last_index).ok_or_else(|| needs("`last_index` and `last_term`"))?;
+                id(self.last_term, self.last_index)
+            }
+            MessageKind::AppendEntries => id(self.prev_term, self.prev_index),
+            _ => id(None, self.match_index),
+        };
+        let granted = match kind {
+            MessageKind::VoteReply | MessageKind::PreVoteReply => {
+                self.granted.ok_or_else(|| needs("`granted`"))?
+            }
+            MessageKind::AppendReply => self.success.ok_or_else(|| needs("`success`"))?,
+            _ => self.success.unwrap_or(true),
+        };
+        let promise = match kind {
+            MessageKind::RequestVote => Promise::Campaign { last: about },
+            MessageKind::VoteReply if granted => Promise::Vote,
+            MessageKind::AppendReply if granted && LogIndex::ZERO < about.index => {
+                Promise::Acknowledge { matched: about.index }
+            }
+            MessageKind::AppendEntries | MessageKind::InstallSnapshot | MessageKind::TimeoutNow => {
+                Promise::Lead
+            }
+            _ => Promise::Nothing,
+        };
+        let entries = self.entries.filter(|_| kind == MessageKind::AppendEntries).map_or(0, |count| count.0);
+        Ok(MessageFacts {
+            from,
+            to: nodes.node("to", self.to.0)?,
+            term: Term(self.term.0),
+            kind,
+            promise,
+            about,
+            entries,
+            granted,
+        })
+    }
+}
+
+/// The number of entries in a message, which may carry them in any form.
+#[derive(Clone, Copy, Debug)]
+struct EntryCount(u32);
+
+impl<'de> Deserialize<'de> for EntryCount {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Self(0))
+    }
+}
+
+impl<'de> Visitor<'de> for EntryCount {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an array of entries, or their number")
+    }
+
+    fn visit_u64<E: Error>(self, count: u64) -> Result<Self, E> {
+        count.try_into().map(Self).map_err(E::custom)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut entries: A) -> Result<Self, A::Error> {
+        while entries.next_element::<IgnoredAny>()?.is_some() {
+            self.0 += 1;
+        }
+        Ok(self)
+    }
+}

@@ -1,0 +1,144 @@
+//! A Raft in any language: a child process that answers each line of JSON with one line, in virtual time.
+//! `docs/process-protocol.md` specifies the lines.
+//!
+//! ```no_run
+//! use seaworthy_sim::process::{ProcessSystem, TIMEOUT};
+//!
+//! let simulator = ProcessSystem::start("node raft.js", TIMEOUT)?.simulator();
+//! let scenario = seaworthy_sim::scenario::Scenario::named("calm", "A leader is elected.");
+//! assert_eq!(simulator.run(&scenario, 7).violation, None);
+//! # Ok::<(), seaworthy_sim::process::StartError>(())
+//! ```
+//!
+//! Nothing that the process prints is trusted. Whatever it does wrong ends the run as a violation, and the next run gets a
+//! new process. Real time decides one thing only: when a silent process counts as hanging.
+
+mod hello;
+mod input;
+mod output;
+mod message;
+mod shared_fields;
+mod replica;
+mod remote_node;
+mod connection;
+mod child;
+mod pipes;
+mod determinism;
+pub mod conformance;
+
+use crate::base::property::Violation;
+use crate::base::randomness::Randomness;
+use crate::base::time::Time;
+use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::engine::run::Simulator;
+use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::trace::Recording;
+use crate::engine::world::{Declaration, Options, World};
+use crate::scenario::{Scenario, SystemDescription};
+use child::Child;
+pub use connection::Exchange;
+use connection::{Connection, Placement, Pool};
+use hello::Hello;
+#[cfg(feature = "cli")]
+pub(crate) use input::HELLO;
+use replica::ProcessReplica;
+use seaworthy_core::kv::Store;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The default for the real time that a process may take for one output.
+pub const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A program that speaks the protocol. Clones share its processes, which end with the last clone.
+#[derive(Clone)]
+pub struct ProcessSystem {
+    pool: Arc<Pool>,
+    hello: Arc<Hello>,
+    description: SystemDescription,
+    specification: Specification<Store>,
+}
+
+/// A program did not start, or gave no valid answer to `hello`.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot use `{command}` as a system: {detail}")]
+pub struct StartError {
+    /// The shell command.
+    pub command: String,
+    /// What the process did, with the end of its stderr.
+    pub detail: String,
+}
+
+impl ProcessSystem {
+    /// Runs `command` with `sh`, and asks the process what it can do.
+    ///
+    /// # Errors
+    /// If it gives no valid answer.
+    pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
+        let (child, hello) = Child::start(command, timeout)
+            .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
+        Ok(Self {
+            pool: Arc::new(Pool::new(command, timeout, child)),
+            description: hello.description(),
+            hello: Arc::new(hello),
+            specification: Store::specification(),
+        })
+    }
+
+    /// The simulator that runs scenarios on this program.
+    pub fn simulator(&self) -> Simulator {
+        let system = self.clone();
+        let simulator = Simulator::new(self.description.clone(), move |scenario, random, options| {
+            // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
+            let is_for_user = options.record && options.details;
+            let placement = if is_for_user { Placement::NewProcess } else { Placement::OneProcess };
+            let connection = system.connect(scenario, placement);
+            let (report, recording, _) = system.run(connection, scenario, random, options);
+            (report, recording)
+        });
+        simulator.with_determinism_check(self.clone())
+    }
+
+    /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB.
+    pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
+        let connection = self.connect(scenario, Placement::OneProcess).with_transcript();
+        self.run(connection, scenario, &mut Randomness::seeded(seed), Options::default()).2
+    }
+
+    fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {
+        Connection::new(&self.pool, &self.hello, scenario.cluster.servers(), placement)
+    }
+
+    fn run(
+        &self,
+        connection: Connection,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        options: Options,
+    ) -> (RunReport, Recording, Vec<Exchange>) {
+        let connection = Rc::new(RefCell::new(connection));
+        let declaration = Declaration {
+            capabilities: self.description.capabilities,
+            own_bugs: self.description.own_bugs.unwrap_or_default(),
+            context: &connection,
+        };
+        let (mut report, recording) = World::<ProcessReplica>::with_declaration(
+            declaration,
+            &self.specification,
+            scenario,
+            random,
+            options,
+        )
+        .run();
+        let mut connection = connection.borrow_mut();
+        // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
+        if let Err(violation) = connection.finish() {
+            let found = FoundViolation::new(violation, Time::ZERO + report.virtual_time, report.steps);
+            let verdict =
+                if scenario.expects_violation_of(found.property) { Verdict::Ok } else { Verdict::Violation };
+            report = RunReport { verdict, violation: Some(found), missed: None, cutoff: None, ..report };
+        }
+        (report, recording, connection.take_transcript())
+    }
+}

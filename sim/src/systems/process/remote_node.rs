@@ -1,0 +1,114 @@
+//! The consensus part of a node, which is in the process: sends it inputs, and keeps its last state.
+
+use super::connection::Connection;
+use super::hello::{Hello, ProcessFeature};
+use super::input::{MICROSECOND, NodeInput};
+use super::output::Output;
+use super::shared_fields::{Data, NodeCount};
+use crate::base::observation::{FollowerView, View};
+use crate::base::property::Violation;
+use crate::interface::replica::disk_content::Disk;
+use crate::interface::replica::kv_service::Consensus;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Term};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+/// The data of an entry that only confirms a read. No request is encoded like this.
+pub(super) const READ_ENTRY: &[u8] = &[0xff];
+
+pub(super) struct RemoteNode {
+    pub(super) connection: Rc<RefCell<Connection>>,
+    pub(super) hello: Arc<Hello>,
+    pub(super) nodes: NodeCount,
+    /// The time of the current step.
+    pub(super) now: Instant,
+    /// The fields that the process reports.
+    pub(super) view: View,
+    pub(super) deadline: Instant,
+    /// All that the node has written, durable or not.
+    pub(super) disk: Disk,
+    /// The outputs for the last input, until they are turned into effects.
+    pub(super) outputs: Result<Vec<Output>, Violation>,
+    /// The reads that were proposed as entries, with their ids.
+    pub(super) reads_in_log: BTreeMap<EntryId, Vec<u8>>,
+}
+
+impl RemoteNode {
+    pub(super) fn new(connection: &Rc<RefCell<Connection>>, id: NodeId, now: Instant, disk: Disk) -> Self {
+        let membership = disk.snapshot().expect("a running node has a snapshot").membership.clone();
+        Self {
+            hello: Arc::clone(&connection.borrow().hello),
+            nodes: connection.borrow().nodes,
+            connection: Rc::clone(connection),
+            now,
+            view: View::new(id, Arc::new(membership)),
+            deadline: Instant::NEVER,
+            disk,
+            outputs: Ok(Vec::new()),
+            reads_in_log: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn send(&mut self, input: &NodeInput<'_>) {
+        let node = self.view.node;
+        self.outputs = self.connection.borrow_mut().exchange(node, &input.line(node, self.now));
+    }
+
+    /// Takes over the state in an output.
+    pub(super) fn update(&mut self, output: &Output) -> Result<(), String> {
+        let view = &mut self.view;
+        (view.role, view.term, view.commit) = (output.role, Term(output.term.0), LogIndex(output.commit.0));
+        view.vote = self.nodes.optional_node("vote", output.vote)?;
+        view.leader = self.nodes.optional_node("leader", output.leader)?;
+        view.followers.clear();
+        for follower in output.followers.iter().filter(|_| output.role == Role::Leader) {
+            let (node, matched) =
+                (self.nodes.node("followers", follower.node.0)?, LogIndex(follower.match_index.0));
+            let next = follower.next_index.map_or(matched.next(), |next| LogIndex(next.0));
+            view.followers.extend((node != view.node).then_some(FollowerView {
+                node,
+                matched,
+                next,
+                given_up: false,
+            }));
+        }
+        view.followers.sort_by_key(|follower| follower.node);
+        if let Some(membership) = &output.membership {
+            view.show_membership(&self.nodes.membership(membership)?);
+        }
+        self.deadline = output.deadline.map_or(Instant::NEVER, |deadline| Instant(deadline.0 * MICROSECOND));
+        Ok(())
+    }
+}
+
+impl Consensus for RemoteNode {
+    fn leads(&self) -> bool {
+        self.view.role == Role::Leader
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        if self.leads() { Some(self.view.node) } else { self.view.leader }
+    }
+
+    fn has_committed_in_own_term(&self) -> bool {
+        // A read in the log need not wait: it is such an entry itself.
+        !self.hello.has(ProcessFeature::Reads) || self.disk.term(self.view.commit) == Some(self.view.term)
+    }
+
+    fn propose(&mut self, data: Bytes) -> Option<EntryId> {
+        let data = Data(data);
+        self.send(&NodeInput::Propose { data: data.clone() });
+        self.outputs.iter().flatten().rev().find_map(|output| output.appends(&data))
+    }
+
+    fn read_index(&mut self, context: Vec<u8>) {
+        if self.hello.has(ProcessFeature::Reads) {
+            self.send(&NodeInput::Read { id: Data(context.into()) });
+        } else if let Some(id) = self.propose(Bytes::new(READ_ENTRY)) {
+            self.reads_in_log.insert(id, context);
+        }
+    }
+}

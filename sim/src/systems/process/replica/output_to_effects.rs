@@ -1,0 +1,216 @@
+//! Turns the outputs of a process into writes, messages, applied entries and replies.
+
+use super::{ProcessReplica, ProcessWrite};
+use crate::base::property::{Property, Violation};
+use crate::interface::replica::Effects;
+use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
+use crate::interface::replica::kv_service::Consensus;
+use crate::systems::process::message::Message;
+use crate::systems::process::output::{Output, Record};
+use crate::systems::process::remote_node::READ_ENTRY;
+use crate::systems::process::shared_fields::EntryJson;
+use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
+use std::cell::Cell;
+use std::mem;
+use std::rc::Rc;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The most messages that may follow from one cause without a change of a disk, besides [`MESSAGES_PER_ENTRY`] for each entry and
+/// for each byte of a snapshot: a leader may go back one entry, or send one byte, per round trip.
+const CHAIN_LENGTH_MAX: u64 = 20_000;
+const MESSAGES_PER_ENTRY: u64 = 20;
+
+impl ProcessReplica {
+    pub(super) fn take_outputs(
+        &mut self,
+        received: Option<&Message>,
+        effects: &mut Effects<Self>,
+    ) -> Result<(), Violation> {
+        let outputs = mem::replace(&mut self.node.outputs, Ok(Vec::new()))?;
+        let is_only_reply = outputs.iter().all(|output| {
+            output.reads.is_empty() && output.writes.iter().all(|record| self.repeats_term_and_vote(record))
+        });
+        let chain_length = match received {
+            Some(message) if is_only_reply => self.extend_chain(message)?,
+            _ => Rc::default(),
+        };
+        for (position, output) in outputs.into_iter().enumerate() {
+            if 0 < position {
+                self.show_state(effects);
+            }
+            self.take_output(output, &chain_length, effects)?;
+        }
+        Ok(())
+    }
+
+    /// Whether a record writes the term and the vote that the disk holds already. Some nodes do that in every step.
+    fn repeats_term_and_vote(&self, record: &Record) -> bool {
+        let held = self.node.disk.hard_state();
+        matches!(record, Record::Term { term, vote, .. }
+            if term.0 == held.term.0 && vote.map(|vote| vote.0) == held.vote.map(NodeId::get))
+    }
+
+    /// Counts a message that has caused nothing but further messages.
+    fn extend_chain(&self, received: &Message) -> Result<Rc<Cell<u64>>, Violation> {
+        let Message { facts, chain_length, .. } = received;
+        chain_length.set(chain_length.get() + 1);
+        let size = self.node.disk.len() + self.node.disk.snapshot().map_or(0, |snapshot| snapshot.data.len());
+        if chain_length.get() <= CHAIN_LENGTH_MAX + MESSAGES_PER_ENTRY * size as u64 {
+            return Ok(Rc::clone(chain_length));
+        }
+        let detail = format!(
+            "{} and {} answer each other endlessly: one step has led to {} messages and no change of a disk; the last is {received:?}",
+            facts.from,
+            facts.to,
+            chain_length.get()
+        );
+        Err(Violation::new(Property::Liveness, detail))
+    }
+
+    fn take_output(
+        &mut self,
+        output: Output,
+        chain_length: &Rc<Cell<u64>>,
+        effects: &mut Effects<Self>,
+    ) -> Result<(), Violation> {
+        let leader_before = (self.node.view.term, self.node.leader());
+        self.node.update(&output).map_err(|mistake| self.invalid(&mistake))?;
+        self.wants_snapshot |= output.wants_snapshot;
+        let first_write = effects.last_write().next();
+        for record in output.writes {
+            let write = self.take_record(record, effects)?;
+            let seq = if output.atomic { first_write } else { effects.last_write().next() };
+            effects.writes.push((seq, write));
+            self.pending_records.push_back(seq);
+        }
+        for sent in output.sends {
+            let facts = sent
+                .fields
+                .facts(self.config.id, self.node.nodes)
+                .map_err(|mistake| self.invalid(&mistake))?;
+            let message = Message { facts, json: sent.json, chain_length: Rc::clone(chain_length) };
+            if sent.fields.early {
+                effects.send_now(facts.to, message)
+            } else {
+                effects.send(facts.to, message)
+            }
+        }
+        self.apply(LogIndex(output.applied.unwrap_or(output.commit).0), effects);
+        for read in output.reads {
+            self.service.confirm(&read.id.0, LogIndex(read.index.0));
+        }
+        if leader_before != (self.node.view.term, self.node.leader()) {
+            self.node.reads_in_log.clear();
+            self.service.fail_waiting_clients(self.node.leader(), &mut effects.replies);
+        }
+        Ok(())
+    }
+
+    /// Checks a record, and applies it to the node's copy of its disk.
+    fn take_record(
+        &mut self,
+        record: Record,
+        effects: &mut Effects<Self>,
+    ) -> Result<ProcessWrite, Violation> {
+        let write = match record {
+            Record::Other { value } => return Ok(ProcessWrite::Other(value)),
+            Record::Term { term, vote, commit } => {
+                let vote =
+                    self.node.nodes.optional_node("vote", vote).map_err(|mistake| self.invalid(&mistake))?;
+                Write::HardState(HardState {
+                    term: Term(term.0),
+                    vote,
+                    commit: LogIndex(commit.unwrap_or_default().0),
+                })
+            }
+            Record::Append { index, entries } => self.append(LogIndex(index.0), entries)?,
+            Record::Snapshot { index, term, data, compacted, membership } => {
+                let membership = match membership {
+                    Some(json) => {
+                        self.node.nodes.membership(&json).map_err(|mistake| self.invalid(&mistake))?
+                    }
+                    None => self.stored_snapshot().membership.clone(),
+                };
+                let snapshot = Snapshot { last: EntryId::new(term.0, index.0), membership, data: data.0 };
+                self.install(&snapshot, effects)?;
+                let compacted = LogIndex(compacted.unwrap_or(index).0).max(self.node.disk.base().index);
+                let keeps_log = self.node.disk.term(snapshot.last.index) == Some(snapshot.last.term);
+                let compacted =
+                    if keeps_log { compacted.min(snapshot.last.index) } else { snapshot.last.index };
+                Write::Snapshot { snapshot, compacted }
+            }
+        };
+        let only_adds_requests = matches!(&write, Write::Append(entries)
+            if self.last_configuration < entries[0].id.index && entries.iter().all(|entry| entry.membership.is_none()));
+        self.node.disk.write(write.clone());
+        if !only_adds_requests && !matches!(write, Write::HardState(_)) {
+            self.last_configuration = self.node.disk.last_configuration();
+        }
+        Ok(ProcessWrite::Raft(write))
+    }
+
+    fn append(&self, index: LogIndex, entries: Vec<EntryJson>) -> Result<Write, Violation> {
+        let (first, end) = (self.stored_snapshot().last.index.next(), self.node.disk.last().index.next());
+        if !(first..=end).contains(&index) {
+            let detail = format!(
+                "{} appended at index {index}, but after its earlier records only the indices {first} to {end} are possible",
+                self.config.id
+            );
+            return Err(Violation::new(Property::Order, detail));
+        }
+        if entries.is_empty() {
+            return Ok(Write::Truncate { after: index.previous() });
+        }
+        let entry = |(index, json): (u64, EntryJson)| {
+            let membership =
+                json.membership.map(|json| self.node.nodes.membership(&json).map(Box::new)).transpose();
+            let membership = membership.map_err(|mistake| self.invalid(&mistake))?;
+            Ok(Entry { id: EntryId::new(json.term.0, index), data: json.data.0, membership })
+        };
+        (index.0..).zip(entries).map(entry).collect::<Result<_, _>>().map(Write::Append)
+    }
+
+    /// Brings the application up to a snapshot: by the log if that has the entries, and else by the snapshot's data.
+    fn install(&mut self, snapshot: &Snapshot, effects: &mut Effects<Self>) -> Result<(), Violation> {
+        if !self.node.connection.borrow().snapshot_hashes.contains(&xxh3_64(&snapshot.data)) {
+            let detail = format!(
+                "{} wrote a snapshot up to {} with data that no node was given",
+                self.config.id, snapshot.last
+            );
+            return Err(Violation::new(Property::SnapshotMatchesLog, detail));
+        }
+        if self.node.disk.term(snapshot.last.index) == Some(snapshot.last.term) {
+            self.apply(snapshot.last.index, effects);
+        } else {
+            self.service.restore(snapshot);
+        }
+        self.last_snapshot = self.last_snapshot.max(snapshot.last.index);
+        Ok(())
+    }
+
+    /// Applies the log up to `last`. If it ends earlier, the checkers report that.
+    fn apply(&mut self, last: LogIndex, effects: &mut Effects<Self>) {
+        while self.service.applied() < last.min(self.node.disk.last().index) {
+            let index = self.service.applied().next();
+            let mut entry = self.node.disk.entries(index, index.next())[0].clone();
+            if *entry.data == *READ_ENTRY {
+                entry.data = Bytes::default();
+            }
+            effects.applied.push(self.service.apply(&entry, &mut effects.replies));
+            if let Some(read) = self.node.reads_in_log.remove(&entry.id) {
+                self.service.confirm(&read, index);
+            }
+        }
+    }
+
+    fn stored_snapshot(&self) -> &Snapshot {
+        self.node.disk.snapshot().expect("a running node has a snapshot")
+    }
+
+    fn invalid(&self, mistake: &str) -> Violation {
+        Violation::new(
+            Property::ProcessProtocol,
+            format!("the output of {} is not valid: {mistake}", self.config.id),
+        )
+    }
+}
