@@ -18,91 +18,49 @@
 //! [`Replica`](crate::replica::Replica), and for a recorded trace. Facts that only a bug of the simulator could produce
 //! (an unknown node, a step of a node that is down) are asserted, not reported as violations.
 
-mod per_index;
-mod nodes_by_term;
-mod hash_chain;
-mod observed_configurations;
-mod observed_snapshots;
-mod observed_cluster;
-mod observed_committed_log;
-mod observed_environment;
-mod view_summary;
-mod open_requests;
-mod inflight_messages;
-mod node_and_membership_text;
+mod observed;
+mod general;
+mod raft;
 mod what_checkers_see;
 mod step_checks;
-mod without_raft_state;
-mod application_checker;
-
-mod availability;
-mod bounded_resources;
-mod commit_justified;
-mod crash_consistency;
-mod durability;
-mod election_safety;
-mod exactly_once;
-mod session_lifetime;
-mod leader_append_only;
-mod leader_completeness;
-mod leader_quorum;
-mod leader_stability;
-mod lease_exclusivity;
-mod linearizable;
-mod linearizable_in_applied_order;
-mod linearizable_by_search;
-mod application_mistakes;
-mod liveness;
-mod log_matching;
-mod lost_disks;
-mod match_soundness;
 mod sent_message_checks;
-mod membership_safety;
-mod monotonicity;
-mod index_order;
-mod persist_before_send;
-mod unneeded_files_deleted;
-mod replicas_agree;
-mod snapshot_matches_log;
-mod log_size_after_snapshots;
-mod stale_read_mode;
-mod state_machine_safety;
-mod vote_once;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use application_checker::ApplicationChecker;
-pub(crate) use application_mistakes::ApplicationMistakes;
-pub use availability::Patience;
-pub use bounded_resources::Limits;
-pub(crate) use linearizable::LinearizableStore;
-pub(crate) use linearizable_by_search::LinearizableBySearch;
-pub(crate) use linearizable_in_applied_order::LinearizableInAppliedOrder;
-pub(crate) use node_and_membership_text::{MembershipText, list_nodes};
+pub(crate) use general::application_checker::ApplicationChecker;
+pub(crate) use general::application_mistakes::ApplicationMistakes;
+pub use general::bounded_resources::Limits;
+pub(crate) use general::linearizable::LinearizableStore;
+pub(crate) use general::linearizable_by_search::LinearizableBySearch;
+pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
+pub(crate) use observed::node_and_membership_text::{MembershipText, list_nodes};
+pub use raft::availability::Patience;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::base::capabilities::{Activation, Capabilities};
 use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::time::Span;
-use availability::Availability;
-use crash_consistency::{CrashConsistency, DiskState};
-use exactly_once::ExactlyOnce;
-use inflight_messages::InflightMessages;
-use liveness::Liveness;
-use log_matching::LogMatching;
-use log_size_after_snapshots::LogCompaction;
-use observed_cluster::{BootState, ObservedCluster};
-use open_requests::OpenRequests;
-use replicas_agree::ReplicasAgree;
+use general::crash_consistency;
+use general::crash_consistency::{CrashConsistency, DiskState};
+use general::exactly_once::ExactlyOnce;
+use general::liveness::Liveness;
+use general::replicas_agree::ReplicasAgree;
+use general::session_lifetime::SessionLifetime;
+use general::without_raft_state::WithoutRaftState;
+use observed::inflight_messages::InflightMessages;
+use observed::observed_cluster::{BootState, ObservedCluster};
+use observed::open_requests::OpenRequests;
+use raft::availability::Availability;
+use raft::log_matching::LogMatching;
+use raft::log_size_after_snapshots::LogCompaction;
+use raft::state_machine_safety::StateMachineSafety;
+use raft::{durability, leader_completeness, log_matching, monotonicity, snapshot_matches_log, vote_once};
 use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Token};
-use session_lifetime::SessionLifetime;
-use state_machine_safety::StateMachineSafety;
-use without_raft_state::WithoutRaftState;
 
 /// All checkers of one run.
 #[derive(Debug)]

@@ -1,6 +1,8 @@
 //! What is checked when a message leaves its sender.
 
-use super::{Checkers, bounded_resources, durability, leader_quorum, persist_before_send, vote_once};
+use super::Checkers;
+use super::general::bounded_resources;
+use super::raft::{durability, leader_quorum, persist_before_send, vote_once};
 use crate::base::observation::{CarriedEntries, Promise};
 use crate::base::property::Violation;
 use seaworthy_core::types::{LogIndex, NodeId, Term};

@@ -1,9 +1,11 @@
 //! What is checked when a node has applied an entry or taken a step, in the order of cause and effect.
 
-use super::{
-    Checkers, bounded_resources, commit_justified, election_safety, index_order, leader_append_only,
-    leader_completeness, leader_quorum, leader_stability, lease_exclusivity, lost_disks, match_soundness,
-    membership_safety, monotonicity, snapshot_matches_log, state_machine_safety,
+use super::Checkers;
+use super::general::bounded_resources;
+use super::raft::{
+    commit_justified, election_safety, index_order, leader_append_only, leader_completeness, leader_quorum,
+    leader_stability, lease_exclusivity, lost_disks, match_soundness, membership_safety, monotonicity,
+    snapshot_matches_log, state_machine_safety,
 };
 use crate::base::observation::View;
 use crate::base::property::Violation;

@@ -1,0 +1,476 @@
+//! The record of the run that all checkers share: for each node an outline of its memory and its disk, and for the
+//! cluster the committed log, the leaders and the snapshots. Only this file updates it; checkers only read it.
+
+use super::hash_chain::{Gap, HashChain, Link};
+use super::nodes_by_term::NodesByTerm;
+use super::observed_committed_log::CommittedLog;
+use super::observed_configurations::MembershipHistory;
+use super::observed_environment::ObservedEnvironment;
+use super::observed_snapshots::ObservedSnapshots;
+use super::view_summary::ViewSummary;
+use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use crate::base::time::Time;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::sync::Arc;
+
+/// The cluster as the facts describe it.
+#[derive(Clone, Debug)]
+pub(crate) struct ObservedCluster {
+    /// Node n is at position n - 1.
+    nodes: Vec<ObservedNode>,
+    /// Every entry that was committed.
+    pub(crate) committed_log: CommittedLog,
+    /// The snapshots that a node may still start from or receive.
+    pub(crate) snapshots: ObservedSnapshots,
+    /// The leader of each term since the start of the run, except terms that no node can enter any more.
+    pub(crate) leaders: NodesByTerm,
+    /// The terms of the entries with which the run started, ascending.
+    initial_terms: Vec<Term>,
+    pub(crate) environment: ObservedEnvironment,
+}
+
+/// One node as the facts describe it.
+#[derive(Clone, Debug)]
+pub(crate) struct ObservedNode {
+    pub(crate) id: NodeId,
+    /// Whether it runs.
+    pub(crate) up: bool,
+    /// Its visible state after its latest step.
+    pub(crate) last_view: ViewSummary,
+    /// The configuration in force after its latest step.
+    pub(crate) membership: Arc<Membership>,
+    /// The match indices of its current term as leader; that of follower n is at position n - 1.
+    matched: Vec<LogIndex>,
+    /// How many followers it had after its latest step.
+    followers: usize,
+    /// Its log in memory.
+    pub(crate) log: HashChain,
+    /// The configurations in that log.
+    pub(crate) configurations: MembershipHistory,
+    /// Whether those may have changed since they were compared with the configuration in its view.
+    pub(crate) reconfigured: bool,
+    /// The lowest index that was appended since its latest step.
+    pub(crate) appended_from: Option<LogIndex>,
+    /// Whether a snapshot has replaced its whole log since its latest step.
+    pub(crate) log_was_replaced: bool,
+    /// The last index of the snapshot from which it restored its state since its latest step, if it did.
+    pub(crate) restored_from: Option<LogIndex>,
+    /// The last index that its state contains, by applying entries or from a snapshot.
+    pub(crate) applied: LogIndex,
+    /// The last entry of its latest snapshot, durable or not.
+    pub(crate) snapshot: Option<EntryId>,
+    /// Its durable term and vote.
+    pub(crate) disk_hard_state: HardStateFact,
+    /// Its durable log.
+    pub(crate) disk_log: HashChain,
+    /// The index before the first entry of its durable log.
+    pub(crate) disk_base: LogIndex,
+    /// The last entry of its durable snapshot; `None` on a blank disk.
+    pub(crate) disk_snapshot: Option<EntryId>,
+    /// The durable log that it lost with its disk. It still counts towards quorums: the node must not vote or
+    /// acknowledge any more, so it cannot help to replace these entries.
+    lost_log: HashChain,
+    /// The durable term when the disk was lost. The leader of an earlier term may still receive acknowledgements of
+    /// entries that had been overwritten by then.
+    lost_term: Term,
+    /// Whether it lost its disk as a voter, and has not joined again as a member without a vote since.
+    pub(crate) lost_disk_as_voter: bool,
+    /// Whether it has lost its disk at any time.
+    pub(crate) has_ever_lost_disk: bool,
+    /// The candidate that got its vote in each term, except terms in which no node can be elected any more.
+    votes: NodesByTerm,
+}
+
+/// The durable state from which a node starts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct BootState<'a> {
+    pub(crate) hard_state: HardStateFact,
+    pub(crate) snapshot: Option<SnapshotFact<'a>>,
+    pub(crate) log: &'a LogFacts,
+    /// The entry before the first of the log.
+    pub(crate) base: Link,
+}
+
+/// The position of a node in a `Vec` with one item per node.
+pub(crate) fn position(node: NodeId) -> usize {
+    usize::try_from(node.get() - 1).expect("a cluster is small")
+}
+
+impl ObservedCluster {
+    pub(crate) fn new(nodes: &[NodeId], membership: &Membership) -> Self {
+        let count = nodes.iter().map(|node| position(*node) + 1).max().unwrap_or(0);
+        assert!(count <= 1 << 10, "nodes are numbered densely from 1");
+        let observed_nodes =
+            (1..=count as u64).map(|number| ObservedNode::new(NodeId::new(number), count, membership));
+        Self {
+            nodes: observed_nodes.collect(),
+            committed_log: CommittedLog::new(membership),
+            snapshots: ObservedSnapshots::default(),
+            leaders: NodesByTerm::default(),
+            initial_terms: Vec::new(),
+            environment: ObservedEnvironment::default(),
+        }
+    }
+
+    /// The record of `node`, which must be one of those given at the start.
+    pub(crate) fn node(&self, node: NodeId) -> &ObservedNode {
+        &self.nodes[position(node)]
+    }
+
+    /// All nodes, ascending.
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = &ObservedNode> {
+        self.nodes.iter()
+    }
+
+    /// Whether the logs with which the run started contain entries of `term`.
+    pub(crate) fn is_initial_term(&self, term: Term) -> bool {
+        self.initial_terms.binary_search(&term).is_ok()
+    }
+
+    /// Whether the step that led to `view` made the node a leader.
+    pub(crate) fn becomes_leader(&self, view: &View) -> bool {
+        let before = &self.node(view.node).last_view;
+        view.role == Role::Leader && (before.role != Role::Leader || before.term != view.term)
+    }
+
+    /// The term in which the node may advance the commit index as a leader in the step that led to `view`: the term
+    /// that it leads, or led until this step.
+    pub(crate) fn leading_term(&self, view: &View) -> Option<Term> {
+        let before = &self.node(view.node).last_view;
+        if view.role == Role::Leader {
+            Some(view.term)
+        } else if before.role == Role::Leader {
+            Some(before.term)
+        } else {
+            None
+        }
+    }
+
+    fn node_mut(&mut self, node: NodeId) -> &mut ObservedNode {
+        &mut self.nodes[position(node)]
+    }
+
+    /// The link of the entry `last` if it is committed, so that the log of `node` may start after it. Every entry from
+    /// the forgotten part of the log counts as committed.
+    pub(crate) fn committed_base(&self, node: NodeId, last: EntryId) -> Option<Link> {
+        if last == EntryId::ZERO {
+            return Some(Link::ROOT);
+        }
+        let index = last.index;
+        let link = if index < self.committed_log.base() {
+            let known = self.node(node).disk_log.get(index);
+            let known = known.or_else(|| self.snapshots.at(index).map(|known| known.link));
+            known.unwrap_or(Link { term: last.term, hash: 0, bytes: 0 })
+        } else {
+            self.committed_log.get(index)?
+        };
+        (link.term == last.term).then_some(link)
+    }
+
+    /// Records the terms of a log with which the run starts.
+    pub(crate) fn record_initial_terms(&mut self, log: &LogFacts) {
+        self.initial_terms.extend(log.entries.iter().map(|entry| entry.id.term));
+        self.initial_terms.sort();
+        self.initial_terms.dedup();
+    }
+
+    /// A node started from this state.
+    pub(crate) fn boot(&mut self, node: NodeId, start: &BootState<'_>) -> Result<(), Gap> {
+        let BootState { hard_state, snapshot, log, base } = *start;
+        let observed = self.node_mut(node);
+        observed.disk_log = HashChain::after(log.base.index, base);
+        if !log.entries.is_empty() {
+            observed.disk_log.replace(&log.entries)?;
+        }
+        observed.disk_hard_state = hard_state;
+        observed.disk_base = log.base.index;
+        observed.disk_snapshot = snapshot.map(|snapshot| snapshot.last);
+        observed.log.copy_from(&observed.disk_log);
+        observed.up = true;
+        observed.appended_from = None;
+        observed.log_was_replaced = false;
+        observed.snapshot = observed.disk_snapshot;
+        observed.applied = snapshot.map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
+        observed.restored_from = snapshot.map(|snapshot| snapshot.last.index);
+        if let Some(snapshot) = snapshot {
+            let covered = snapshot.last.index;
+            observed.configurations = MembershipHistory::after(covered, snapshot.membership.clone());
+            let later = log.memberships.partition_point(|(id, _)| id.index <= covered);
+            observed.configurations.replace(covered.next(), &log.memberships[later..]);
+        }
+        observed.reconfigured = true;
+        observed.last_view = ViewSummary::booted(hard_state, &observed.log, observed.applied);
+        Ok(())
+    }
+
+    /// Whether a snapshot up to `last` replaces the whole log of `node`, rather than the beginning of it.
+    pub(crate) fn replaces_log(&self, node: NodeId, last: EntryId) -> bool {
+        let node = self.node(node);
+        node.is_blank() || node.log.id(last.index) != Some(last)
+    }
+
+    /// A node replaces the beginning of its log by a snapshot, or all of it: then the log starts after `link`.
+    pub(crate) fn write_snapshot(&mut self, node: NodeId, snapshot: &SnapshotFact<'_>, link: Link) {
+        let index = snapshot.last.index;
+        let replaces_log = self.replaces_log(node, snapshot.last);
+        let observed = self.node_mut(node);
+        if replaces_log {
+            observed.log = HashChain::after(index, link);
+            observed.configurations = MembershipHistory::after(index, snapshot.membership.clone());
+            observed.reconfigured = true;
+            observed.log_was_replaced = true;
+            observed.appended_from = None;
+            observed.applied = index;
+            observed.restored_from = Some(index);
+        }
+        observed.snapshot = Some(snapshot.last);
+        self.snapshots.insert(node, snapshot, link);
+    }
+
+    /// A snapshot became durable. Returns whether it replaced the whole log on disk.
+    pub(crate) fn persist_snapshot(
+        &mut self,
+        node: NodeId,
+        last: EntryId,
+        compacted: LogIndex,
+        link: Link,
+    ) -> bool {
+        let is_voter = self.committed_log.configurations.latest().1.voters.contains(node);
+        let observed = self.node_mut(node);
+        let replaces_log = observed.disk_log.id(last.index) != Some(last);
+        if replaces_log {
+            observed.disk_log = HashChain::after(last.index, link);
+        }
+        observed.disk_base = if replaces_log { last.index } else { observed.disk_base.max(compacted) };
+        observed.disk_snapshot = Some(last);
+        observed.lost_disk_as_voter &= is_voter;
+        replaces_log
+    }
+
+    pub(crate) fn crash(&mut self, node: NodeId) {
+        let observed = self.node_mut(node);
+        observed.up = false;
+        observed.appended_from = None;
+        observed.log_was_replaced = false;
+    }
+
+    /// A node that does not run has lost its disk. Its earlier votes and acknowledgements stay valid.
+    pub(crate) fn wipe(&mut self, node: NodeId) {
+        let observed = self.node_mut(node);
+        assert!(!observed.up, "{node} lost its disk while it ran");
+        let disk = std::mem::replace(&mut observed.disk_log, HashChain::new());
+        if observed.lost_log.end() <= disk.end() {
+            observed.lost_log = disk;
+        }
+        observed.lost_term = observed.durable_term();
+        observed.disk_hard_state = HardStateFact::default();
+        observed.disk_base = LogIndex::ZERO;
+        observed.disk_snapshot = None;
+        observed.lost_disk_as_voter = true;
+        observed.has_ever_lost_disk = true;
+    }
+
+    pub(crate) fn append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
+        if !log.memberships.is_empty() {
+            self.environment.reconfigured_at = self.environment.now;
+        }
+        let observed = self.node_mut(node);
+        observed.log.append(log, observed.snapshot)?;
+        let first = log.first_index();
+        observed.reconfigured |= observed.configurations.replace(first, &log.memberships);
+        observed.appended_from = Some(observed.appended_from.map_or(first, |earlier| earlier.min(first)));
+        Ok(())
+    }
+
+    pub(crate) fn apply(&mut self, node: NodeId, index: LogIndex) {
+        self.node_mut(node).applied = index;
+    }
+
+    pub(crate) fn persist_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) {
+        self.node_mut(node).disk_hard_state = hard_state;
+    }
+
+    pub(crate) fn persist_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
+        let observed = self.node_mut(node);
+        observed.disk_log.append(log, observed.disk_snapshot)
+    }
+
+    /// `voter` granted its vote in `term` to `candidate`. A grant is kept while the voter could vote again in that
+    /// term, or the candidate could win it.
+    pub(crate) fn record_vote(&mut self, voter: NodeId, term: Term, candidate: NodeId) {
+        let mut votes = std::mem::take(&mut self.node_mut(voter).votes);
+        votes.insert(term, candidate);
+        if votes.is_long() {
+            let durable = |node| self.node(node).disk_hard_state.term;
+            votes.keep(|term, candidate| durable(voter).min(durable(candidate)) <= term);
+        }
+        self.node_mut(voter).votes = votes;
+    }
+
+    /// No log on a disk contains entries up to this index. Blank disks do not count.
+    pub(crate) fn floor(&self) -> LogIndex {
+        let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
+        disks.map(|node| node.disk_base).min().unwrap_or(LogIndex::ZERO)
+    }
+
+    /// Forgets the entries before `floor`.
+    pub(crate) fn forget_before(&mut self, floor: LogIndex) {
+        self.committed_log.forget_before(floor);
+        for node in &mut self.nodes {
+            for chain in [&mut node.log, &mut node.disk_log, &mut node.lost_log] {
+                chain.forget_before(floor);
+            }
+            node.configurations.forget_before(floor);
+        }
+    }
+
+    /// Records the leader of `term`. It is kept while a node could still become leader of that term; a blank node
+    /// cannot.
+    fn record_leader(&mut self, term: Term, leader: NodeId) {
+        self.leaders.insert(term, leader);
+        if self.leaders.is_long() {
+            let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());
+            let lowest = disks.map(|node| node.disk_hard_state.term).min().unwrap_or(Term::ZERO);
+            self.leaders.keep(|term, _| lowest <= term);
+        }
+    }
+
+    /// Records a step. All indices in `view` were checked against the log before.
+    pub(crate) fn step(&mut self, view: &View, at: Time) {
+        self.environment.now = at;
+        let new_leader = self.becomes_leader(view);
+        if new_leader {
+            self.record_leader(view.term, view.node);
+        }
+        if view.commit > self.committed_log.end() {
+            self.commit(view);
+        }
+        let observed = self.node_mut(view.node);
+        let moves = observed.membership != view.membership;
+        // A follower that was removed and added again starts at match index 0.
+        if new_leader || moves || observed.followers != view.followers.len() {
+            observed.matched.fill(LogIndex::ZERO);
+            observed.followers = view.followers.len();
+        }
+        for follower in &view.followers {
+            observed.matched[position(follower.node)] = follower.matched;
+        }
+        // Equal values are shared too: then the next comparison is one of pointers.
+        if !Arc::ptr_eq(&observed.membership, &view.membership) {
+            observed.membership = Arc::clone(&view.membership);
+        }
+        // The configuration in a blank node's view has no meaning.
+        observed.reconfigured &= observed.is_blank();
+        let known = if observed.last_view.term == view.term { observed.last_view.leader } else { None };
+        observed.last_view = ViewSummary {
+            role: view.role,
+            term: view.term,
+            vote: view.vote,
+            leader: view.leader.or(known),
+            commit: view.commit,
+            applied: view.applied,
+            last: view.last,
+            last_hash: observed.log.tip().hash,
+            lease_until: view.lease_until,
+            uncommitted_bytes: view.usage.uncommitted_bytes.unwrap_or(0),
+        };
+        observed.appended_from = None;
+        observed.log_was_replaced = false;
+        observed.restored_from = None;
+    }
+
+    /// The step to `view` committed new entries, by the configuration from before the step.
+    fn commit(&mut self, view: &View) {
+        let term = self.leading_term(view).expect("only a leader commits new entries");
+        let node = &self.nodes[position(view.node)];
+        let first = self.committed_log.end().next();
+        self.committed_log.extend(&node.log, view.commit, (view.node, term), &node.membership);
+        let appended = node.configurations.since(first);
+        let committed = appended.partition_point(|(index, _)| *index <= view.commit);
+        if committed > 0 {
+            self.committed_log.configurations.extend(&appended[..committed]);
+            let voters = &self.committed_log.configurations.latest().1.voters;
+            for node in &mut self.nodes {
+                node.lost_disk_as_voter &= node.disk_snapshot.is_none() || voters.contains(node.id);
+            }
+        }
+    }
+}
+
+impl ObservedNode {
+    fn new(id: NodeId, count: usize, membership: &Membership) -> Self {
+        Self {
+            id,
+            up: false,
+            last_view: ViewSummary::booted(HardStateFact::default(), &HashChain::new(), LogIndex::ZERO),
+            membership: Arc::new(membership.clone()),
+            matched: vec![LogIndex::ZERO; count],
+            followers: 0,
+            log: HashChain::new(),
+            configurations: MembershipHistory::after(LogIndex::ZERO, membership.clone()),
+            reconfigured: false,
+            appended_from: None,
+            log_was_replaced: false,
+            restored_from: None,
+            applied: LogIndex::ZERO,
+            snapshot: None,
+            disk_hard_state: HardStateFact::default(),
+            disk_log: HashChain::new(),
+            disk_base: LogIndex::ZERO,
+            disk_snapshot: None,
+            lost_log: HashChain::new(),
+            lost_term: Term::ZERO,
+            lost_disk_as_voter: false,
+            has_ever_lost_disk: false,
+            votes: NodesByTerm::default(),
+        }
+    }
+
+    /// Whether it has neither a snapshot nor a log: it belongs to no cluster yet, or lost its disk.
+    pub(crate) fn is_blank(&self) -> bool {
+        self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
+    }
+
+    /// Whether it lost its disk after it had taken part in the cluster. Leaders may have reset their progress for it.
+    pub(crate) fn has_lost_disk(&self) -> bool {
+        Term::ZERO < self.lost_term
+    }
+
+    /// The highest term that was ever durable on the node, also on a disk that it lost.
+    pub(crate) fn durable_term(&self) -> Term {
+        self.disk_hard_state.term.max(self.lost_term)
+    }
+
+    /// Whether its disk, or the disk that it lost, holds the log up to `index` with this hash.
+    pub(crate) fn has_held(&self, index: LogIndex, hash: u64) -> bool {
+        self.disk_log.holds(index, hash) || self.lost_log.holds(index, hash)
+    }
+
+    /// The number of items kept that grows with its log and its terms.
+    pub(crate) fn len(&self) -> usize {
+        let chains = [&self.log, &self.disk_log, &self.lost_log];
+        chains.map(HashChain::len).iter().sum::<usize>() + self.configurations.len() + self.votes.len()
+    }
+
+    /// Whether it runs and is leader.
+    pub(crate) fn leads(&self) -> bool {
+        self.up && self.last_view.role == Role::Leader
+    }
+
+    /// Whether entries of its log were replaced since the latest step.
+    pub(crate) fn has_replaced_entries(&self) -> bool {
+        self.log_was_replaced || self.appended_from.is_some_and(|first| first <= self.last_view.last.index)
+    }
+
+    /// The candidate that got its vote in `term`.
+    pub(crate) fn vote_in(&self, term: Term) -> Option<NodeId> {
+        self.votes.of(term)
+    }
+
+    /// Its match index for `follower` after its latest step, in its current term as leader.
+    pub(crate) fn matched(&self, follower: NodeId) -> LogIndex {
+        self.matched[position(follower)]
+    }
+}
