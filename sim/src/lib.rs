@@ -121,9 +121,10 @@ mod frontend;
 pub use base::{capabilities, fault, history, observation, property, randomness, time};
 pub use checking::{check, linearizability};
 pub use engine::{
-    cpu, disk, duration_sampler, event, event_queue, nemesis, network, node_clock, report, run,
-    specification, trace, workload, world,
+    cpu, disk, duration_sampler, event, event_queue, nemesis, network, node_clock, report, specification,
+    trace, workload, world,
 };
+pub use frontend::built_in_shortcuts::{injected_bug_search, run};
 #[cfg(feature = "fuzzing")]
 pub use frontend::fuzzing;
 pub use frontend::{cargo_test, prelude, system};
@@ -131,7 +132,7 @@ pub use interface::{custom_property, replica};
 #[cfg(feature = "link")]
 pub use output::link;
 pub use output::{artifact, explanation, viewer};
-pub use search::{injected_bug_search, protocol_coverage, shrink, swarm, sweep};
+pub use search::{protocol_coverage, shrink, swarm, sweep};
 pub use systems::builtin::{bug_catalogue, raft_replica};
 #[cfg(feature = "process")]
 pub use systems::process;

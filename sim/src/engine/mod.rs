@@ -14,4 +14,4 @@ pub mod nemesis;
 pub mod specification;
 pub mod trace;
 pub mod report;
-pub mod run;
+pub(crate) mod run;

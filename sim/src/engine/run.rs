@@ -1,21 +1,29 @@
-//! Runs one scenario with one seed: [`Simulator`] for any system, and functions for the built-in one.
+//! Runs one scenario with one seed, on any system.
 
+use crate::base::property::Property;
 use crate::base::randomness::Randomness;
+use crate::checking::check::Visibility;
 use crate::engine::report::RunReport;
-use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::specification::Specification;
 use crate::engine::trace::Recording;
-use crate::engine::world::{Options, World};
+use crate::engine::world::{Declaration, Options, World};
 use crate::interface::replica::Replica;
 use crate::scenario::{Scenario, SystemDescription};
-use crate::systems::builtin::raft_replica::RaftReplica;
-use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::kv::Store;
 use std::sync::Arc;
 
 /// The default limit of steps. The longest runs of the swarm take some hundred thousand.
 pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
 
-type Run = dyn Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording) + Send + Sync;
+type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
+
+/// How a run is observed.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Settings<'a> {
+    pub(crate) options: Options,
+    pub(crate) visibility: Visibility,
+    /// The properties that are switched off, instead of those in the specification.
+    pub(crate) unchecked: &'a [Property],
+}
 
 /// Runs scenarios on one system, whose types it hides: sweeps, shrinking and the command line are compiled once for all
 /// systems. [`System::simulator`](crate::System::simulator) makes one. The default runs `seaworthy-core` with the
@@ -24,39 +32,43 @@ type Run = dyn Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording)
 pub struct Simulator {
     system: SystemDescription,
     run: Arc<Run>,
+    visibility: Visibility,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
 }
 
 /// For a system that can be checked more strictly than by repeating a run.
 pub(crate) trait DeterminismCheck: Send + Sync {
-    fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport;
-    fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String>;
-}
-
-impl Default for Simulator {
-    fn default() -> Self {
-        let specification = Store::specification();
-        Self::new(SystemDescription::default(), move |scenario, random, options| {
-            if scenario.injected.is_empty() {
-                run_world::<RaftReplica>(&specification, scenario, random, options)
-            } else {
-                run_world::<RaftReplica<Store, InjectedBugs>>(&specification, scenario, random, options)
-            }
-        })
-    }
+    fn run_again(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> RunReport;
+    fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String>;
 }
 
 impl Simulator {
     pub(crate) fn new(
         system: SystemDescription,
-        run: impl Fn(&Scenario, &mut Randomness, Options) -> (RunReport, Recording) + Send + Sync + 'static,
+        run: impl Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync + 'static,
     ) -> Self {
-        Self { system, run: Arc::new(run), determinism_check: None }
+        Self { system, run: Arc::new(run), visibility: Visibility::All, determinism_check: None }
     }
 
     #[cfg(feature = "process")]
     pub(crate) fn with_determinism_check(self, check: impl DeterminismCheck + 'static) -> Self {
         Self { determinism_check: Some(Arc::new(check)), ..self }
+    }
+
+    /// The same with checkers that see only this part of each run.
+    pub(crate) fn with_visibility(&self, visibility: Visibility) -> Self {
+        Self { visibility, ..self.clone() }
+    }
+
+    /// The same without a property that can be switched off.
+    #[cfg(feature = "cli")]
+    pub(crate) fn without(mut self, property: Property) -> Self {
+        self.system.unchecked.push(property);
+        self
+    }
+
+    fn settings(&self, options: Options) -> Settings<'_> {
+        Settings { options, visibility: self.visibility, unchecked: &self.system.unchecked }
     }
 
     /// The system, to read and validate scenarios for it.
@@ -73,7 +85,8 @@ impl Simulator {
     pub fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
         match &self.determinism_check {
             Some(check) => {
-                RunReport { seed, system: self.system.name.clone(), ..check.run_again(scenario, seed) }
+                let report = check.run_again(scenario, seed, self.settings(Options::default()));
+                RunReport { seed, system: self.system.name.clone(), ..report }
             }
             None => self.run(scenario, seed),
         }
@@ -82,7 +95,7 @@ impl Simulator {
     /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
     /// likely cause.
     pub fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
-        self.determinism_check.as_ref()?.first_difference(scenario, seed)
+        self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
     }
 
     /// The same run with its trace, history and actions.
@@ -103,7 +116,7 @@ impl Simulator {
         seed: u64,
         options: Options,
     ) -> (RunReport, Recording) {
-        let (report, recording) = (self.run)(scenario, &mut random, options);
+        let (report, recording) = (self.run)(scenario, &mut random, self.settings(options));
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 }
@@ -115,27 +128,15 @@ impl Default for Options {
     }
 }
 
+/// Runs a scenario with replicas `R`.
 pub(crate) fn run_world<R: Replica>(
+    declaration: Declaration<'_>,
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    options: Options,
+    Settings { options, visibility, unchecked }: Settings<'_>,
 ) -> (RunReport, Recording) {
-    World::<R>::with_specification(specification, scenario, random, options).run()
-}
-
-/// [`Simulator::run`] for the built-in system.
-pub fn run(scenario: &Scenario, seed: u64) -> RunReport {
-    Simulator::default().run(scenario, seed)
-}
-
-/// [`Simulator::run_recorded`] for the built-in system.
-pub fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-    Simulator::default().run_recorded(scenario, seed)
-}
-
-/// The same run as [`run`] without checkers, to measure the cost of the simulation alone.
-pub fn run_unchecked(scenario: &Scenario, seed: u64) -> RunReport {
-    let options = Options { check: false, ..Options::default() };
-    Simulator::default().run_with(scenario, Randomness::seeded(seed), seed, options).0
+    let specification = Specification { unchecked: unchecked.to_vec(), ..specification.clone() };
+    let world = World::<R>::with_declaration(declaration, &specification, scenario, random, options);
+    world.with_visibility(visibility).run()
 }

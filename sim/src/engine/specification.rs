@@ -1,16 +1,19 @@
 //! How an application is tested: the commands that clients send, their text form, and what must hold.
 
 use crate::base::capabilities::Shows;
-use crate::base::history::key_text;
+use crate::base::history::{ClientId, key_text};
 use crate::base::property::Property;
+use crate::base::randomness::Randomness;
 use crate::checking::check::{
     ApplicationChecker, ApplicationMistakes, LinearizableBySearch, LinearizableInAppliedOrder,
     LinearizableStore,
 };
 use crate::checking::linearizability::ApplicationModel;
-use crate::engine::workload::{ApplicationCommands, CommandSource, Generate, StoreCommands, mostly_small};
+use crate::engine::workload::{
+    ApplicationCommands, CommandSource, Generate, StoreCommands, Wanted, mostly_small,
+};
 use crate::interface::custom_property::CustomProperty;
-use crate::scenario::{Scenario, json_text};
+use crate::scenario::{CommandText, Scenario, json_text, shown};
 use arbitrary::{Arbitrary, Unstructured};
 use seaworthy_core::Application;
 use seaworthy_core::encoding::{ByHand, BySerde, Encoding};
@@ -58,6 +61,8 @@ type MakeChecker<A> = dyn Fn(&Scenario, Shows) -> Box<dyn ApplicationChecker<A>>
 #[derive(Clone)]
 pub struct Specification<A: Application> {
     pub(crate) text: TextForm<A>,
+    /// Whether its commands are those of the key-value store, in which bundled and random scenarios are written.
+    pub(crate) has_store_commands: bool,
     /// The key of a command, for histories; empty if the application has no keys.
     pub(crate) key: fn(&A::Command) -> String,
     pub(crate) commands: Arc<MakeCommands<A>>,
@@ -89,6 +94,7 @@ impl<A: Application> Specification<A> {
     {
         Self {
             text,
+            has_store_commands: false,
             key: |_| String::new(),
             commands: commands_from(Arc::new(move |random, _| generate(random))),
             linearizability: checker_of(ApplicationModel::<A>(PhantomData)),
@@ -96,6 +102,37 @@ impl<A: Application> Specification<A> {
             properties: Vec::new(),
             unchecked: Vec::new(),
         }
+    }
+}
+
+impl<A: Application> Specification<A> {
+    /// A random read or write, as text.
+    fn draw(&self, seed: u64, wanted: Wanted) -> String {
+        let mut commands = (self.commands)(&Scenario::named("", ""));
+        (self.text.command)(&commands.next(ClientId(1), 0, wanted, &mut Randomness::seeded(seed)))
+    }
+}
+
+impl<A: Application> CommandText for Specification<A> {
+    fn check(&self, text: &str) -> Result<(), String> {
+        (self.text.parse)(text).map(drop)
+    }
+
+    fn help(&self) -> String {
+        if self.has_store_commands {
+            return "write a command as at the prompt: `SET k v`, `GET k`, `HSET h f v`".into();
+        }
+        format!(
+            "write a command of the application, such as {}",
+            shown(&self.draw(0, Wanted::LastWrite), 200)
+        )
+    }
+
+    fn instead_of(&self, store_command: &str, seed: u64) -> Option<String> {
+        (!self.has_store_commands).then(|| {
+            let is_read = Command::parse(store_command).is_ok_and(|command| command.is_read());
+            self.draw(seed, if is_read { Wanted::LastRead } else { Wanted::LastWrite })
+        })
     }
 }
 
@@ -135,6 +172,7 @@ impl DefaultSpecification<Store> for ByHand {
                 command: ToString::to_string,
                 answer: ToString::to_string,
             },
+            has_store_commands: true,
             key: key_text,
             commands: Arc::new(|scenario| Box::new(StoreCommands::new(scenario))),
             linearizability: Arc::new(|scenario, _| {

@@ -23,9 +23,7 @@ use crate::engine::report::{FoundViolation, RunReport, Verdict, headline, proper
 use crate::engine::run::Simulator;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
-use crate::output::artifact::{
-    Capture, capture, is_built_in, next_commands, out_of_environment, shell_quoted,
-};
+use crate::output::artifact::{Capture, capture, next_commands, out_of_environment, shell_quoted};
 use crate::output::explanation::explain;
 use crate::output::viewer;
 use crate::scenario::Scenario;
@@ -262,9 +260,8 @@ fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), Str
             let place = recording.missed.as_ref().and_then(|missed| batch?.source.place_of(missed));
             lines.extend(place.map(|place| format!("  {place}:")));
             let dir = dir.canonicalize().unwrap_or(dir);
-            let shrunk =
-                (!is_built_in(&report)).then(|| save_shrunk(simulator, &scenario, report.seed, &dir));
-            lines.extend(shrunk.flatten().unwrap_or_else(|| explain(&report, &recording)));
+            let shrunk = save_shrunk(simulator, &scenario, report.seed, &dir);
+            lines.extend(shrunk.unwrap_or_else(|| explain(&report, &recording)));
             lines.extend(
                 next_commands(&dir, &report).iter().map(|(what, command)| format!("{what:8} {command}")),
             );

@@ -1,6 +1,7 @@
 //! The ways to start the simulator: `cargo test`, fuzz targets and the command line.
 
 pub mod system;
+pub(crate) mod built_in_shortcuts;
 pub mod cargo_test;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;

@@ -1,21 +1,18 @@
 //! A system under test, with the properties, commands and model of its user.
 
-use crate::base::history::ClientId;
 use crate::base::property::Property;
-use crate::base::randomness::Randomness;
 use crate::engine::run::{Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
-use crate::engine::workload::Wanted;
+use crate::engine::world::Declaration;
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::Replica;
-use crate::scenario::{OwnCommands, Scenario, SystemDescription};
-use crate::systems::builtin::raft_replica::RaftReplica;
+use crate::scenario::SystemDescription;
+use crate::systems::builtin::{self, raft_replica::RaftReplica};
 use arbitrary::Unstructured;
 use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::kv::Store;
 use seaworthy_core::{Application, Raft};
 use seaworthy_history::Model;
-use std::any::{TypeId, type_name};
+use std::any::type_name;
 use std::sync::Arc;
 
 /// A type that the simulator can run: [`Raft<A>`] for an application `A`, and every [`Replica`].
@@ -27,7 +24,14 @@ pub trait Simulated: 'static {
     /// One node of a scenario with injected bugs.
     type ReplicaWithBugs: Replica<Application = Self::Application>;
     /// The names of its injected bugs; `None` if it has those of the [catalogue](crate::bug_catalogue).
+    #[doc(hidden)]
     const OWN_BUGS: Option<&'static [&'static str]>;
+
+    /// Adds to its description what its replica does not declare.
+    #[doc(hidden)]
+    fn describe(description: SystemDescription, _: &Specification<Self::Application>) -> SystemDescription {
+        description
+    }
 }
 
 impl<A: TestedApplication> Simulated for Raft<A> {
@@ -35,6 +39,10 @@ impl<A: TestedApplication> Simulated for Raft<A> {
     type Replica = RaftReplica<A>;
     type ReplicaWithBugs = RaftReplica<A, InjectedBugs>;
     const OWN_BUGS: Option<&'static [&'static str]> = None;
+
+    fn describe(description: SystemDescription, specification: &Specification<A>) -> SystemDescription {
+        builtin::describe(description, specification)
+    }
 }
 
 impl<R: Replica<Application: TestedApplication>> Simulated for R {
@@ -148,34 +156,37 @@ impl<S: Simulated> System<S> {
 
     /// The system without its types, to run single scenarios.
     pub fn simulator(self) -> Simulator {
-        Simulator::new(self.description(), move |scenario, random, options| {
+        Simulator::new(self.description(), move |scenario, random, settings| {
+            let specification = &self.specification;
             if scenario.injected.is_empty() {
-                run_world::<S::Replica>(&self.specification, scenario, random, options)
+                run_world::<S::Replica>(
+                    Declaration::of::<S::Replica>(),
+                    specification,
+                    scenario,
+                    random,
+                    settings,
+                )
             } else {
-                run_world::<S::ReplicaWithBugs>(&self.specification, scenario, random, options)
+                let declaration = Declaration::of::<S::ReplicaWithBugs>();
+                run_world::<S::ReplicaWithBugs>(declaration, specification, scenario, random, settings)
             }
         })
     }
 
     pub(crate) fn description(&self) -> SystemDescription {
-        let mut description = SystemDescription {
-            name: S::Replica::SYSTEM.to_owned(),
-            capabilities: S::Replica::CAPABILITIES,
-            own_bugs: S::OWN_BUGS,
-            own_commands: None,
-            unchecked: self.specification.unchecked.clone(),
-            properties: self
-                .specification
-                .properties
-                .iter()
-                .map(|custom| (custom.property, custom.when))
-                .collect(),
+        let Specification { has_store_commands, properties, unchecked, .. } = &self.specification;
+        let name = match has_store_commands {
+            true => S::Replica::SYSTEM.to_owned(),
+            false => format!("{} on {}", short_name::<S::Application>(), S::Replica::SYSTEM),
         };
-        if TypeId::of::<S::Application>() != TypeId::of::<Store>() {
-            description.name = format!("{} on {}", short_name::<S::Application>(), description.name);
-            description.own_commands = Some(Arc::new(self.specification.clone()));
-        }
-        description
+        let (bugs, commands) = (S::ReplicaWithBugs::declared_bugs(), Arc::new(self.specification.clone()));
+        let description = SystemDescription {
+            properties: properties.iter().map(|custom| (custom.property, custom.when)).collect(),
+            unchecked: unchecked.clone(),
+            type_in_tests: Some(short_name::<S>()),
+            ..SystemDescription::new(name, S::Replica::CAPABILITIES, bugs, commands)
+        };
+        S::describe(description, &self.specification)
     }
 
     fn with(mut self, custom: CustomProperty<S::Application>) -> Self {
@@ -188,16 +199,4 @@ impl<S: Simulated> System<S> {
 fn short_name<T>() -> String {
     let parts = type_name::<T>().split_inclusive(['<', ',']);
     parts.filter_map(|part| part.rsplit("::").next()).collect()
-}
-
-impl<A: Application> OwnCommands for Specification<A> {
-    fn check(&self, text: &str) -> Result<(), String> {
-        (self.text.parse)(text).map(drop)
-    }
-
-    fn draw(&self, seed: u64, is_read: bool) -> String {
-        let wanted = if is_read { Wanted::LastRead } else { Wanted::LastWrite };
-        let mut commands = (self.commands)(&Scenario::named("", ""));
-        (self.text.command)(&commands.next(ClientId(1), 0, wanted, &mut Randomness::seeded(seed)))
-    }
 }

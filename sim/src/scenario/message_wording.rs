@@ -1,7 +1,7 @@
 //! Text functions for diagnostics: quoting and listing names.
 
 /// The first `limit` characters of `text`, with control characters escaped.
-pub(super) fn shown(text: &str, limit: usize) -> String {
+pub(crate) fn shown(text: &str, limit: usize) -> String {
     let mut words: String = text.chars().take(limit).flat_map(escaped).collect();
     if text.chars().nth(limit).is_some() {
         words.push_str("...");

@@ -4,48 +4,48 @@ use super::message_wording::quoted;
 use super::model::{Action, HoldsFor, Scenario};
 use super::restrictions::restrict;
 use crate::base::capabilities::Capabilities;
+use crate::base::nearest_name::nearest;
+use crate::base::program::program;
 use crate::base::property::{Property, Unchecked};
 use crate::interface::custom_property::When;
-use crate::systems::builtin::bug_catalogue;
-use crate::systems::builtin::raft_replica::SYSTEM;
-use seaworthy_core::kv::Command;
+use crate::interface::replica::InjectedBug;
 use std::fmt;
 use std::sync::Arc;
 
-/// A system under test, without its types and its code. The default is `seaworthy-core` with the key-value store.
+/// The most names of bugs that a message lists.
+const LISTED_BUGS_MAX: usize = 20;
+
+/// A system under test, without its types and its code. All that differs between systems is in here. The default is
+/// `seaworthy-core` with the key-value store.
 #[derive(Clone)]
 pub struct SystemDescription {
     pub(crate) name: String,
     pub(crate) capabilities: Capabilities,
-    /// The names of its injected bugs; `None` if it has those of the catalogue.
-    pub(crate) own_bugs: Option<&'static [&'static str]>,
-    /// `None` if the application is the key-value store.
-    pub(crate) own_commands: Option<Arc<dyn OwnCommands>>,
+    /// The narrowest class of bundled scenarios that it must pass.
+    pub(crate) class: HoldsFor,
+    pub(crate) bugs: Arc<[InjectedBug]>,
+    pub(crate) commands: Arc<dyn CommandText>,
     pub(crate) properties: Vec<(Property, When)>,
     /// Properties that the user has switched off, besides those that the capabilities name.
     pub(crate) unchecked: Vec<Property>,
+    /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
+    pub(crate) type_in_tests: Option<String>,
+    /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
+    pub(crate) program: Option<&'static str>,
+    /// Whether `bugs` saves and prints the run that finds each bug, before its table.
+    pub(crate) saves_found_bugs: bool,
 }
 
 /// The commands of an application, as text.
-pub(crate) trait OwnCommands: Send + Sync {
+pub(crate) trait CommandText: Send + Sync {
     /// Says why a text is no command.
     fn check(&self, text: &str) -> Result<(), String>;
 
-    /// A random read or write.
-    fn draw(&self, seed: u64, is_read: bool) -> String;
-}
+    /// Says what a command looks like.
+    fn help(&self) -> String;
 
-impl Default for SystemDescription {
-    fn default() -> Self {
-        Self {
-            name: SYSTEM.into(),
-            capabilities: Capabilities::FULL_RAFT,
-            own_bugs: None,
-            own_commands: None,
-            properties: Vec::new(),
-            unchecked: Vec::new(),
-        }
-    }
+    /// The command to send where a random scenario has this one of the key-value store; `None` if it is the same.
+    fn instead_of(&self, store_command: &str, seed: u64) -> Option<String>;
 }
 
 impl fmt::Debug for SystemDescription {
@@ -55,14 +55,30 @@ impl fmt::Debug for SystemDescription {
 }
 
 impl SystemDescription {
+    /// A system without properties of its own.
+    pub(crate) fn new(
+        name: String,
+        capabilities: Capabilities,
+        bugs: Vec<InjectedBug>,
+        commands: Arc<dyn CommandText>,
+    ) -> Self {
+        Self {
+            name,
+            capabilities,
+            class: if capabilities.shows_raft_state() { HoldsFor::AnyRaft } else { HoldsFor::AnySystem },
+            bugs: bugs.into(),
+            commands,
+            properties: Vec::new(),
+            unchecked: Vec::new(),
+            type_in_tests: None,
+            program: None,
+            saves_found_bugs: true,
+        }
+    }
+
     /// The name in reports and saved failures.
     pub fn name(&self) -> &str {
         &self.name
-    }
-
-    /// Whether it is `seaworthy-core` with the key-value store.
-    pub(crate) fn is_built_in(&self) -> bool {
-        self.own_bugs.is_none() && self.own_commands.is_none()
     }
 
     /// When a custom property is checked; `None` if the system has no such property.
@@ -76,45 +92,40 @@ impl SystemDescription {
         self.capabilities.shows.is_enough_for(property) && !unchecked.contains(property)
     }
 
-    /// Checks the name of an injected bug. The error says what would be right.
-    pub(crate) fn check_bug(&self, name: &str) -> Result<(), String> {
-        match self.own_bugs {
-            Some(own) if own.contains(&name) => Ok(()),
-            Some([]) => Err(format!(
-                "{} has none: `Replica::BUGS` declares them, or `bugs` in the `hello` of a process",
-                self.name
-            )),
-            Some(own) => Err(format!("{} has: {}", self.name, own.join(", "))),
-            None if bug_catalogue::find(name).is_some() => Ok(()),
-            None => Err(match bug_catalogue::nearest(name) {
-                Some(near) => format!("did you mean {}?", quoted(near)),
-                None => "`seaworthy list bugs` shows the names, as in \"read_unconfirmed\"".into(),
-            }),
-        }
+    /// The injected bug with this name. The error says what would be right.
+    pub(crate) fn bug(&self, name: &str) -> Result<&InjectedBug, String> {
+        self.bugs.iter().find(|bug| bug.has_name(name)).ok_or_else(|| {
+            let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
+            match (names.len(), nearest(name, names.iter().copied())) {
+                (0, _) => format!(
+                    "{} has none: `Replica::BUGS` declares them, or `bugs` in the `hello` of a process",
+                    self.name
+                ),
+                (1..=LISTED_BUGS_MAX, _) => format!("{} has: {}", self.name, names.join(", ")),
+                (_, Some(near)) => format!("did you mean {}?", quoted(near)),
+                (_, None) => format!("`{} list bugs` shows the names, as in {}", program(), quoted(names[0])),
+            }
+        })
     }
 
-    /// Whether the system can run a bundled scenario, and must pass it.
+    /// Whether the system must pass a bundled scenario that is valid for it.
     pub(crate) fn must_pass(&self, scenario: &Scenario) -> bool {
-        let applies = match scenario.holds_for {
-            Some(HoldsFor::AnySystem) => true,
-            Some(HoldsFor::AnyRaft) => self.capabilities.shows_raft_state(),
-            Some(HoldsFor::Seaworthy) | None => self.is_built_in(),
+        let applies = match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
+            HoldsFor::AnySystem => true,
+            HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
+            class => self.class == class,
         };
-        applies
-            && scenario.needs_features.iter().all(|feature| self.capabilities.has(*feature))
-            && self.validate(scenario).is_ok()
+        applies && scenario.needs_features.iter().all(|feature| self.capabilities.has(*feature))
     }
 
-    /// Changes a random scenario for the built-in system into one for this system; `None` if that is not possible.
+    /// Takes from a random scenario what this system does not support; `None` if the rest is not valid.
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
-        if self.is_built_in() {
-            return Some(scenario);
-        }
         restrict(&mut scenario, &self.capabilities);
         for (number, event) in (0_u64..).zip(&mut scenario.timeline) {
-            if let (Some(own), Action::Invoke { command, .. }) = (&self.own_commands, &mut event.action) {
-                let is_read = Command::parse(command).is_ok_and(|command| command.is_read());
-                *command = own.draw(seed ^ number << 32, is_read);
+            if let Action::Invoke { command, .. } = &mut event.action
+                && let Some(own) = self.commands.instead_of(command, seed ^ number << 32)
+            {
+                *command = own;
             }
         }
         self.validate(&scenario).is_ok().then_some(scenario)

@@ -4,4 +4,4 @@ pub mod swarm;
 pub mod sweep;
 pub mod protocol_coverage;
 pub mod shrink;
-pub mod injected_bug_search;
+pub(crate) mod injected_bug_search;

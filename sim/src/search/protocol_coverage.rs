@@ -143,7 +143,7 @@ fn size(count: u64) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::run::run_recorded;
+    use crate::run::run_recorded;
     use crate::search::swarm;
 
     #[test]

@@ -45,7 +45,7 @@ use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
 use crate::interface::custom_property::CustomCheckers;
-use crate::interface::replica::{Effects, Replica};
+use crate::interface::replica::{Effects, Replica, deviations};
 use crate::scenario::model::Expectation;
 use crate::scenario::model::{Action, Scenario};
 use membership_operator::Operators;
@@ -96,9 +96,15 @@ impl From<Violation> for Stop {
 #[derive(Clone, Copy)]
 pub(crate) struct Declaration<'a> {
     pub(crate) capabilities: Capabilities,
-    pub(crate) own_bugs: &'a [&'a str],
     /// Each node gets this when it starts.
     pub(crate) context: &'a dyn Any,
+}
+
+impl Declaration<'static> {
+    /// That of a system in this process.
+    pub(crate) fn of<R: Replica>() -> Self {
+        Self { capabilities: R::CAPABILITIES, context: &() }
+    }
 }
 
 /// The largest number of future events, so that a run in which messages keep causing more messages ends before it uses
@@ -188,8 +194,7 @@ impl<'a, R: Replica> World<'a, R> {
         random: &'a mut Randomness,
         options: Options,
     ) -> Self {
-        let declaration = Declaration { capabilities: R::CAPABILITIES, own_bugs: R::BUGS, context: &() };
-        Self::with_declaration(declaration, specification, scenario, random, options)
+        Self::with_declaration(Declaration::of::<R>(), specification, scenario, random, options)
     }
 
     pub(crate) fn with_declaration(
@@ -205,10 +210,7 @@ impl<'a, R: Replica> World<'a, R> {
         let founders = nodes.iter().copied().take(cluster.nodes as usize);
         let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
         let membership = Membership { learners, ..Membership::new(voters) };
-        let injected = scenario.injected.iter().map(String::as_str);
-        let bugs = crate::systems::builtin::bug_catalogue::bugs(
-            injected.filter(|name| !declaration.own_bugs.contains(name)),
-        );
+        let bugs = deviations(&R::declared_bugs(), scenario.injected.iter().map(String::as_str));
         let unchecked = Unchecked([declaration.capabilities.unchecked, &specification.unchecked].concat());
         let custom = specification.properties.iter().filter(|custom| !unchecked.contains(custom.property));
         let checkers =

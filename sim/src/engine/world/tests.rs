@@ -131,13 +131,13 @@ fn every_kind_of_fault_is_counted_when_it_takes_effect() {
         assert_eq!((faults["crash"], faults["rule"], faults["wipe"]), (4, 2, 1));
     }
     let bad_disks = bad_disks();
-    reports.extend((0..20).map(|seed| crate::engine::run::run(&bad_disks, seed)));
+    reports.extend((0..20).map(|seed| crate::run::run(&bad_disks, seed)));
     let old_backup = scenario(
         r#""duration": "1s", "liveness": {"check": false}, "timeline": [
              {"at": "300ms", "do": {"back_up": "a follower"}},
              {"at": "300ms", "do": {"restore_backup": "all"}}]"#,
     );
-    reports.push(crate::engine::run::run(&old_backup, 0));
+    reports.push(crate::run::run(&old_backup, 0));
     let counted = reports.iter().flat_map(|report| report.faults.keys().copied());
     assert_eq!(counted.collect::<BTreeSet<_>>(), FAULT_KINDS.iter().map(|kind| kind.name()).collect());
     // What a crash loses, and whether recovery refuses a corrupted disk, is random. All other kinds are enabled by the
@@ -395,10 +395,10 @@ fn raft(injected: &str) -> Scenario {
 fn raft_survives_many_faults_and_a_seed_repeats_its_run() {
     let scenario = raft("");
     for seed in 0..10 {
-        let report = crate::engine::run::run(&scenario, seed);
+        let report = crate::run::run(&scenario, seed);
         assert_eq!((report.verdict, &report.violation), (Verdict::Ok, &None), "seed {seed}: {report:?}");
         assert!(report.operations.ok > 0 && report.elections > 0, "seed {seed}: {report:?}");
-        let (again, recording) = crate::engine::run::run_recorded(&scenario, seed);
+        let (again, recording) = crate::run::run_recorded(&scenario, seed);
         assert_eq!(again, report);
         assert_eq!(recording.trace.last().map(|line| line.step <= report.steps), Some(true));
     }
@@ -430,7 +430,7 @@ fn a_compacted_log_does_not_grow_with_the_run() {
 
 #[test]
 fn an_injected_bug_is_found_by_its_property() {
-    let report = crate::engine::run::run(&raft(r#""ack_not_gated""#), 0);
+    let report = crate::run::run(&raft(r#""ack_not_gated""#), 0);
     let found = report.violation.expect("found");
     assert_eq!((report.verdict, found.property), (Verdict::Violation, Property::PersistBeforeSend));
 }

@@ -107,7 +107,7 @@ impl<R: Replica> World<'_, R> {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::run::run;
+    use crate::run::run;
     use crate::scenario::parse;
 
     /// What is missed in a run with an action at 1 s, and a write to node 1, the leader, right after it.

@@ -1,15 +1,21 @@
 //! `seaworthy bugs`: searches for the injected bugs, and reports how soon the checkers find each.
 
 use super::arguments::{BugsArguments, HumanOrJson};
+use super::failure::{advise, process_outcome};
 use super::human_output::{counted, grouped};
 use super::output::{BAD, FAINT, GOOD, UNSURE, is_quiet};
 use super::parallel_bug_searches::search_all;
-use super::{Error, Exit, Output, bugs_detection_study, bugs_shrink, interrupt, json_output, threads};
-use crate::engine::report::property_name;
+use super::{
+    Error, Exit, Output, bugs_detection_study, bugs_shrink, find_bug, interrupt, json_output, threads,
+};
+use crate::base::program::program;
+use crate::base::property::Property;
+use crate::engine::run::Simulator;
+use crate::interface::replica::InjectedBug;
+use crate::output::artifact::{out_of_environment, shell_quoted};
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
-use crate::search::sweep::SWARM;
-use crate::systems::builtin::bug_catalogue::{self, InjectedBug};
+use crate::search::sweep::{Batch, SWARM, Seeds, Source, Summary, run_seed};
 use anstyle::Style;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -21,22 +27,27 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// Searches for the named bugs, or for all, and prints the results.
-pub(super) fn bugs(arguments: &BugsArguments, output: &mut Output) -> Result<Exit, Error> {
+pub(super) fn bugs(
+    simulator: &Simulator,
+    arguments: &BugsArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
     let search = |bug| {
         if arguments.swarm_only || arguments.study {
-            Ok(BugSearch::in_swarm(bug))
+            Ok(BugSearch::at_random(simulator, bug))
         } else {
-            BugSearch::in_default_source(bug)
+            BugSearch::as_declared(simulator, bug)
         }
     };
-    let searches = all_named(&arguments.names)?.into_iter().map(search).collect::<Result<Vec<_>, _>>()?;
+    let searches =
+        all_named(simulator, &arguments.names)?.iter().map(search).collect::<Result<Vec<_>, _>>()?;
     let ranges = ranges(&arguments.seeds, arguments.searches)?;
     if ranges.iter().all(Range::is_empty) {
         anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds is empty");
         return Ok(Exit::NothingRan);
     }
     if arguments.study {
-        return Ok(bugs_detection_study::study(arguments, &searches, &ranges, output)?);
+        return Ok(bugs_detection_study::study(simulator, arguments, &searches, &ranges, output)?);
     }
     let mut report = BugsReport::new(&ranges);
     let interrupt = interrupt::watch();
@@ -50,8 +61,13 @@ pub(super) fn bugs(arguments: &BugsArguments, output: &mut Output) -> Result<Exi
         report.add(BugResult::new(search, results));
         failed(&report)
     });
+    if simulator.system().saves_found_bugs {
+        for (search, bug) in searches.iter().zip(&report.bugs) {
+            save_found(simulator, search, bug, arguments.format, output)?;
+        }
+    }
     if arguments.shrink {
-        bugs_shrink::shrink_all(&mut report, &searches, arguments, interrupt);
+        bugs_shrink::shrink_all(simulator, &mut report, &searches, arguments, interrupt);
     }
     report.interrupted = interrupt.load(Ordering::Relaxed);
     match arguments.format {
@@ -67,24 +83,43 @@ fn failed(report: &BugsReport) -> u64 {
     report.bugs.iter().filter(|bug| bug.verdict > BugVerdict::Interrupted).count() as u64
 }
 
-/// The bugs with these names, or all bugs if there are no names.
-fn all_named(names: &[String]) -> Result<Vec<&'static InjectedBug>, Error> {
-    if names.is_empty() {
-        Ok(bug_catalogue::all().collect())
-    } else {
-        names.iter().map(|name| named(name)).collect()
+/// The bugs with these names, or all bugs if there are no names. The list is leaked, because results refer to it.
+fn all_named(simulator: &Simulator, names: &[String]) -> Result<&'static [InjectedBug], Error> {
+    let system = simulator.system();
+    if let (true, Err(right)) = (names.is_empty() && system.bugs.is_empty(), system.bug("")) {
+        return Err(Error::Input(format!("name an injected bug; {right}")));
     }
+    let named = names.iter().map(|name| find_bug(simulator, name).copied()).collect::<Result<Vec<_>, _>>()?;
+    Ok(if names.is_empty() { system.bugs.to_vec() } else { named }.leak())
 }
 
-/// The bug with this name.
-fn named(name: &str) -> Result<&'static InjectedBug, Error> {
-    bug_catalogue::find(name).ok_or_else(|| {
-        let right = bug_catalogue::nearest(name).map_or_else(
-            || "`seaworthy list bugs` shows all".to_owned(),
-            |near| format!("did you mean {near:?}?"),
-        );
-        Error::Input(format!("there is no injected bug {name:?}; {right}"))
-    })
+/// Saves the run that found a bug first, and prints it with the commands to examine it.
+fn save_found(
+    simulator: &Simulator,
+    search: &BugSearch,
+    bug: &BugResult,
+    format: HumanOrJson,
+    output: &mut Output,
+) -> io::Result<()> {
+    let (Some(seed), Some(found_in)) = (bug.first_seed, &bug.first_source) else { return Ok(()) };
+    let source = Source::fixed(bug.bug, search.scenario(found_in, seed));
+    let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
+    let mut summary = Summary::new(&[Batch { source: source.clone(), seeds: Seeds::only(seed) }]);
+    let processed =
+        process_outcome(simulator, &mut summary, (0, &source, seed), outcome, &out_of_environment(), false);
+    match (format, &processed.failure) {
+        (HumanOrJson::Json, _) => json_output::run(output, &processed, None),
+        (HumanOrJson::Human, None) => Ok(()),
+        (HumanOrJson::Human, Some(failure)) => {
+            output.line(format_args!(
+                "{GOOD}found{GOOD:#} {} at seed {seed}: {}",
+                bug.bug,
+                failure.headline()
+            ))?;
+            advise(simulator, output, &source, seed, &processed)?;
+            output.line("")
+        }
+    }
 }
 
 /// `count` ranges of the same length, one after the other.
@@ -115,27 +150,27 @@ fn print(report: &BugsReport, time: Duration, describe: bool, output: &mut Outpu
 
 /// Prints what the bug does, its source, and how to see it.
 fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
-    let catchers: Vec<String> = bug.caught_by.iter().map(|property| property_name(*property)).collect();
-    output.line(format_args!("{}: {}", bug.bug, bug.wrong))?;
-    output.line(format_args!("{FAINT}  source{FAINT:#}    {}", bug.source))?;
-    output.line(format_args!("{FAINT}  cluster{FAINT:#}   {} or more", counted(bug.nodes, "node")))?;
-    let catchers = if catchers.is_empty() { SECOND_RUN.to_owned() } else { catchers.join(", ") };
-    output.line(format_args!("{FAINT}  caught by{FAINT:#} {catchers}"))?;
+    if bug.wrong.is_empty() {
+        output.line(bug.bug)?;
+    } else {
+        output.line(format_args!("{}: {}", bug.bug, bug.wrong))?;
+    }
+    if !bug.source.is_empty() {
+        output.line(format_args!("{FAINT}  source{FAINT:#}    {}", bug.source))?;
+        output.line(format_args!("{FAINT}  cluster{FAINT:#}   {} or more", counted(bug.nodes, "node")))?;
+    }
+    if bug.caught_by != InjectedBug::ANY_PROPERTY {
+        output.line(format_args!("{FAINT}  caught by{FAINT:#} {}", catchers(bug)))?;
+    }
     if let Some(why) = bug.why {
         let scenario = &bug.searched_in;
         output.line(format_args!("{FAINT}  scenario{FAINT:#}  {scenario}, instead of the swarm: {why}"))?;
     }
     if let (Some(seed), Some(detail)) = (bug.first_seed, &bug.detail) {
         output.line(format_args!("{FAINT}  seed {seed}{FAINT:#}: {detail}"))?;
-        let again = if bug.searched_in == SWARM {
-            let source = bug.first_source.as_deref().unwrap_or(SWARM);
-            format!(
-                "seaworthy new {}.json --{source} {seed} --inject {0} && seaworthy run {0}.json --seed {seed}",
-                bug.bug
-            )
-        } else {
-            format!("seaworthy run {} --seed {seed}", bug.searched_in)
-        };
+        let (program, name) = (program(), shell_quoted(bug.bug));
+        let source = shell_quoted(bug.first_source.as_deref().unwrap_or(SWARM));
+        let again = format!("{program} run {source} --seed {seed} --inject {name}");
         output.line(format_args!("{FAINT}  run it{FAINT:#}    {again}"))?;
     }
     output.line("")
@@ -143,6 +178,12 @@ fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
 
 /// Found by a comparison of two runs of the same seed, not by a property.
 const SECOND_RUN: &str = "a second run";
+
+/// The checks of which one must find the bug.
+fn catchers(bug: &BugResult) -> String {
+    let names: Vec<String> = bug.caught_by.iter().map(Property::to_string).collect();
+    if names.is_empty() { SECOND_RUN.to_owned() } else { names.join(", ") }
+}
 
 /// The table, with one line per bug.
 fn table(report: &BugsReport) -> String {
@@ -154,7 +195,7 @@ fn table(report: &BugsReport) -> String {
     for bug in &report.bugs {
         let name = if bug.searched_in == SWARM { bug.bug.to_owned() } else { format!("{} *", bug.bug) };
         let found_by = match (bug.verdict, bug.found_by.first()) {
-            (BugVerdict::Found | BugVerdict::Misattributed, Some(property)) => property_name(*property),
+            (BugVerdict::Found | BugVerdict::Misattributed, Some(property)) => property.to_string(),
             (BugVerdict::Found | BugVerdict::Misattributed, None) => SECOND_RUN.to_owned(),
             (BugVerdict::Missed, _) => "NOT FOUND".to_owned(),
             (BugVerdict::Panicked, _) => "a panic".to_owned(),
@@ -186,8 +227,7 @@ fn failure_line(bug: &BugResult) -> String {
     let what = match bug.verdict {
         BugVerdict::Missed => "was not found".to_owned(),
         BugVerdict::Misattributed => {
-            let right: Vec<String> = bug.caught_by.iter().map(|property| property_name(*property)).collect();
-            format!("was found by the wrong checker; expected: {}", right.join(", "))
+            format!("was found by the wrong checker; expected: {}", catchers(bug))
         }
         BugVerdict::Panicked => "made the simulator panic".to_owned(),
         BugVerdict::Found | BugVerdict::Interrupted => unreachable!("these verdicts are no failures"),

@@ -4,6 +4,7 @@ use super::arguments::{BugsArguments, HumanOrJson};
 use super::human_output::{counted, grouped};
 use super::parallel_bug_searches::search_all;
 use super::{Exit, Output, interrupt, json_output, threads};
+use crate::engine::run::Simulator;
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::detection_study::{
     BugStudy, ControlRuns, Study, VisibilityResult, search_by_visibility,
@@ -16,6 +17,7 @@ use std::sync::atomic::Ordering;
 
 /// Runs every search with each visibility, and the same seeds without an injected bug.
 pub(super) fn study(
+    simulator: &Simulator,
     arguments: &BugsArguments,
     searches: &[BugSearch],
     ranges: &[Range<u64>],
@@ -23,7 +25,7 @@ pub(super) fn study(
 ) -> io::Result<Exit> {
     let interrupt = interrupt::watch();
     let mut study = Study::new(ranges);
-    let control = |number| ControlRuns::of(ranges[number as usize].clone(), interrupt);
+    let control = |number| ControlRuns::of_system(simulator, ranges[number as usize].clone(), interrupt);
     run_parallel_ordered(
         ranges.len() as u64,
         threads(arguments.jobs),

@@ -19,6 +19,7 @@ pub(super) const COLUMNS: [&str; 3] = ["shrunk", "events", "known"];
 
 /// Shrinks the first run of each bug with the verdict `Found`, one after the other, each with all threads.
 pub(super) fn shrink_all(
+    simulator: &Simulator,
     report: &mut BugsReport,
     searches: &[BugSearch],
     arguments: &BugsArguments,
@@ -35,7 +36,7 @@ pub(super) fn shrink_all(
                 first_seed: Some(seed),
                 first_source: Some(source),
                 ..
-            } => shrink_run(&search.scenario(source, *seed), *seed, arguments, interrupt),
+            } => shrink_run(simulator, &search.scenario(source, *seed), *seed, arguments, interrupt),
             _ => None,
         };
         report.add_shrunk(position, run);
@@ -46,6 +47,7 @@ pub(super) fn shrink_all(
 
 /// Shrinks the run of `seed`. `None` if it violates no property, because the bug shows only in two runs that differ.
 fn shrink_run(
+    simulator: &Simulator,
     scenario: &Scenario,
     seed: u64,
     arguments: &BugsArguments,
@@ -54,7 +56,7 @@ fn shrink_run(
     let started = Instant::now();
     let budget = Duration::from(arguments.budget);
     let options = Options {
-        simulator: &Simulator::default(),
+        simulator,
         jobs: threads(arguments.jobs),
         candidates: CANDIDATES.get(),
         stop: &|| interrupt.load(Ordering::Relaxed) || budget <= started.elapsed(),

@@ -63,7 +63,7 @@ pub(super) fn new(
 /// The text of a scenario with these bugs injected.
 fn inject(simulator: &Simulator, mut scenario: Scenario, names: &[String]) -> Result<String, Error> {
     for name in names {
-        super::bugs_of_other_systems::check_name(simulator, name)?;
+        super::find_bug(simulator, name)?;
         scenario.injected.push(name.clone());
     }
     Ok(scenario.to_json())

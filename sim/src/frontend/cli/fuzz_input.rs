@@ -24,7 +24,8 @@ pub(super) fn replay(
     path: &Path,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    if !simulator.system().is_built_in() {
+    // The targets with a name are those of an installed program. A user's target calls `System::fuzz`.
+    if simulator.system().program.is_none() {
         return run(simulator, arguments, &read(path)?, output);
     }
     let folder = path.parent().and_then(Path::file_name).unwrap_or_default();

@@ -36,18 +36,14 @@ pub(super) fn keep(
         return Ok(Exit::Ok);
     }
     let path = create(arguments.output.as_deref(), scenario)?;
-    let (system, with) = match simulator.system() {
-        own if !own.properties.is_empty() => ("", ".system(your_system())"),
-        own if !own.is_built_in() => ("::<YourSystem>", ""),
-        _ => ("::<Raft>", ""),
-    };
     let file = shell_quoted(&path.to_string_lossy());
     output.line(format_args!("{GOOD}kept{GOOD:#} as {file}: it fails until the bug is fixed"))?;
     output.line(format_args!("Run:     {} sweep {file}", program()))?;
-    output.line(format_args!(
-        "Test:    Sweep{system}::file({:?}){with}.assert_holds()",
-        path.to_string_lossy()
-    ))?;
+    if let Some(system) = &simulator.system().type_in_tests {
+        let with = if simulator.system().properties.is_empty() { "" } else { ".system(your_system())" };
+        let path = path.to_string_lossy();
+        output.line(format_args!("Test:    Sweep::<{system}>::file({path:?}){with}.assert_holds()"))?;
+    }
     output.flush()?;
     Ok(Exit::Ok)
 }

@@ -11,7 +11,6 @@ use crate::interface::custom_property::When;
 use crate::scenario::SystemDescription;
 use crate::search::swarm::RandomScenarios;
 use crate::search::sweep::{Source, SourceError, built_in_names};
-use crate::systems::builtin::bug_catalogue;
 use serde::Deserialize;
 use std::io;
 
@@ -86,13 +85,13 @@ fn scenario(source: Source) -> Entry {
     Entry { kind: "scenario", name: source.argument().to_owned(), description }
 }
 
-/// The bugs that can be injected. Only those of the catalogue have a description.
+/// The bugs that can be injected. Their description may be empty.
 pub(super) fn bugs(system: &SystemDescription) -> Vec<Entry> {
-    let entry = |name: &str, wrong: &str| Entry { kind: "bug", name: name.into(), description: wrong.into() };
-    match system.own_bugs {
-        Some(names) => names.iter().map(|name| entry(name, "")).collect(),
-        None => bug_catalogue::all().map(|bug| entry(bug.name, bug.wrong)).collect(),
-    }
+    system
+        .bugs
+        .iter()
+        .map(|bug| Entry { kind: "bug", name: bug.name.into(), description: bug.wrong.into() })
+        .collect()
 }
 
 /// The properties that are checked: the built-in ones with their documentation, and then the custom ones.

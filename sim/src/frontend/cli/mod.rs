@@ -10,7 +10,6 @@ mod argument_values;
 mod bugs;
 mod parallel_bug_searches;
 mod bugs_shrink;
-mod bugs_of_other_systems;
 mod new_system_crate;
 mod check;
 mod check_arguments;
@@ -45,6 +44,7 @@ mod sweep;
 use crate::base::program::{program, set_program};
 use crate::engine::run::Simulator;
 use crate::frontend::system::{Simulated, System};
+use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::search::sweep::{Source, SourceError};
 use crate::systems::process::{ProcessSystem, StartError};
@@ -103,9 +103,8 @@ impl Simulator {
     /// Parses the arguments of the process, runs the command, and returns its exit code.
     pub fn main(&self) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
-        let is_own = !self.system().is_built_in() || !self.system().properties.is_empty();
-        let path = std::env::args_os().next().filter(|_| is_own);
-        let name = path.map_or_else(|| "seaworthy".into(), |path| shell_quoted(&path.to_string_lossy()));
+        let path = || shell_quoted(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
+        let name = self.system().program.map_or_else(path, str::to_owned);
         let mut command = with_program_name(Arguments::command(), &name);
         // In a terminal without a width, the help would have one word per line.
         if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
@@ -142,7 +141,7 @@ fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
     command.mut_subcommands(|command| with_program_name(command, name))
 }
 
-fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Arguments) -> Result<Exit, Error> {
+fn dispatch(compiled_in: &Simulator, Arguments { system, quiet, command }: Arguments) -> Result<Exit, Error> {
     output::set_quiet(quiet);
     let process = if let Command::Process(_) = command { None } else { system.start()? };
     let checks_determinism = match &command {
@@ -152,14 +151,13 @@ fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Argument
     if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
         process.check_determinism().map_err(Error::NotDeterministic)?;
     }
-    let simulator = &process.as_ref().map_or_else(|| built_in.clone(), ProcessSystem::simulator);
+    let simulator = &process.as_ref().map_or_else(|| compiled_in.clone(), ProcessSystem::simulator);
     let mut output = Output::stdout();
     match command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
         Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
         Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
-        Command::Bugs(arguments) if simulator.system().is_built_in() => bugs::bugs(&arguments, &mut output),
-        Command::Bugs(arguments) => bugs_of_other_systems::bugs(simulator, &arguments, &mut output),
+        Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
         Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
@@ -179,6 +177,12 @@ fn dispatch(built_in: &Simulator, Arguments { system, quiet, command }: Argument
 /// The scenario that `argument` names. Prints the warnings about its file.
 fn find_source(simulator: &Simulator, argument: &str) -> Result<Source, SourceError> {
     Source::find(argument, simulator.system()).inspect(print_warnings)
+}
+
+/// The injected bug with this name.
+fn find_bug<'a>(simulator: &'a Simulator, name: &str) -> Result<&'a InjectedBug, Error> {
+    let found = simulator.system().bug(name);
+    found.map_err(|right| Error::Input(format!("there is no injected bug {name:?}; {right}")))
 }
 
 /// The error for `target`, which is no saved failure and has no seed. If it names no scenario either, that is the error.

@@ -12,9 +12,8 @@ use crate::engine::report::{VERSION, headline};
 use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
-use crate::search::swarm::{random_message_order, transitions};
 use crate::search::sweep::{
-    Batch, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, ShardResult, Source, Summary,
+    Batch, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, ShardResult, Source, Summary,
     bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
 };
 use std::io;
@@ -136,16 +135,7 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
     let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
-        let scaled = |factor| seeds.start.saturating_mul(factor)..seeds.end.saturating_mul(factor);
-        let small = scaled(random_message_order::PER_SWARM_SEED);
-        all.push((Source::SWARM.for_system(simulator.system()), seeds.clone()));
-        all.push((Source::MESSAGE_ORDERS.for_system(simulator.system()), small));
-        if simulator.system().is_built_in() {
-            all.push((
-                Source::TRANSITIONS.for_system(simulator.system()),
-                scaled(transitions::PER_SWARM_SEED),
-            ));
-        }
+        all.extend(Mix::random(simulator.system()).into_parts(seeds));
     }
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
     Ok(all)

@@ -2,6 +2,7 @@
 
 mod effects;
 mod service;
+mod injected_bug;
 mod message_facts;
 mod message_name;
 mod storage_format;
@@ -9,6 +10,8 @@ pub mod disk_content;
 pub mod kv_service;
 
 pub use effects::{BackgroundWork, Effects, ReplyOf};
+pub(crate) use injected_bug::deviations;
+pub use injected_bug::{DirectedScenario, InjectedBug};
 pub use message_facts::{MessageFacts, MessageKind};
 pub use message_name::MessageName;
 pub use seaworthy_core::raft::Input;
@@ -68,6 +71,12 @@ pub trait Replica: Sized + 'static {
 
     /// Applies one write to the durable state.
     fn persist(durable: &mut Self::DurableState, write: Self::Write);
+
+    /// The bugs that a scenario can inject. By default those of [`BUGS`](Self::BUGS), by name only. The commands `bugs`
+    /// and `list` also use a description, the properties that must find a bug, and a scenario that shows it.
+    fn declared_bugs() -> Vec<InjectedBug> {
+        Self::BUGS.iter().copied().map(InjectedBug::named).collect()
+    }
 
     /// The node's [`Service`], if it has one.
     fn service(&self) -> Option<&Service<Self::Application>> {

@@ -28,7 +28,6 @@ use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline
 use crate::engine::trace::Recording;
 use crate::output::explanation::explain;
 use crate::scenario::{Diagnostics, Scenario};
-use crate::systems::builtin::raft_replica::SYSTEM;
 use serde::Serialize;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -221,9 +220,10 @@ fn repro(target: &Path, report: &RunReport, recording: &Recording) -> String {
     lines.join("\n")
 }
 
-/// The commands with which to examine a saved failure, each with a label.
+/// The commands with which to examine a saved failure, each with a label. In a test, that is the test
+/// itself.
 pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, String)> {
-    if let Some(test) = test_command(report.seed).filter(|_| !is_built_in(report)) {
+    if let Some(test) = test_command(report.seed) {
         return vec![("Replay:", test)];
     }
     let program = program();
@@ -235,11 +235,6 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
         ("Keep:", format!("{program} keep {artifact}")),
     ];
     [("Replay:", format!("{program} replay {artifact}"))].into_iter().chain(shrink).chain(others).collect()
-}
-
-/// Whether the program `seaworthy` contains the system of a run, and the property that it violates.
-pub(crate) fn is_built_in(report: &RunReport) -> bool {
-    report.system == SYSTEM && !matches!(report.violated(), Some(Property::Custom(_)))
 }
 
 /// Quotes `text`, if necessary, so that a shell reads it as one word.

@@ -1,8 +1,8 @@
 use super::causal_past::CausalPast;
 use super::*;
 use crate::engine::report::FoundViolation;
-use crate::engine::run::run_recorded;
 use crate::engine::trace::{Detail, TraceLine};
+use crate::run::run_recorded;
 use crate::scenario::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 

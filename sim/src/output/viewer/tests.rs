@@ -1,6 +1,6 @@
 use super::*;
-use crate::engine::run::{run, run_recorded};
 use crate::output::explanation::Explanation;
+use crate::run::{run, run_recorded};
 use crate::scenario::parse;
 use serde_json::{Value, json};
 

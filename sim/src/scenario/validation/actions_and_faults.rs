@@ -7,7 +7,6 @@ use crate::scenario::json_path::Path;
 use crate::scenario::message_wording::{count, shown};
 use crate::scenario::model::{Action, Nemesis, ReadModeName};
 use crate::scenario::scalar::Target;
-use seaworthy_core::kv::Command;
 
 impl Validator<'_> {
     pub(super) fn timeline(&mut self) {
@@ -265,22 +264,8 @@ impl Validator<'_> {
     }
 
     fn command(&mut self, path: &Path<'_>, command: &str) {
-        let mistake = match &self.system.own_commands {
-            Some(own) => own.check(command).err().map(|why| {
-                (
-                    why,
-                    format!(
-                        "write a command of the application, such as {}",
-                        shown(&own.draw(0, false), 200)
-                    ),
-                )
-            }),
-            None => Command::parse(command).err().map(|why| {
-                (why.to_string(), "write a command as at the prompt: `SET k v`, `GET k`, `HSET h f v`".into())
-            }),
-        };
-        if let Some((why, help)) = mistake {
-            self.report("E0203", path, shown(&why, 300), help);
+        if let Err(why) = self.system.commands.check(command) {
+            self.report("E0203", path, shown(&why, 300), self.system.commands.help());
         }
     }
 }

@@ -75,9 +75,7 @@ pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<
     validator.expectations();
     validator.injected();
     validator.seeds();
-    if !system.is_built_in() {
-        validator.capabilities();
-    }
+    validator.capabilities();
     (validator.problems, validator.omitted)
 }
 
@@ -133,7 +131,9 @@ impl Validator<'_> {
     fn capabilities(&mut self) {
         let SystemDescription { name, capabilities, .. } = self.system;
         let cluster = &self.scenario.cluster;
-        if cluster.nodes.saturating_sub(cluster.learners.len() as u64) < capabilities.min_voters {
+        // A cluster without any voter is wrong for every system, and is reported as such.
+        if (1..capabilities.min_voters).contains(&cluster.nodes.saturating_sub(cluster.learners.len() as u64))
+        {
             let message = format!("{name} needs at least {}", count(capabilities.min_voters, "voter"));
             self.report("E0220", &Path::ROOT.key("cluster").key("nodes"), message, "add nodes");
         }
@@ -164,7 +164,7 @@ impl Validator<'_> {
         let mut seen = BTreeSet::new();
         for (position, name) in self.scenario.injected.iter().enumerate() {
             let path = root.index(position);
-            if let Err(help) = self.system.check_bug(name) {
+            if let Err(help) = self.system.bug(name) {
                 self.report("E0214", &path, format!("there is no injected bug {}", quoted(name)), help);
             } else if !seen.insert(name) {
                 self.report(

@@ -2,12 +2,13 @@
 //! As a control, the same seeds are run without an injected bug, and must find nothing.
 
 use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
-use super::{BugSearch, SearchEnd, SearchResult, random_runs};
+use super::{BugSearch, SearchEnd, SearchResult};
 use crate::base::property::Property;
 use crate::checking::check::{VISIBILITIES, Visibility};
 use crate::engine::report::{SCHEMA_VERSION, Verdict};
-use crate::engine::run::run;
-use crate::systems::builtin::bug_catalogue::InjectedBug;
+use crate::engine::run::Simulator;
+use crate::interface::replica::InjectedBug;
+use crate::search::sweep::Mix;
 use serde::Serialize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -139,10 +140,13 @@ impl VisibilityResult {
 
 impl ControlRuns {
     /// Runs the random scenarios that a search over these seeds runs, until `interrupt` is true.
-    pub fn of(seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
+    pub(crate) fn of_system(simulator: &Simulator, seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
         let mut control = Self::default();
-        for (scenario, seed) in random_runs(seeds).take_while(|_| !interrupt.load(Ordering::Relaxed)) {
-            let report = run(&scenario, seed);
+        for (scenario, seed) in Mix::random(simulator.system())
+            .into_scenarios(seeds)
+            .take_while(|_| !interrupt.load(Ordering::Relaxed))
+        {
+            let report = simulator.run(&scenario, seed);
             control.runs += 1;
             control.steps += report.steps;
             control.failed += u64::from(report.verdict != Verdict::Ok);

@@ -8,45 +8,33 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::check::Visibility;
 use crate::engine::report::{FoundViolation, RunReport};
-use crate::engine::world::{Options, World};
+use crate::engine::run::Simulator;
+use crate::engine::world::Options;
+use crate::interface::replica::InjectedBug;
 use crate::scenario::Scenario;
-use crate::scenario::SystemDescription;
-use crate::search::swarm::{random_message_order, transitions};
-use crate::search::sweep::{Panic, Source, SourceError, catch_panic};
-use crate::systems::builtin::bug_catalogue::InjectedBug;
-use crate::systems::builtin::raft_replica::RaftReplica;
-use seaworthy_core::injected_bug::InjectedBugs;
-use seaworthy_core::kv::Store;
+use crate::search::sweep::{Mix, Panic, Source, SourceError, catch_panic};
+use std::fmt;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The most steps of a run. No run of the swarm without a bug takes as many; with one, nodes may send messages forever.
 pub const MAX_STEPS: u64 = 300_000;
 
-/// Which bug to search for, and in which scenarios.
-#[derive(Clone, Debug)]
+/// The number of random scenarios that a search runs for each seed.
+pub const RANDOM_RUNS_PER_SEED: u64 = Mix::RANDOM_RUNS_PER_SEED;
+
+/// Which bug to search for, in which system and in which scenarios.
+#[derive(Clone)]
 pub struct BugSearch {
+    simulator: Simulator,
     bug: &'static InjectedBug,
-    /// The sources of its scenarios, in the order in which they are run, each with its number of runs per seed.
-    sources: Vec<(Source, u64)>,
+    mix: Mix,
 }
 
-/// The kinds of random scenarios that a search runs, each with its number of runs per seed.
-const RANDOM_SOURCES: [(Source, u64); 3] = [
-    (Source::SWARM, 1),
-    (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED),
-    (Source::TRANSITIONS, transitions::PER_SWARM_SEED),
-];
-
-/// The number of random scenarios that a search runs for each seed.
-pub const RANDOM_RUNS_PER_SEED: u64 = 1 + random_message_order::PER_SWARM_SEED + transitions::PER_SWARM_SEED;
-
-/// The random scenarios that a search over `seeds` runs, without an injected bug, each with the seed of its run.
-pub fn random_runs(seeds: Range<u64>) -> impl Iterator<Item = (Scenario, u64)> {
-    RANDOM_SOURCES.into_iter().flat_map(move |(source, runs)| {
-        let seeds = seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
-        seeds.map(move |seed| (source.scenario(seed).into_owned(), seed))
-    })
+impl fmt::Debug for BugSearch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {:?} in {}", self.bug.name, self.simulator.system(), self.source_name())
+    }
 }
 
 /// The result of a search. It depends on the bug, the scenarios and the seeds alone.
@@ -90,26 +78,26 @@ pub enum SearchEnd {
 }
 
 impl BugSearch {
-    /// Searches in random scenarios: in those of the swarm, and in small ones.
-    pub fn in_swarm(bug: &'static InjectedBug) -> Self {
-        Self { bug, sources: RANDOM_SOURCES.into() }
+    /// Searches a system in its random scenarios.
+    pub fn at_random(simulator: &Simulator, bug: &'static InjectedBug) -> Self {
+        Self { simulator: simulator.clone(), bug, mix: Mix::random(simulator.system()) }
     }
 
-    /// Searches in the scenario that the catalogue names for the bug, or else in random ones.
+    /// Searches a system in the scenario that the bug names, or else in random ones.
     ///
     /// # Errors
-    /// If there is no such scenario.
-    pub fn in_default_source(bug: &'static InjectedBug) -> Result<Self, SourceError> {
-        let Some(directed) = bug.directed else { return Ok(Self::in_swarm(bug)) };
-        Self::in_scenario(bug, directed.scenario)
+    /// If there is no such scenario, or it is not valid for the system.
+    pub fn as_declared(simulator: &Simulator, bug: &'static InjectedBug) -> Result<Self, SourceError> {
+        Ok(match bug.directed {
+            Some(directed) => {
+                Self::in_source(simulator, bug, Source::find(directed.scenario, simulator.system())?)
+            }
+            None => Self::at_random(simulator, bug),
+        })
     }
 
-    /// Searches in the bundled scenario with this name.
-    ///
-    /// # Errors
-    /// If there is no such scenario.
-    pub fn in_scenario(bug: &'static InjectedBug, name: &str) -> Result<Self, SourceError> {
-        Ok(Self { bug, sources: vec![(Source::bundled(name, &SystemDescription::default())?, 1)] })
+    pub(crate) fn in_source(simulator: &Simulator, bug: &'static InjectedBug, source: Source) -> Self {
+        Self { simulator: simulator.clone(), bug, mix: Mix::only(source) }
     }
 
     /// The bug to search for.
@@ -119,15 +107,18 @@ impl BugSearch {
 
     /// Where it is searched for: `"swarm"`, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
-        self.sources[0].0.argument()
+        self.first_source().argument()
+    }
+
+    fn first_source(&self) -> &Source {
+        self.mix.sources().next().expect("a mix has a source")
     }
 
     /// The scenario that is run with `seed`, with this bug injected and no other. `source` is the
     /// [`found_in`](SearchResult::found_in) of a result.
     pub fn scenario(&self, source: &str, seed: u64) -> Scenario {
-        let named = self.sources.iter().find(|(known, _)| known.argument() == source);
-        let (source, _) = named.unwrap_or(&self.sources[0]);
-        self.inject(source, seed)
+        let named = self.mix.sources().find(|known| known.argument() == source);
+        self.inject(named.unwrap_or(self.first_source()), seed)
     }
 
     fn inject(&self, source: &Source, seed: u64) -> Scenario {
@@ -136,21 +127,7 @@ impl BugSearch {
 
     /// Number of runs for these seeds.
     fn runs(&self, seeds: &Range<u64>) -> u64 {
-        let per_seed = self.sources.iter().map(|(_, runs)| runs).sum();
-        (seeds.end - seeds.start).saturating_mul(per_seed)
-    }
-
-    /// The source and the seed of a run, by its number in the search.
-    fn locate(&self, seeds: &Range<u64>, number: u64) -> (&Source, u64) {
-        let per_seed = self.runs(&(0..1));
-        let (seed, mut place) = (seeds.start + number / per_seed, number % per_seed);
-        for (source, runs) in &self.sources {
-            if place < *runs {
-                return (source, seed.saturating_mul(*runs).saturating_add(place));
-            }
-            place -= runs;
-        }
-        unreachable!("each run of a seed belongs to a source")
+        (seeds.end - seeds.start).saturating_mul(self.mix.runs_per_seed())
     }
 
     /// Runs seed after seed, until the bug is found or `interrupt` is true. For a bug that breaks no property of a
@@ -162,12 +139,13 @@ impl BugSearch {
     /// The number of seeds until a run violates `property`; `None` if none of `seeds` does. Runs that end in another
     /// way count as runs that found nothing.
     pub fn seeds_until(&self, property: Property, visibility: Visibility, seeds: Range<u64>) -> Option<u64> {
+        let simulator = self.simulator.with_visibility(visibility);
         let violates = |number: &u64| {
-            let (source, seed) = self.locate(&seeds, *number);
-            let end = self.check_seed(visibility, source, seed);
+            let (source, seed) = self.mix.locate(seeds.start, *number);
+            let end = self.check_seed(&simulator, source, seed);
             matches!(end, Some(SearchEnd::Violation { found, .. }) if found.property == property)
         };
-        (0..self.runs(&seeds)).find(violates).map(|number| number / self.runs(&(0..1)) + 1)
+        (0..self.runs(&seeds)).find(violates).map(|number| number / self.mix.runs_per_seed() + 1)
     }
 
     /// As [`Self::run`], with checkers of any visibility. The first `clean` runs are known to find nothing: they are
@@ -179,6 +157,7 @@ impl BugSearch {
         seeds: Range<u64>,
         interrupt: &AtomicBool,
     ) -> SearchResult {
+        let simulator = self.simulator.with_visibility(visibility);
         let mut result = SearchResult { runs: clean, end: SearchEnd::Missed, found_in: String::new() };
         for number in clean..self.runs(&seeds) {
             if interrupt.load(Ordering::Relaxed) {
@@ -186,8 +165,8 @@ impl BugSearch {
                 break;
             }
             result.runs += 1;
-            let (source, seed) = self.locate(&seeds, number);
-            if let Some(end) = self.check_seed(visibility, source, seed) {
+            let (source, seed) = self.mix.locate(seeds.start, number);
+            if let Some(end) = self.check_seed(&simulator, source, seed) {
                 result.end = end;
                 source.argument().clone_into(&mut result.found_in);
                 break;
@@ -197,18 +176,19 @@ impl BugSearch {
     }
 
     /// Runs one seed. `None` if it finds nothing.
-    fn check_seed(&self, visibility: Visibility, source: &Source, seed: u64) -> Option<SearchEnd> {
-        let runs = catch_panic(|| {
+    fn check_seed(&self, simulator: &Simulator, source: &Source, seed: u64) -> Option<SearchEnd> {
+        let run = |scenario: &Scenario| run_within_limit(simulator, scenario, seed);
+        let end = catch_panic(|| {
             let scenario = self.inject(source, seed);
-            let first = run_checked(&scenario, seed, visibility);
-            let second = self.bug.caught_by.is_empty().then(|| run_checked(&scenario, seed, visibility));
-            (first, second)
+            let report = run(&scenario);
+            if self.bug.caught_by.is_empty() && run(&scenario) != report {
+                return Some(SearchEnd::Differed { seed });
+            }
+            // A run that also fails without the bug has found something else.
+            let found = report.violation.filter(|_| run(&scenario.without_bugs()).violation.is_none())?;
+            Some(SearchEnd::Violation { seed, found })
         });
-        match runs {
-            Err(panic) => Some(SearchEnd::Panicked { seed, panic }),
-            Ok((first, Some(second))) if first != second => Some(SearchEnd::Differed { seed }),
-            Ok((first, _)) => first.violation.map(|found| SearchEnd::Violation { seed, found }),
-        }
+        end.unwrap_or_else(|panic| Some(SearchEnd::Panicked { seed, panic }))
     }
 }
 
@@ -223,10 +203,10 @@ impl SearchResult {
         }
     }
 
-    /// Whether the bug was found by one of the checkers that the catalogue names for it; `None` if it was not found.
+    /// Whether the bug was found by one of the checkers that are declared for it; `None` if it was not found.
     pub fn is_rightly_found(&self, bug: &InjectedBug) -> Option<bool> {
         match &self.end {
-            SearchEnd::Violation { found, .. } => Some(bug.caught_by.contains(&found.property)),
+            SearchEnd::Violation { found, .. } => Some(bug.may_violate(found.property)),
             SearchEnd::Differed { .. } => Some(bug.caught_by.is_empty()),
             SearchEnd::Missed | SearchEnd::Panicked { .. } | SearchEnd::Interrupted => None,
         }
@@ -241,16 +221,8 @@ impl SearchResult {
     }
 }
 
-/// Runs `scenario` with the bugs that it injects, for at most [`MAX_STEPS`].
-pub fn run_bounded(scenario: &Scenario, seed: u64) -> RunReport {
-    run_checked(scenario, seed, Visibility::All)
-}
-
-fn run_checked(scenario: &Scenario, seed: u64, visibility: Visibility) -> RunReport {
+/// Runs `scenario` for at most [`MAX_STEPS`].
+pub(crate) fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -> RunReport {
     let options = Options { max_steps: MAX_STEPS, ..Options::default() };
-    let mut random = Randomness::seeded(seed);
-    let (report, _) = World::<RaftReplica<Store, InjectedBugs>>::new(scenario, &mut random, options)
-        .with_visibility(visibility)
-        .run();
-    RunReport { seed, ..report }
+    simulator.run_with(scenario, Randomness::seeded(seed), seed, options).0
 }

@@ -2,11 +2,10 @@
 
 use crate::base::property::Property;
 use crate::engine::report::{RunReport, property_name};
+use crate::interface::replica::InjectedBug;
 use crate::output::explanation::statement;
 use crate::scenario::model::{Action, Scenario, TimelineEvent};
-use crate::scenario::name_for;
-use crate::systems::builtin::bug_catalogue::{self, InjectedBug};
-use crate::systems::builtin::raft_replica::SYSTEM;
+use crate::scenario::{SystemDescription, name_for};
 
 /// The most characters of the violation's detail in a claim.
 const MAX_DETAIL: usize = 300;
@@ -15,10 +14,14 @@ const MAX_DETAIL: usize = 300;
 const MAX_TIMELINE_EVENTS: usize = 12;
 
 /// The scenario with a name and a claim that describe its failure.
-pub(super) fn labelled(scenario: Scenario, property: Property, report: &RunReport) -> Scenario {
+pub(super) fn labelled(
+    system: &SystemDescription,
+    scenario: Scenario,
+    property: Property,
+    report: &RunReport,
+) -> Scenario {
     let bug = match scenario.injected.as_slice() {
-        // Another system may have a bug of its own with the same name.
-        [name] if report.system.ends_with(SYSTEM) => bug_catalogue::find(name),
+        [name] => system.bug(name).ok().filter(|bug| !bug.wrong.is_empty()),
         _ => None,
     };
     let name = name_for(&bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()));
@@ -28,6 +31,7 @@ pub(super) fn labelled(scenario: Scenario, property: Property, report: &RunRepor
 
 fn claim(scenario: &Scenario, property: Property, bug: Option<&InjectedBug>, report: &RunReport) -> String {
     let subject = match bug {
+        Some(InjectedBug { wrong, source: "", .. }) => format!("Injected bug: {wrong}."),
         Some(InjectedBug { wrong, source, .. }) => format!("Injected bug: {wrong} ({source})."),
         None => format!("Violated: {}", statement(property)),
     };

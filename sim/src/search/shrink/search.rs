@@ -413,7 +413,9 @@ impl<'a> Search<'a> {
         let (report, _) = self.recorded();
         let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
         let best = match self.failure {
-            Failure::Violates(property) => labelled(self.best, property, &report),
+            Failure::Violates(property) => {
+                labelled(self.options.simulator.system(), self.best, property, &report)
+            }
             Failure::Misses(_) => self.best,
         };
         ShrunkScenario {

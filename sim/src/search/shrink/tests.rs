@@ -1,5 +1,5 @@
 use super::*;
-use crate::engine::run::run;
+use crate::run::run;
 use crate::scenario::model::{Action, TimelineEvent};
 use crate::scenario::{parse, validate};
 use crate::search::swarm;

@@ -214,7 +214,7 @@ fn a_seed_always_gives_the_same_scenario() {
 fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected: &[&str]) {
     let (mut steps, mut faults) = (0, BTreeSet::new());
     for seed in 0..runs {
-        let report = crate::engine::run::run(&generate(seed), seed);
+        let report = crate::run::run(&generate(seed), seed);
         steps += report.steps;
         faults.extend(report.faults.into_keys());
     }

@@ -6,6 +6,7 @@
 mod parallel;
 mod seeds_and_shards;
 mod scenario_source;
+mod mix;
 mod summary;
 mod failure_record;
 mod plan;
@@ -14,6 +15,7 @@ mod merge_shards;
 
 pub use crate::base::catch_panic::{Panic, catch_panic};
 pub use merge_shards::merge;
+pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;
 pub use plan::{Plan, PlannedBatch};
 pub use scenario_source::{

@@ -3,9 +3,7 @@
 use crate::base::program::program;
 use crate::output::artifact::{RESULT, shell_quoted};
 use crate::scenario::model::Expectation;
-use crate::scenario::{
-    Bundled, Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation, parse,
-};
+use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
 use crate::search::swarm::{self, RandomScenarios};
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -39,7 +37,7 @@ pub enum Source {
         argument: &'static str,
         /// The scenario of a seed.
         generate: fn(u64) -> Scenario,
-        /// The system that the scenario is changed to suit; `None` for the built-in one.
+        /// The system that the scenario is changed to suit; `None` for the scenario as it is drawn.
         system: Option<Box<SystemDescription>>,
     },
 }
@@ -172,7 +170,7 @@ impl Source {
                 if let Some(right) = folder(argument, system) {
                     return Err(SourceError::Folder { argument: argument.to_owned(), right });
                 }
-                let near = nearest(wanted, built_in_names(&SystemDescription::default()));
+                let near = nearest(wanted, names_where(|_| true, |_| true));
                 Err(SourceError::Unknown { argument: argument.to_owned(), near })
             }
             several => {
@@ -185,9 +183,7 @@ impl Source {
     /// Random scenarios that keep to what a system supports.
     #[must_use]
     pub fn for_system(mut self, description: &SystemDescription) -> Self {
-        if let Self::Generated { system, .. } = &mut self
-            && !description.is_built_in()
-        {
+        if let Self::Generated { system, .. } = &mut self {
             *system = Some(Box::new(description.clone()));
         }
         self
@@ -293,40 +289,69 @@ impl Source {
         match self {
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
             Self::Generated { generate, system: None, .. } => Cow::Owned(generate(seed)),
-            Self::Generated { argument, generate, system: Some(system) } => Cow::Owned(Scenario {
-                name: format!("{}-{seed}", stem(argument)),
-                ..generate_for(system, *generate, seed)
-            }),
+            Self::Generated { generate, system: Some(system), argument } => {
+                Cow::Owned(generate_for(system, *generate, seed).unwrap_or_else(|| {
+                    panic!("no scenario of {argument} suits the capabilities of {system:?}")
+                }))
+            }
+        }
+    }
+
+    /// Whether there is a scenario for each seed. A generator of small clusters has none for a system that needs more nodes.
+    pub(super) fn has_scenarios(&self) -> bool {
+        match self {
+            Self::Generated { generate, system: Some(system), .. } => {
+                generate_for(system, *generate, 0).is_some()
+            }
+            Self::Generated { system: None, .. } | Self::Fixed { .. } => true,
         }
     }
 }
 
 /// The scenario of `seed` without what a system does not support. If that is not valid, as with too few nodes, another one
 /// is drawn.
-fn generate_for(system: &SystemDescription, generate: fn(u64) -> Scenario, seed: u64) -> Scenario {
-    let adapted = (0..1_000).find_map(|attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed));
-    let scenario = adapted.expect("the capabilities of the system allow a cluster of a few nodes");
-    Scenario { claim: format!("All properties hold with {}.", swarm::describe(&scenario)), ..scenario }
+fn generate_for(system: &SystemDescription, generate: fn(u64) -> Scenario, seed: u64) -> Option<Scenario> {
+    let drawn = generate(seed);
+    let again = |attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed);
+    let adapted = system.adapt(drawn.clone(), seed).or_else(|| (1..1_000).find_map(again))?;
+    if adapted == drawn {
+        return Some(drawn);
+    }
+    let claim = format!("All properties hold with {}.", swarm::describe(&adapted));
+    Some(Scenario { name: drawn.name, claim, ..adapted })
 }
 
 /// Whether a system supports a bundled scenario, and must pass it.
 fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
-    system.is_built_in() || parse(entry.path, entry.text).is_ok_and(|scenario| system.must_pass(&scenario))
+    system.parse(entry.path, entry.text).is_ok_and(|(scenario, _)| system.must_pass(&scenario))
+}
+
+/// The names of the random and the bundled scenarios that are wanted.
+fn names_where(
+    is_wanted_random: impl Fn(&RandomScenarios) -> bool,
+    is_wanted_bundled: impl Fn(&Bundled) -> bool,
+) -> impl Iterator<Item = &'static str> {
+    let fixed = bundled().iter().filter(move |entry| is_wanted_bundled(entry));
+    RandomScenarios::all()
+        .filter(is_wanted_random)
+        .map(|random| random.argument)
+        .chain(fixed.map(|entry| bare(entry.path)))
 }
 
 /// The names of the random and the bundled scenarios that a system must pass.
 pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
-    let random = RandomScenarios::all().filter(|random| (random.applies_to)(&system.capabilities));
-    let fixed = bundled().iter().filter(|entry| holds_for(entry, system));
-    random.map(|random| random.argument).chain(fixed.map(|entry| bare(entry.path)))
+    names_where(|random| (random.applies_to)(&system.capabilities), |entry| holds_for(entry, system))
 }
 
 /// Those of them in the topic that `argument` names; `None` if it names no topic.
 fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
     let wanted = Some(topic(argument)).filter(|topic| !topic.is_empty())?;
-    let is_wanted = |name: &&str| topic_of(name) == wanted;
-    built_in_names(&SystemDescription::default()).find(is_wanted)?;
-    Some(built_in_names(system).filter(is_wanted).collect())
+    names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
+    let names = names_where(
+        |random| topic_of(random.argument) == wanted && (random.applies_to)(&system.capabilities),
+        |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
+    );
+    Some(names.collect())
 }
 
 /// All bundled scenarios that hold for a system.
@@ -448,6 +473,18 @@ mod tests {
                 let source = Source::bundled(argument, &Default::default()).unwrap();
                 assert_eq!(source.argument(), name);
                 assert_eq!(source.file(), Some(format!("scenarios/{}", entry.path).as_str()));
+            }
+        }
+    }
+
+    #[test]
+    fn our_raft_must_pass_every_bundled_scenario_and_gets_random_ones_as_they_are_drawn() {
+        let system = SystemDescription::default();
+        assert_eq!(built_in_names(&system).count(), RandomScenarios::all().count() + bundled().len());
+        for random in RandomScenarios::all() {
+            let source = Source::find(random.argument, &system).unwrap();
+            for seed in 0..200 {
+                assert_eq!(*source.scenario(seed), (random.generate)(seed));
             }
         }
     }

@@ -1,12 +1,13 @@
 //! `seaworthy-core` as a [`Replica`]: the simulator runs the same code as the real server.
 
+use super::bug_catalogue::CATALOGUE;
 use crate::base::capabilities::Capabilities;
 use crate::base::observation::{
     EntryFact, FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact, View,
 };
 use crate::interface::replica::{
-    BackgroundWork, Boot, Effects, InitialState, Input, InputOf, MessageFacts, MessageKind, Replica,
-    StorageFormat, Work, WriteFacts,
+    BackgroundWork, Boot, Effects, InitialState, InjectedBug, Input, InputOf, MessageFacts, MessageKind,
+    Replica, StorageFormat, Work, WriteFacts,
 };
 use seaworthy_core::Application;
 use seaworthy_core::background_work::FinishedWork;
@@ -70,6 +71,10 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     type Message = Message;
     type Write = Record;
     type DurableState = DurableState;
+
+    fn declared_bugs() -> Vec<InjectedBug> {
+        if F::INJECTED { CATALOGUE.concat() } else { Vec::new() }
+    }
 
     fn founding_disk(initial: &InitialState) -> DurableState {
         let founding = founding_disk::<A>(initial.membership.clone(), initial.limits);

@@ -8,8 +8,7 @@ use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::time::Span;
 use crate::engine::report::RunReport;
-use crate::engine::run::DeterminismCheck;
-use crate::engine::world::Options;
+use crate::engine::run::{DeterminismCheck, Settings};
 use crate::scenario::Scenario;
 use crate::scenario::model::{Action, TimelineEvent, Workload};
 use crate::scenario::scalar::Target;
@@ -27,13 +26,13 @@ const SHARED_STATE: &str = "a process that serves only this node gives another o
 const CONTEXT_BYTES: usize = 80;
 
 impl DeterminismCheck for ProcessSystem {
-    fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
+    fn run_again(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> RunReport {
         let connection = self.connect(scenario, Placement::ProcessPerNode);
-        self.run(connection, scenario, &mut Randomness::seeded(seed), Options::default()).0
+        self.run(connection, scenario, &mut Randomness::seeded(seed), settings).0
     }
 
-    fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
-        let mut transcript = self.transcript(scenario, seed);
+    fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
+        let mut transcript = self.transcript_with(scenario, seed, settings);
         // Each replay would wait for a hang again.
         transcript.pop_if(|last| last.output.is_none());
         self.compare(&transcript).unwrap_or_else(|violation| {
@@ -93,7 +92,7 @@ impl ProcessSystem {
         (sample.cluster.snapshot_interval, sample.cluster.trailing_entries) = (10, 0);
         sample.liveness.check = false;
         let sample = self.description.adapt(sample.clone(), 0).unwrap_or(sample);
-        self.first_difference(&sample, 0).map_or(Ok(()), Err)
+        self.first_difference(&sample, 0, Settings::default()).map_or(Ok(()), Err)
     }
 }
 

@@ -4,9 +4,13 @@ use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
+use crate::engine::specification::TestedApplication;
+use crate::interface::replica::InjectedBug;
 use crate::scenario::SystemDescription;
+use seaworthy_core::kv::Store;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
+use std::sync::Arc;
 
 /// The version of the protocol.
 const VERSION: u64 = 1;
@@ -114,13 +118,8 @@ impl Hello {
             unsupported_faults: self.unsupported_faults.clone().leak(),
             unchecked: unchecked.leak(),
         };
-        let bugs = Vec::from_iter(self.bugs.iter().map(|name| &*name.clone().leak()));
-        SystemDescription {
-            name: self.name.clone(),
-            capabilities,
-            own_bugs: Some(bugs.leak()),
-            ..SystemDescription::default()
-        }
+        let bugs = self.bugs.iter().map(|name| InjectedBug::named(name.clone().leak())).collect();
+        SystemDescription::new(self.name.clone(), capabilities, bugs, Arc::new(Store::specification()))
     }
 }
 

@@ -30,10 +30,10 @@ use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
-use crate::engine::run::Simulator;
+use crate::engine::run::{Settings, Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
-use crate::engine::world::{Declaration, Options, World};
+use crate::engine::world::Declaration;
 use crate::scenario::{Scenario, SystemDescription};
 use child::Child;
 pub use connection::Exchange;
@@ -89,12 +89,12 @@ impl ProcessSystem {
     /// The simulator that runs scenarios on this program.
     pub fn simulator(&self) -> Simulator {
         let system = self.clone();
-        let simulator = Simulator::new(self.description.clone(), move |scenario, random, options| {
+        let simulator = Simulator::new(self.description.clone(), move |scenario, random, settings| {
             // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
-            let is_for_user = options.record && options.details;
+            let is_for_user = settings.options.record && settings.options.details;
             let placement = if is_for_user { Placement::NewProcess } else { Placement::OneProcess };
             let connection = system.connect(scenario, placement);
-            let (report, recording, _) = system.run(connection, scenario, random, options);
+            let (report, recording, _) = system.run(connection, scenario, random, settings);
             (report, recording)
         });
         simulator.with_determinism_check(self.clone())
@@ -102,8 +102,17 @@ impl ProcessSystem {
 
     /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB.
     pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
+        self.transcript_with(scenario, seed, Settings::default())
+    }
+
+    pub(crate) fn transcript_with(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        settings: Settings<'_>,
+    ) -> Vec<Exchange> {
         let connection = self.connect(scenario, Placement::OneProcess).with_transcript();
-        self.run(connection, scenario, &mut Randomness::seeded(seed), Options::default()).2
+        self.run(connection, scenario, &mut Randomness::seeded(seed), settings).2
     }
 
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {
@@ -115,22 +124,12 @@ impl ProcessSystem {
         connection: Connection,
         scenario: &Scenario,
         random: &mut Randomness,
-        options: Options,
+        settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
         let connection = Rc::new(RefCell::new(connection));
-        let declaration = Declaration {
-            capabilities: self.description.capabilities,
-            own_bugs: self.description.own_bugs.unwrap_or_default(),
-            context: &connection,
-        };
-        let (mut report, recording) = World::<ProcessReplica>::with_declaration(
-            declaration,
-            &self.specification,
-            scenario,
-            random,
-            options,
-        )
-        .run();
+        let declaration = Declaration { capabilities: self.description.capabilities, context: &connection };
+        let (mut report, recording) =
+            run_world::<ProcessReplica>(declaration, &self.specification, scenario, random, settings);
         let mut connection = connection.borrow_mut();
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {

@@ -1,12 +1,6 @@
 //! The catalogue of injected bugs: deliberate deviations from Raft, which test whether the checkers find them.
 //!
-//! To add a bug:
-//! 1. Add a variant to [`Bug`], and what it does to `core/src/node/injected`.
-//! 2. Add an entry to `BUGS` of its group, such as [`elections`]: its name, its variant, what the node does wrong, where
-//!    the bug is documented, the properties that must find it, and the size of the smallest cluster that shows it.
-//! 3. Run `seaworthy bugs NAME`. If the swarm finds it too rarely, add a scenario to `scenarios/injected`, and name it
-//!    with `shown_by`.
-//! 4. Run `cargo test -p seaworthy-tests --test injected_bugs`.
+//! `CONTRIBUTING.md` says how to add one.
 
 pub mod elections;
 pub mod replication;
@@ -17,40 +11,9 @@ pub mod storage;
 
 use crate::base::nearest_name;
 use crate::base::property::Property;
+use crate::interface::replica::deviations;
+pub use crate::interface::replica::{DirectedScenario, InjectedBug};
 use seaworthy_core::injected_bug::{Bug, InjectedBugs};
-
-/// One injected bug.
-#[derive(Clone, Copy, Debug)]
-pub struct InjectedBug {
-    /// Name in scenario files.
-    pub name: &'static str,
-    /// An earlier name, which scenario files may still use.
-    pub former_name: Option<&'static str>,
-    /// The deviations of the core: the bug itself, and others that remove what would mask it.
-    pub bugs: &'static [Bug],
-    /// What the node does wrong, as a sentence without a capital letter and a full stop.
-    pub wrong: &'static str,
-    /// Where the bug is documented.
-    pub source: &'static str,
-    /// The properties of which one must be the first that is violated, the most frequent one first. Empty for a bug
-    /// that violates no property of a single run: two runs of the same seed differ.
-    pub caught_by: &'static [Property],
-    /// Number of nodes of the smallest cluster in which the bug has an effect.
-    pub nodes: u64,
-    /// The scenario that shows the bug; `None` if the swarm finds it.
-    pub directed: Option<DirectedScenario>,
-    /// Number of events in which a model checker showed the bug in another system, where that is known.
-    pub depth: Option<u64>,
-}
-
-/// A scenario that shows a bug which the swarm finds too rarely, or never.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DirectedScenario {
-    /// Name of a bundled scenario that injects the bug, and in which it is found with every seed.
-    pub scenario: &'static str,
-    /// Why the swarm finds the bug too rarely.
-    pub why: &'static str,
-}
 
 /// All injected bugs, by group.
 pub const CATALOGUE: [&[InjectedBug]; 6] = [
@@ -69,7 +32,7 @@ pub fn all() -> impl Iterator<Item = &'static InjectedBug> {
 
 /// The bug with this name or former name.
 pub fn find(name: &str) -> Option<&'static InjectedBug> {
-    all().find(|bug| bug.name == name || bug.former_name == Some(name))
+    all().find(|bug| bug.has_name(name))
 }
 
 /// All names, in the order of the catalogue.
@@ -84,7 +47,7 @@ pub fn nearest(name: &str) -> Option<&'static str> {
 
 /// The deviations of all the named bugs together. Unknown names are ignored; a valid scenario has none.
 pub fn bugs<'a>(names: impl IntoIterator<Item = &'a str>) -> InjectedBugs {
-    InjectedBugs::new(names.into_iter().filter_map(find).flat_map(|bug| bug.bugs.iter().copied()))
+    deviations(&CATALOGUE.concat(), names)
 }
 
 const fn bug(
@@ -95,17 +58,7 @@ const fn bug(
     caught_by: &'static [Property],
     nodes: u64,
 ) -> InjectedBug {
-    InjectedBug {
-        name,
-        former_name: None,
-        bugs,
-        wrong,
-        source,
-        caught_by,
-        nodes,
-        directed: None,
-        depth: None,
-    }
+    InjectedBug { bugs, wrong, source, caught_by, nodes, ..InjectedBug::named(name) }
 }
 
 impl InjectedBug {
