@@ -13,23 +13,23 @@
 //! ```
 //!
 //! `SEAWORTHY_SEED=7 cargo test NAME` runs a single seed, which need not be in the range. The recording of a failed run
-//! is written to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`. The program `seaworthy` cannot open a failure
-//! of your own system or property. So the test itself shrinks that one, and saves a regression test and a picture there.
+//! is written to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`. The test shrinks a violation, and saves a
+//! regression test and a picture there.
 #![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
-use crate::base::program::test_command;
 use crate::base::property::Property;
-use crate::engine::report::{FoundViolation, RunReport, Verdict, headline, property_name, run_identity};
+use crate::engine::report::{FoundViolation, RunReport, Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
-use crate::output::artifact::{Capture, capture, next_commands, out_of_environment, shell_quoted};
+use crate::output::artifact::{out_of_environment, shell_quoted};
 use crate::output::explanation::explain;
 use crate::output::viewer;
 use crate::scenario::Scenario;
 use crate::search::shrink;
 use crate::search::sweep::{
-    Batch, Options, Outcome, Seeds, Source, bundled_sources, difference, find_sources, runs, sweep,
+    Batch, ExaminedRun, Mix, Options, Outcome, Seeds, Source, bundled_sources, explanation, find_sources,
+    runs, sweep,
 };
 use std::fs;
 use std::num::NonZeroUsize;
@@ -52,6 +52,7 @@ pub struct Sweep<S: Simulated> {
 
 /// The scenarios of a sweep. They are read when the system is complete.
 enum Scenarios {
+    Mix,
     Random(Source),
     InCode(Box<Scenario>),
     /// A file, a folder, or a bundled scenario.
@@ -60,6 +61,12 @@ enum Scenarios {
 }
 
 impl<S: Simulated> Sweep<S> {
+    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for one run of the swarm
+    /// and eleven small ones.
+    pub fn random() -> Self {
+        Self::of(Scenarios::Mix)
+    }
+
     /// A sweep of the swarm: each seed generates its own scenario.
     pub fn swarm() -> Self {
         Self::of(Scenarios::Random(Source::SWARM))
@@ -175,7 +182,12 @@ impl<S: Simulated> Sweep<S> {
 
 fn batches(simulator: &Simulator, scenarios: Scenarios, seeds: &Range<u64>) -> Result<Vec<Batch>, String> {
     let system = simulator.system();
+    let batch = |(source, seeds): (Source, Range<u64>)| match seed_of_environment() {
+        Some(seed) => Batch { source, seeds: Seeds::only(seed) },
+        None => Batch::new(source, &seeds, None),
+    };
     let sources = match scenarios {
+        Scenarios::Mix => return Ok(Mix::random(system).into_parts(seeds.clone()).map(batch).collect()),
         Scenarios::Random(source) => Ok(vec![source.for_system(system)]),
         Scenarios::Named(name) => find_sources(&name, system),
         Scenarios::AllBundled => bundled_sources(system),
@@ -186,40 +198,34 @@ fn batches(simulator: &Simulator, scenarios: Scenarios, seeds: &Range<u64>) -> R
             Ok(vec![Source::fixed(&scenario.name.clone(), *scenario)])
         }
     };
-    let batch = |source| match seed_of_environment() {
-        Some(seed) => Batch { source, seeds: Seeds::only(seed) },
-        None => Batch::new(source, seeds, None),
-    };
-    Ok(sources.map_err(|error| error.to_string())?.into_iter().map(batch).collect())
+    Ok(sources
+        .map_err(|error| error.to_string())?
+        .into_iter()
+        .map(|source| batch((source, seeds.clone())))
+        .collect())
 }
 
-/// The first run whose report is `wanted`, with its scenario.
-fn first_run(
+/// The first run whose report is `wanted` or that has none, with its source and seed.
+fn first_run<'a>(
     simulator: &Simulator,
-    batches: &[Batch],
+    batches: &'a [Batch],
     mut wanted: impl FnMut(&RunReport) -> bool,
-) -> Result<Option<(Scenario, RunReport)>, String> {
+) -> Result<Option<(&'a Source, u64, Outcome)>, String> {
     if runs(batches) == 0 {
         return Err("no seed to run: the range is empty".to_owned());
     }
     let interrupt = AtomicBool::new(false);
     // The tests of a crate already run in parallel.
     let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
-    let mut first = Ok(None);
+    let mut first = None;
     sweep(batches, options, &|scenario, seed| simulator.run(scenario, seed), &mut |batch, seed, outcome| {
-        first = match outcome {
-            Outcome::Finished(report) if !wanted(&report) => return ControlFlow::Continue(()),
-            Outcome::Finished(report) => {
-                Ok(Some((batches[batch].source.scenario(seed).into_owned(), report)))
-            }
-            Outcome::Differed { first, second } => Err(difference(&first, &second)),
-            Outcome::Panicked(panic) => {
-                Err(format!("seed {seed}: a panic before the run: {panic}\n{}", replay_command(seed)))
-            }
-        };
+        if matches!(&outcome, Outcome::Finished(report) if !wanted(report)) {
+            return ControlFlow::Continue(());
+        }
+        first = Some((&batches[batch].source, seed, outcome));
         ControlFlow::Break(())
     });
-    first
+    Ok(first)
 }
 
 fn find_violation(
@@ -234,40 +240,41 @@ fn find_violation(
         }
         report.violated() == Some(property)
     })?;
-    first
-        .and_then(|(_, report)| report.violation)
-        .ok_or_else(|| format!("no run violates {}{other}", property_name(property)))
+    match first {
+        Some((_, _, Outcome::Finished(RunReport { violation: Some(found), .. }))) => Ok(found),
+        Some(run) => Err(failure_message(simulator, run, &out_of_environment())),
+        None => Err(format!("no run violates {property}{other}")),
+    }
 }
 
 /// Runs all seeds until one fails. The error is the message for the test.
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
-    let Some((scenario, report)) = first_run(simulator, batches, |report| report.verdict != Verdict::Ok)?
-    else {
-        return Ok(());
-    };
-    let (word, rest) = headline(&report);
-    let mut lines = vec![format!("{word} {rest}"), run_identity(&report)];
-    match capture(out, &scenario, &report, &|scenario, seed| simulator.run_recorded(scenario, seed)) {
-        Capture::Differed { report: again, .. } => {
-            lines.push(format!("not deterministic: {}", difference(&report, &again)))
-        }
-        Capture::Same { recording, artifact: Err(_) } => {
-            lines.extend(explain(&report, &recording));
-            lines.push(replay_command(report.seed));
-        }
-        Capture::Same { recording, artifact: Ok(dir) } => {
-            let batch = batches.iter().find(|batch| batch.source.name() == scenario.name);
-            let place = recording.missed.as_ref().and_then(|missed| batch?.source.place_of(missed));
-            lines.extend(place.map(|place| format!("  {place}:")));
-            let dir = dir.canonicalize().unwrap_or(dir);
-            let shrunk = save_shrunk(simulator, &scenario, report.seed, &dir);
-            lines.extend(shrunk.unwrap_or_else(|| explain(&report, &recording)));
-            lines.extend(
-                next_commands(&dir, &report).iter().map(|(what, command)| format!("{what:8} {command}")),
-            );
-        }
+    let first = first_run(simulator, batches, |report| report.verdict != Verdict::Ok)?;
+    first.map_or(Ok(()), |run| Err(failure_message(simulator, run, out)))
+}
+
+/// Saves and shrinks a run that is not ok, and explains it.
+fn failure_message(
+    simulator: &Simulator,
+    (source, seed, outcome): (&Source, u64, Outcome),
+    out: &Path,
+) -> String {
+    let run = ExaminedRun::new(simulator, (source, seed), outcome, out, true);
+    // A test may run in another folder than its reader.
+    let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
+    let mut lines = Vec::new();
+    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
+        let (word, rest) = headline(report);
+        lines.extend([format!("{word} {rest}"), run_identity(report)]);
+        let violated = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
+        let shrunk = violated.and_then(|folder| save_shrunk(simulator, &source.scenario(seed), seed, folder));
+        lines.extend(shrunk.unwrap_or_else(|| explanation(Some(source), report, recording)));
     }
-    Err(lines.join("\n"))
+    lines.extend(run.advice(simulator, source));
+    if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
+        lines.push(format!("Replay:  {program} replay {}", shell_quoted(&folder.to_string_lossy())));
+    }
+    lines.join("\n")
 }
 
 /// Shrinks a failure, and saves it as a regression test and as a page. Returns its explanation; `None` if it cannot be
@@ -297,11 +304,6 @@ fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path
         save("shrunk.json", regression.to_short_json())?
     ));
     Some(lines)
-}
-
-/// The line that says how to run a seed of this test again.
-fn replay_command(seed: u64) -> String {
-    test_command(seed).map(|command| format!("Replay:  {command}")).unwrap_or_default()
 }
 
 fn seed_of_environment() -> Option<u64> {
@@ -348,10 +350,8 @@ mod tests {
               Property: At most one leader is ever elected in a term (Raft §5.2).
                0.011000s      11  n2@3 ⇨ leader
                0.012000s      12  n1@3 ⇨ leader
+            Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::a_failure_names_the_property_the_seed_and_the_command
             Replay:  seaworthy replay OUT/00c0ffee00000005
-            Shrink:  seaworthy shrink OUT/00c0ffee00000005
-            View:    seaworthy replay OUT/00c0ffee00000005 --html run.html
-            Keep:    seaworthy keep OUT/00c0ffee00000005
         "#);
         assert!(out.path().join("00c0ffee00000005/trace.jsonl.zst").is_file());
     }
@@ -362,7 +362,9 @@ mod tests {
         let failure = check(&stub(Verdict::Violation), &[batch(5..9)], file.path()).unwrap_err();
         let last = failure.lines().last().unwrap();
         assert!(
-            last.starts_with("Replay:  SEAWORTHY_SEED=5 cargo test cargo_test::tests::without_an_artifact"),
+            last.starts_with(
+                "Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::without_an_artifact"
+            ),
             "{last}"
         );
     }
@@ -372,7 +374,10 @@ mod tests {
         let out = tempfile::tempdir().unwrap();
         let runner = Simulator::new(Default::default(), |_, _, _| panic!("no disk"));
         let failure = check(&runner, &[batch(0..10)], out.path()).unwrap_err();
-        assert!(failure.starts_with("seed 0: a panic before the run: no disk"));
+        assert!(
+            failure.starts_with("PANIC in the simulator or the core: no disk")
+                && failure.contains("\nseed 0 ")
+        );
     }
 
     #[test]

@@ -81,6 +81,13 @@ impl SystemDescription {
         &self.name
     }
 
+    /// The name, and the properties that the user has switched off.
+    #[cfg(feature = "cli")]
+    pub(crate) fn name_with_unchecked(&self) -> String {
+        let unchecked: std::collections::BTreeSet<_> = self.unchecked.iter().collect();
+        unchecked.into_iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))
+    }
+
     /// When a custom property is checked; `None` if the system has no such property.
     pub(crate) fn when(&self, property: Property) -> Option<When> {
         self.properties.iter().find(|(other, _)| *other == property).map(|(_, when)| *when)
@@ -115,7 +122,9 @@ impl SystemDescription {
             HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
             class => self.class == class,
         };
-        applies && scenario.needs_features.iter().all(|feature| self.capabilities.has(*feature))
+        applies
+            && scenario.needs_features.iter().all(|feature| self.capabilities.has(*feature))
+            && !self.unchecked.iter().any(|property| scenario.expects_violation_of(*property))
     }
 
     /// Takes from a random scenario what this system does not support; `None` if the rest is not valid.

@@ -3,6 +3,7 @@
 use super::argument_values::{node, positive, seed, seeds, shard};
 use super::check_arguments::CheckArguments;
 use super::process::{ProcessArguments, SystemArguments};
+use super::system_changes::{InjectArguments, WithoutArguments};
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
 use crate::search::shrink::CANDIDATES;
@@ -61,11 +62,12 @@ Examples:
 
 const SWEEP_EXAMPLES: &str = "\
 Without arguments, a sweep runs all bundled scenarios over 20 seeds each, 2000
-random scenarios (\"swarm\"), and 10000 small ones, in which messages arrive in
-any order (\"message-orders\"). For the built-in Raft it also runs 12000 small
-ones, in which a node catches up or the leader changes (\"transitions\").
+random scenarios (\"swarm\"), 10000 small ones in which messages arrive in any
+order (\"message-orders\"), and 12000 small ones in which a node catches up or
+the leader changes (\"transitions\").
 A scenario that expects an injected bug to be found is also run without the bug,
-as NAME#without-bugs: then nothing may be found.
+as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
+run as NAME#inject=BUG, which all commands accept.
 A failing run is saved below --out, with all that `seaworthy replay` needs.
 With --shard, each seed belongs to exactly one of the N parts. With auto/N, K
 is taken from a Slurm array, a Kubernetes Indexed Job or GNU parallel.
@@ -100,8 +102,9 @@ Examples:
   seaworthy merge 1.json 2.json";
 
 const BUGS_EXAMPLES: &str = "\
-This tests the checkers. Each bug is injected into the Raft core, and seed after
-seed is run until a checker finds it. The search is repeated with other seeds.
+This tests the checkers. Each bug of the system is injected, and seed after seed
+is run until a checker finds it. A run counts only if it passes without the bug.
+The search is repeated with other seeds.
 Each seed stands for one run of the swarm and eleven small ones: five of
 message-orders and six of transitions.
 Most bugs are searched for in random scenarios. A bug that is too rare there has
@@ -123,7 +126,9 @@ in Markdown, and exits with 1 if a run without an injected bug fails.
 Formats:
   human   a table, and details of the bugs that are named
   json    one JSON object, of type \"bugs\" or \"study\"
-A repeated command differs only in the CPU times.
+For a system of your own, the run that finds each bug is saved and comes first,
+in JSON as an object of type \"run\". A repeated command differs only in the CPU
+times.
 
 Examples:
   seaworthy bugs
@@ -183,6 +188,8 @@ Examples:
 pub(super) struct Arguments {
     #[command(flatten)]
     pub(super) system: SystemArguments,
+    #[command(flatten)]
+    pub(super) without: WithoutArguments,
     /// Print only verdicts, failures and warnings
     #[arg(short, long, global = true, display_order = 100)]
     pub(super) quiet: bool,
@@ -234,6 +241,8 @@ pub(super) struct RunArguments {
     /// Random seed of the run [default: the first that the scenario lists, or 0]
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, env = "SEAWORTHY_SEED", hide_env_values = true)]
     pub(super) seed: Option<u64>,
+    #[command(flatten)]
+    pub(super) inject: InjectArguments,
     #[command(flatten)]
     pub(super) trace: TraceArguments,
     #[command(flatten)]
@@ -301,6 +310,8 @@ pub(super) struct SweepArguments {
     /// Stop after this number of failures
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     pub(super) max_failures: NonZeroU64,
+    #[command(flatten)]
+    pub(super) inject: InjectArguments,
     #[command(flatten)]
     pub(super) outcome: OutcomeArguments,
 }

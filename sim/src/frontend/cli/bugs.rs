@@ -116,7 +116,7 @@ fn save_found(
                 bug.bug,
                 failure.headline()
             ))?;
-            advise(simulator, output, &source, seed, &processed)?;
+            advise(simulator, output, &source, &processed.run)?;
             output.line("")
         }
     }

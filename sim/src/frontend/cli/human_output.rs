@@ -128,16 +128,7 @@ pub(super) fn trace_line(line: &TraceLine) -> String {
 
 /// Prints the first event at which two traces differ.
 pub(super) fn difference(output: &mut Output, difference: &Difference) -> io::Result<()> {
-    output.line(format_args!("the traces differ from event {} on:", grouped(difference.event)))?;
-    for (word, record) in [("before", &difference.before), ("now", &difference.now)] {
-        let line = record.clone().map(TraceLine::try_from);
-        match line {
-            Some(Ok(line)) => output.line(format_args!("  {word:6} {line}"))?,
-            Some(Err(reason)) => output.line(format_args!("  {word:6} (unreadable: {reason})"))?,
-            None => output.line(format_args!("  {word:6} (the trace ends)"))?,
-        }
-    }
-    Ok(())
+    output.line(difference)
 }
 
 /// Position of the column `failed`.

@@ -61,7 +61,7 @@ pub(super) fn run(
     processed: &ProcessedOutcome,
     wall: Option<Duration>,
 ) -> io::Result<()> {
-    match (&processed.outcome, &processed.failure) {
+    match (&processed.run.outcome, &processed.failure) {
         (Outcome::Finished(report), _) => output.json(&Line::Run(Box::new(RunRecord::new(report, wall))))?,
         (_, Some(failure)) => output.json(&Line::Failure(Versioned::new(failure)))?,
         (_, None) => unreachable!("a run without a report is a failure"),

@@ -1,20 +1,19 @@
 //! `seaworthy merge`: joins the results of the shards of a sweep.
 
-use super::arguments::{Format, MergeArguments};
+use super::arguments::MergeArguments;
 use super::input_files::{InputFile, find_files};
-use super::output::{BAD, UNSURE};
-use super::sweep::print_summary;
-use super::{Error, Exit, Output, github_output, json_output, junit_output, report_error};
+use super::output::UNSURE;
+use super::{Error, Exit, Output, report_error};
 use crate::base::short_text::printable;
 use crate::output::artifact::{RESULT, SCENARIO};
 use crate::scenario::SystemDescription;
-use crate::search::sweep::{self, Plan, ShardResult, Summary};
+use crate::search::sweep::{self, ShardResult};
 use serde_json::Value;
-use std::io::{self, BufReader};
+use std::io::BufReader;
 use std::path::Path;
 
 /// Text from a file is cut after this number of characters.
-const LINE_MAX: usize = 1_000;
+pub(super) const LINE_MAX: usize = 1_000;
 
 /// Prints the result of the whole sweep, or all reasons why the files are not that.
 pub(super) fn merge(
@@ -42,13 +41,15 @@ pub(super) fn merge(
     for failure in &mut summary.failures {
         failure.artifact.take_if(|folder| !folder.exists());
     }
-    if plan.system != system.name() && summary.tally.ok < summary.tally.runs {
+    if plan.system != system.name_with_unchecked() && summary.tally.ok < summary.tally.runs {
         let tested = printable(&plan.system, LINE_MAX);
         anstream::eprintln!(
             "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"
         );
     }
-    print(plan, &summary, arguments.format, output)?;
+    let reporter = arguments.format.reporter();
+    reporter.merged_failures(output, plan, &summary)?;
+    reporter.sweep(output, &summary)?;
     output.flush()?;
     Ok(Exit::from(&summary))
 }
@@ -74,27 +75,4 @@ fn read(file: &InputFile) -> Result<Vec<ShardResult>, String> {
         }
     }
     if results.is_empty() { Err(format!("it has no result; {RIGHT}")) } else { Ok(results) }
-}
-
-fn print(plan: &Plan, summary: &Summary, format: Format, output: &mut Output) -> io::Result<()> {
-    match format {
-        Format::Human => {
-            for failure in &summary.failures {
-                let what = format!("{} seed {}: {}", failure.argument, failure.seed, failure.headline());
-                let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
-                output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
-                output.line(format_args!("Replay:  {}\n", printable(&failure.replay_command(), LINE_MAX)))?;
-            }
-            print_summary(summary, output)
-        }
-        Format::Json | Format::Jsonl => json_output::sweep(output, summary),
-        Format::Junit => junit_output::write(output, summary),
-        Format::Github => {
-            for failure in &summary.failures {
-                let batch = plan.batches.iter().find(|batch| batch.argument == failure.argument);
-                github_output::error(output, batch.and_then(|batch| batch.file.as_deref()), failure)?;
-            }
-            github_output::verdict(output, summary)
-        }
-    }
 }

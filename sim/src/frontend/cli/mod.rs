@@ -1,4 +1,4 @@
-//! The command line: chooses what is run, and prints the results. All decisions are made in the library.
+//! The command line: chooses what is run, and prints the results.
 #![allow(
     clippy::disallowed_types,
     clippy::disallowed_methods,
@@ -35,11 +35,13 @@ mod process;
 mod progress;
 mod input_files;
 mod replay;
+mod reporter;
 mod run;
 mod saved_failures;
 mod shrink;
 mod bugs_detection_study;
 mod sweep;
+mod system_changes;
 
 use crate::base::program::{program, set_program};
 use crate::engine::run::Simulator;
@@ -113,7 +115,7 @@ impl Simulator {
         let matches = command.try_get_matches();
         let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
             Ok(arguments) => {
-                set_program(name + &arguments.system.as_options());
+                set_program(name + &arguments.system.as_options() + &arguments.without.as_options());
                 dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
             }
             Err(mut error) => {
@@ -141,7 +143,10 @@ fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
     command.mut_subcommands(|command| with_program_name(command, name))
 }
 
-fn dispatch(compiled_in: &Simulator, Arguments { system, quiet, command }: Arguments) -> Result<Exit, Error> {
+fn dispatch(
+    compiled_in: &Simulator,
+    Arguments { system, without, quiet, command }: Arguments,
+) -> Result<Exit, Error> {
     output::set_quiet(quiet);
     let process = if let Command::Process(_) = command { None } else { system.start()? };
     let checks_determinism = match &command {
@@ -151,7 +156,8 @@ fn dispatch(compiled_in: &Simulator, Arguments { system, quiet, command }: Argum
     if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
         process.check_determinism().map_err(Error::NotDeterministic)?;
     }
-    let simulator = &process.as_ref().map_or_else(|| compiled_in.clone(), ProcessSystem::simulator);
+    let simulator =
+        &without.apply(process.as_ref().map_or_else(|| compiled_in.clone(), ProcessSystem::simulator))?;
     let mut output = Output::stdout();
     match command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),

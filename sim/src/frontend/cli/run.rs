@@ -1,12 +1,10 @@
 //! `seaworthy run`: one run per scenario.
 
 use super::arguments::{Format, RunArguments, TraceArguments};
-use super::failure::{ProcessedOutcome, process_outcome};
-use super::output::{is_quiet, note};
-use super::{
-    Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
-    print_warnings,
-};
+use super::failure::process_outcome;
+use super::output::note;
+use super::reporter::{EndedRun, SingleRun};
+use super::{Error, Exit, Output, interrupt, print_warnings};
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
@@ -24,8 +22,8 @@ pub(super) fn run(
     arguments: &RunArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let format = arguments.outcome.format;
-    if arguments.trace.trace && matches!(format, Format::Junit | Format::Github) {
+    let reporter = arguments.outcome.format.reporter();
+    if arguments.trace.trace && reporter.trace_printer().is_none() {
         return Err(Error::Input("--trace needs --format human, json or jsonl".to_owned()));
     }
     let batch = |source: Source| {
@@ -33,7 +31,8 @@ pub(super) fn run(
         Batch { source, seeds }
     };
     let sources = sources_to_run(simulator, &arguments.scenarios, &arguments.trace)?;
-    let batches: Vec<Batch> = sources.into_iter().map(batch).collect();
+    let sources = sources.into_iter().map(|source| arguments.inject.apply(simulator, source));
+    let batches = sources.map(|source| source.map(batch)).collect::<Result<Vec<_>, _>>()?;
     let interrupted = interrupt::watch();
     let started = Instant::now();
     let mut summary = Summary::new(&batches);
@@ -42,18 +41,14 @@ pub(super) fn run(
             summary.interrupted = true;
             break;
         }
-        if position > 0 && format == Format::Human {
-            output.line("")?;
+        if position > 0 {
+            reporter.next_run(output)?;
         }
         run_one(simulator, arguments, position, batch, &mut summary, output)?;
         output.flush()?;
     }
     summary.set_wall_time(started.elapsed());
-    match format {
-        Format::Human | Format::Json | Format::Jsonl => {}
-        Format::Junit => junit_output::write(output, &summary)?,
-        Format::Github => github_output::verdict(output, &summary)?,
-    }
+    reporter.all_single_runs(output, &summary)?;
     output.flush()?;
     Ok(Exit::from(&summary))
 }
@@ -101,47 +96,16 @@ fn run_one(
         &arguments.outcome.out,
         record,
     );
-    if let Some(recording) = processed.recording.as_ref().filter(|_| arguments.trace.trace) {
+    let (run, is_traced) = (&processed.run, arguments.trace.trace);
+    if let Some(recording) = run.recording.as_ref().filter(|_| is_traced) {
         print_trace(&arguments.trace, format, &recording.trace, output)?;
     }
-    match (format, &processed.failure) {
-        (Format::Human, _) => print_outcome(simulator, arguments, (source, seed), &processed, output)?,
-        (Format::Json | Format::Jsonl, _) => json_output::run(output, &processed, Some(wall))?,
-        (Format::Github, Some(failure)) => github_output::error(output, source.file(), failure)?,
-        (Format::Github, None) | (Format::Junit, _) => {}
-    }
-    if format != Format::Human && processed.failure.is_some() {
-        failure::advise(simulator, &mut Output::stderr(), source, seed, &processed)?;
-    }
-    if let (Outcome::Finished(report), Some(recording)) = (&processed.outcome, &processed.recording) {
+    let ended = EndedRun { simulator, source, processed: &processed };
+    format.reporter().single_run(output, ended, SingleRun { wall, is_traced })?;
+    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
         write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
     }
     summary.failures.extend(processed.failure);
-    Ok(())
-}
-
-/// Prints the outcome of a run as text for people.
-fn print_outcome(
-    simulator: &Simulator,
-    arguments: &RunArguments,
-    (source, seed): (&Source, u64),
-    processed: &ProcessedOutcome,
-    output: &mut Output,
-) -> Result<(), Error> {
-    if let Outcome::Finished(report) = &processed.outcome {
-        human_output::run(output, report)?;
-        if matches!(source, Source::Generated { .. }) && !is_quiet() {
-            human_output::swarm_features(output, &source.scenario(seed))?;
-        }
-        if let Some(recording) = processed.recording.as_ref().filter(|_| !arguments.trace.trace)
-            && processed.failure.is_some()
-        {
-            failure::print_explanation(output, Some(source), report, recording)?;
-        }
-    }
-    if processed.failure.is_some() {
-        failure::advise(simulator, output, source, seed, processed)?;
-    }
     Ok(())
 }
 
@@ -170,11 +134,6 @@ pub(super) fn print_trace(
         arguments.until.is_none_or(|until| line.at <= Time::ZERO + until)
             && arguments.node.is_none_or(|node| line.node == Some(node))
     };
-    for line in trace.iter().filter(wanted) {
-        match format {
-            Format::Human => output.line(human_output::trace_line(line))?,
-            _ => json_output::trace_line(output, line)?,
-        }
-    }
-    Ok(())
+    let Some(print) = format.reporter().trace_printer() else { return Ok(()) };
+    Ok(trace.iter().filter(wanted).try_for_each(|line| print(output, line))?)
 }

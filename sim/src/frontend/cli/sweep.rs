@@ -1,19 +1,17 @@
 //! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
 
-use super::arguments::{Format, SweepArguments};
+use super::arguments::SweepArguments;
 use super::failure::{ProcessedOutcome, process_outcome};
-use super::output::{BAD, UNSURE, is_quiet};
+use super::output::{BAD, UNSURE};
 use super::progress::Progress;
-use super::{
-    Error, Exit, Output, failure, github_output, human_output, interrupt, json_output, junit_output,
-    print_warnings, sweep_coverage, threads,
-};
+use super::reporter::EndedRun;
+use super::{Error, Exit, Output, interrupt, print_warnings, threads};
 use crate::engine::report::{VERSION, headline};
 use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
-    Batch, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, ShardResult, Source, Summary,
+    Batch, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, Source, Summary,
     bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
 };
 use std::io;
@@ -36,6 +34,7 @@ pub(super) fn sweep(
     arguments: &SweepArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    let reporter = arguments.outcome.format.reporter();
     let requested = requested(simulator, arguments)?;
     let batch = |(source, seeds): &(Source, _)| Batch::new(source.clone(), seeds, arguments.shard);
     let batches: Vec<Batch> = requested.iter().map(batch).collect();
@@ -43,7 +42,7 @@ pub(super) fn sweep(
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
         anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
         // `merge` must be able to tell an empty shard from a lost one.
-        if arguments.shard.is_none() || !matches!(arguments.outcome.format, Format::Json | Format::Jsonl) {
+        if arguments.shard.is_none() || !reporter.is_mergeable() {
             return Ok(Exit::NothingRan);
         }
     }
@@ -55,17 +54,15 @@ pub(super) fn sweep(
         summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
     }
     let exit = Exit::from(&summary);
-    match arguments.outcome.format {
-        Format::Human => print(simulator, &summary, &batches, &failed, output)?,
-        Format::Json | Format::Jsonl => match arguments.shard {
-            Some(shard) => json_output::shard(
-                output,
-                &ShardResult::new(plan(simulator, arguments, &requested), shard, summary),
-            )?,
-            None => json_output::sweep(output, &summary)?,
-        },
-        Format::Junit => junit_output::write(output, &summary)?,
-        Format::Github => github_output::verdict(output, &summary)?,
+    for FailedRun { position, processed } in &failed {
+        reporter.failure_of_sweep(
+            output,
+            EndedRun { simulator, source: &batches[*position].source, processed },
+        )?;
+    }
+    match arguments.shard {
+        Some(shard) => reporter.shard(output, plan(simulator, arguments, &requested), shard, summary)?,
+        None => reporter.sweep(output, &summary)?,
     }
     output.flush()?;
     Ok(exit)
@@ -89,8 +86,8 @@ fn run_batches(
     let mut summary = Summary::new(batches);
     summary.shard = arguments.shard;
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
-    let mut reporter =
-        SweepReporter { simulator, arguments, batches, output, summary, progress, failed: Vec::new() };
+    let mut running =
+        RunningSweep { simulator, arguments, batches, output, summary, progress, failed: Vec::new() };
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
@@ -102,13 +99,13 @@ fn run_batches(
         if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
     let run = if arguments.time_limit.is_some() { sweep_in_turns } else { run_all };
     run(batches, options, runner, &mut |position, seed, outcome| {
-        reporter.log(position, seed, outcome).unwrap_or_else(|error| {
+        running.log(position, seed, outcome).unwrap_or_else(|error| {
             written = Err(error);
             ControlFlow::Break(())
         })
     });
     written?;
-    let SweepReporter { mut summary, progress, mut failed, .. } = reporter;
+    let RunningSweep { mut summary, progress, mut failed, .. } = running;
     // The summary is the same whether or not the batches took turns.
     failed.sort_by_key(|run| run.position);
     summary.failures = failed.iter().filter_map(|run| run.processed.failure.clone()).collect();
@@ -123,10 +120,15 @@ fn run_batches(
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
 fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
     let by_default = arguments.scenarios.is_empty();
+    let injects = !arguments.inject.bugs.is_empty();
     let (sources, seeds) = if by_default {
-        (bundled_sources(simulator.system())?, BUNDLED_SEEDS)
+        let mut sources = bundled_sources(simulator.system())?;
+        // The scenarios that test the checkers say nothing about another bug.
+        sources.retain(|source| !injects || !source.tests_checkers());
+        (sources, BUNDLED_SEEDS)
     } else {
-        let found = arguments.scenarios.iter().map(|argument| find_sources(argument, simulator.system()));
+        let find = if injects { Source::find_all } else { find_sources };
+        let found = arguments.scenarios.iter().map(|argument| find(argument, simulator.system()));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
     };
     let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { seeds };
@@ -138,13 +140,13 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
         all.extend(Mix::random(simulator.system()).into_parts(seeds));
     }
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
-    Ok(all)
+    all.into_iter().map(|(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds))).collect()
 }
 
 fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source, Range<u64>)]) -> Plan {
     Plan {
         version: VERSION.to_owned(),
-        system: simulator.system().name().to_owned(),
+        system: simulator.system().name_with_unchecked(),
         verify_determinism: arguments.outcome.verify_determinism,
         coverage: arguments.coverage,
         time_limit: arguments.time_limit,
@@ -153,7 +155,7 @@ fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source,
 }
 
 /// Counts and reports the outcomes of a sweep.
-struct SweepReporter<'a> {
+struct RunningSweep<'a> {
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
@@ -166,27 +168,23 @@ struct SweepReporter<'a> {
 /// A failure, and what the final report shows of it.
 struct FailedRun {
     position: usize,
-    seed: u64,
     processed: ProcessedOutcome,
 }
 
-impl SweepReporter<'_> {
+impl RunningSweep<'_> {
     /// Counts an outcome. A failure is saved and announced at once.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
         let out = &self.arguments.outcome.out;
         let mut processed =
             process_outcome(self.simulator, &mut self.summary, (position, source, seed), outcome, out, false);
-        match (self.arguments.outcome.format, &processed.failure) {
-            (Format::Jsonl, _) => json_output::run(self.output, &processed, None)?,
-            (Format::Github, Some(failure)) => github_output::error(self.output, source.file(), failure)?,
-            (Format::Github, None) | (Format::Human | Format::Json | Format::Junit, _) => {}
-        }
+        let run = EndedRun { simulator: self.simulator, source, processed: &processed };
+        self.arguments.outcome.format.reporter().swept_run(self.output, run)?;
         if processed.failure.is_some() {
-            self.progress.print(&announcement(source, seed, &processed.outcome));
+            self.progress.print(&announcement(source, seed, &processed.run.outcome));
             // Only the first failure is explained, to keep the report short.
-            processed.recording = processed.recording.filter(|_| self.failed.is_empty());
-            self.failed.push(FailedRun { position, seed, processed });
+            processed.run.recording.take_if(|_| !self.failed.is_empty());
+            self.failed.push(FailedRun { position, processed });
         }
         let failed = self.summary.tally.failed();
         self.progress.advance(failed);
@@ -210,43 +208,4 @@ fn announcement(source: &Source, seed: u64, outcome: &Outcome) -> String {
         Outcome::Panicked(panic) => format!("{BAD}PANIC{BAD:#} {panic}"),
     };
     format!("{} seed {seed}: {what}", source.argument())
-}
-
-/// Prints the failures, the table, and the verdict last.
-fn print(
-    simulator: &Simulator,
-    summary: &Summary,
-    batches: &[Batch],
-    failed: &[FailedRun],
-    output: &mut Output,
-) -> io::Result<()> {
-    for FailedRun { position, seed, processed } in failed {
-        if let Outcome::Finished(report) = &processed.outcome {
-            human_output::verdict_and_identity(output, report)?;
-            if let Some(recording) = &processed.recording {
-                failure::print_explanation(output, Some(&batches[*position].source), report, recording)?;
-            }
-        }
-        failure::advise(simulator, output, &batches[*position].source, *seed, processed)?;
-        output.line("")?;
-    }
-    print_summary(summary, output)
-}
-
-/// Prints the table, the warnings, and the verdict.
-pub(super) fn print_summary(summary: &Summary, output: &mut Output) -> io::Result<()> {
-    if !is_quiet() {
-        output.line(human_output::table(summary))?;
-        output.line("")?;
-    }
-    if let Some(covered) = &summary.coverage {
-        sweep_coverage::print(covered, output)?;
-    }
-    human_output::untested_faults(output, summary)?;
-    human_output::undecided(output, summary)?;
-    let [speed, verdict] = human_output::sweep_verdict(summary);
-    if !is_quiet() {
-        output.line(speed)?;
-    }
-    output.line(verdict)
 }

@@ -11,6 +11,7 @@
 //! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
 
 mod replay_comparison;
+mod difference_text;
 mod json_lines_reader;
 mod read;
 mod record;

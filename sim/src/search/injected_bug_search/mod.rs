@@ -3,6 +3,7 @@
 pub mod results;
 pub mod shrunk_sizes;
 pub mod detection_study;
+mod old_keys;
 
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;

@@ -6,6 +6,8 @@
 mod parallel;
 mod seeds_and_shards;
 mod scenario_source;
+mod scenario_names;
+mod failing_run;
 mod mix;
 mod summary;
 mod failure_record;
@@ -14,13 +16,15 @@ mod shard_result;
 mod merge_shards;
 
 pub use crate::base::catch_panic::{Panic, catch_panic};
+#[cfg(feature = "cli")]
+pub(crate) use failing_run::panic_report;
+pub(crate) use failing_run::{ExaminedRun, explanation};
 pub use merge_shards::merge;
 pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;
 pub use plan::{Plan, PlannedBatch};
-pub use scenario_source::{
-    MESSAGE_ORDERS, SWARM, Source, SourceError, built_in_names, bundled_sources, find_sources,
-};
+pub use scenario_names::built_in_names;
+pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source, SourceError, bundled_sources, find_sources};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
 pub use shard_result::ShardResult;
 pub use summary::{

@@ -1,12 +1,13 @@
 //! Where a scenario comes from: a file, the bundled scenarios, or the swarm.
 
-use crate::base::program::program;
-use crate::output::artifact::{RESULT, shell_quoted};
+use super::scenario_names::{
+    bare, folder, holds_for, names_in_topic, names_where, nearest, scenario_files, stem, topic_of,
+};
 use crate::scenario::model::Expectation;
-use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
+use crate::scenario::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
 use crate::search::swarm::{self, RandomScenarios};
 use std::borrow::Cow;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The argument that selects the swarm.
 pub const SWARM: &str = RandomScenarios::SWARM.argument;
@@ -16,6 +17,9 @@ pub const MESSAGE_ORDERS: &str = RandomScenarios::MESSAGE_ORDERS.argument;
 
 /// After the name of a scenario with injected bugs, this selects the same scenario without them.
 const WITHOUT_BUGS: &str = "#without-bugs";
+
+/// After the name of any scenario, and before that of a bug, this selects the scenario with the bug injected.
+const INJECT: &str = "#inject=";
 
 /// The scenario for each seed.
 #[derive(Clone, Debug)]
@@ -110,12 +114,16 @@ impl Source {
     }
 
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
-    /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs. `-` is the
-    /// standard input.
+    /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs, and
+    /// `#inject=NAME` adds one. `-` is the standard input.
     pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
             let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
+        }
+        if let Some((argument, bug)) = argument.rsplit_once(INJECT).filter(|(_, bug)| system.bug(bug).is_ok())
+        {
+            return Ok(Self::find(argument, system)?.with_bug(bug));
         }
         if let Some(random) = RandomScenarios::find(argument) {
             if !(random.applies_to)(&system.capabilities) {
@@ -225,7 +233,26 @@ impl Source {
         }
     }
 
-    /// Whether the scenario tests the checkers: it expects them to find its injected bugs.
+    /// The same scenarios with one more injected bug. The argument says so, so that it repeats their runs.
+    #[must_use]
+    pub(crate) fn with_bug(mut self, bug: &str) -> Self {
+        match &mut self {
+            Self::Fixed { argument, scenario, .. } => {
+                *argument = format!("{argument}{INJECT}{bug}");
+                inject(scenario, bug);
+            }
+            Self::Generated { argument, .. } => *argument = format!("{argument}{INJECT}{bug}").leak(),
+        }
+        self
+    }
+
+    /// Whether the scenario has injected bugs, or is the control of one that has.
+    #[cfg(feature = "cli")]
+    pub(crate) fn tests_checkers(&self) -> bool {
+        matches!(self, Self::Fixed { argument, scenario, .. } if !scenario.injected.is_empty() || argument.ends_with(WITHOUT_BUGS))
+    }
+
+    /// Whether the scenario expects the checkers to find its injected bugs.
     fn expects_violation(&self) -> bool {
         matches!(self, Self::Fixed { scenario, .. } if scenario.expect.iter().any(Expectation::is_violation))
     }
@@ -286,15 +313,17 @@ impl Source {
 
     /// The scenario for `seed`.
     pub fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
-        match self {
-            Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
-            Self::Generated { generate, system: None, .. } => Cow::Owned(generate(seed)),
-            Self::Generated { generate, system: Some(system), argument } => {
-                Cow::Owned(generate_for(system, *generate, seed).unwrap_or_else(|| {
-                    panic!("no scenario of {argument} suits the capabilities of {system:?}")
-                }))
-            }
-        }
+        let (argument, generate, system) = match self {
+            Self::Fixed { scenario, .. } => return Cow::Borrowed(scenario),
+            Self::Generated { argument, generate, system } => (argument, *generate, system),
+        };
+        let mut scenario = match system {
+            None => generate(seed),
+            Some(system) => generate_for(system, generate, seed)
+                .unwrap_or_else(|| panic!("no scenario of {argument} suits the capabilities of {system:?}")),
+        };
+        argument.split(INJECT).skip(1).for_each(|bug| inject(&mut scenario, bug));
+        Cow::Owned(scenario)
     }
 
     /// Whether there is a scenario for each seed. A generator of small clusters has none for a system that needs more nodes.
@@ -305,6 +334,12 @@ impl Source {
             }
             Self::Generated { system: None, .. } | Self::Fixed { .. } => true,
         }
+    }
+}
+
+fn inject(scenario: &mut Scenario, bug: &str) {
+    if !scenario.injected.iter().any(|name| name == bug) {
+        scenario.injected.push(bug.to_owned());
     }
 }
 
@@ -319,39 +354,6 @@ fn generate_for(system: &SystemDescription, generate: fn(u64) -> Scenario, seed:
     }
     let claim = format!("All properties hold with {}.", swarm::describe(&adapted));
     Some(Scenario { name: drawn.name, claim, ..adapted })
-}
-
-/// Whether a system supports a bundled scenario, and must pass it.
-fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
-    system.parse(entry.path, entry.text).is_ok_and(|(scenario, _)| system.must_pass(&scenario))
-}
-
-/// The names of the random and the bundled scenarios that are wanted.
-fn names_where(
-    is_wanted_random: impl Fn(&RandomScenarios) -> bool,
-    is_wanted_bundled: impl Fn(&Bundled) -> bool,
-) -> impl Iterator<Item = &'static str> {
-    let fixed = bundled().iter().filter(move |entry| is_wanted_bundled(entry));
-    RandomScenarios::all()
-        .filter(is_wanted_random)
-        .map(|random| random.argument)
-        .chain(fixed.map(|entry| bare(entry.path)))
-}
-
-/// The names of the random and the bundled scenarios that a system must pass.
-pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
-    names_where(|random| (random.applies_to)(&system.capabilities), |entry| holds_for(entry, system))
-}
-
-/// Those of them in the topic that `argument` names; `None` if it names no topic.
-fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
-    let wanted = Some(topic(argument)).filter(|topic| !topic.is_empty())?;
-    names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
-    let names = names_where(
-        |random| topic_of(random.argument) == wanted && (random.applies_to)(&system.capabilities),
-        |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
-    );
-    Some(names.collect())
 }
 
 /// All bundled scenarios that hold for a system.
@@ -385,85 +387,10 @@ fn with_controls(sources: Vec<Source>) -> Vec<Source> {
     sources.into_iter().flat_map(with_control).collect()
 }
 
-/// The `.json` files in a folder and in those below, in the order of their paths. Hidden folders, links to folders and saved
-/// failures are left out.
-fn scenario_files(folder: &Path) -> Vec<PathBuf> {
-    if folder.join(RESULT).is_file() {
-        return Vec::new();
-    }
-    let mut entries: Vec<_> = folder.read_dir().into_iter().flatten().flatten().collect();
-    entries.sort_by_key(std::fs::DirEntry::file_name);
-    let files = entries.into_iter().flat_map(|entry| {
-        let (path, name) = (entry.path(), entry.file_name());
-        let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
-        match name.to_str() {
-            Some(name) if is_folder && !name.starts_with('.') => scenario_files(&path),
-            Some(name) if !is_folder && name.ends_with(".json") && !name.ends_with(".schema.json") => {
-                vec![path]
-            }
-            _ => Vec::new(),
-        }
-    });
-    files.collect()
-}
-
-/// The right argument, if `argument` is a folder of files or of bundled scenarios; `None` if it is no folder.
-fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
-    let argument = argument.trim_end_matches('/');
-    let path = Path::new(argument);
-    if path.join(RESULT).is_file() {
-        return Some(format!("it holds a saved failure: {} replay {}", program(), shell_quoted(argument)));
-    }
-    if path.is_dir() {
-        let name = |entry: std::io::Result<std::fs::DirEntry>| entry.ok()?.file_name().into_string().ok();
-        let files = path.read_dir().into_iter().flatten().filter_map(name);
-        let first = files.filter(|name| name.ends_with(".json")).min();
-        return Some(first.map_or_else(
-            || "name a scenario file; this folder contains no .json file".to_owned(),
-            |first| {
-                format!("name a file in it, such as {}", shell_quoted(&path.join(first).to_string_lossy()))
-            },
-        ));
-    }
-    Some(match names_in_topic(argument, system)?.first() {
-        Some(first) => format!("name a scenario in it, such as {first}"),
-        None => format!("no scenario in it is meant for {}", system.name),
-    })
-}
-
-/// The folder of bundled scenarios that `argument` would name. `clients.json` names none, although there is a folder
-/// `clients`.
-fn topic(argument: &str) -> &str {
-    let argument = argument.strip_prefix("./").unwrap_or(argument).trim_end_matches('/');
-    argument.strip_prefix("scenarios/").unwrap_or(argument)
-}
-
-/// `elections/first-election` for `scenarios/elections/first-election.json`.
-fn bare(path: &str) -> &str {
-    let path = path.strip_prefix("./").unwrap_or(path);
-    let path = path.strip_prefix("scenarios/").unwrap_or(path);
-    path.strip_suffix(".json").unwrap_or(path)
-}
-
-/// `elections` for `elections/first-election`; empty for `swarm`.
-fn topic_of(name: &str) -> &str {
-    name.rsplit_once('/').map_or("", |(topic, _)| topic)
-}
-
-fn stem(name: &str) -> &str {
-    name.rsplit('/').next().unwrap_or(name)
-}
-
-/// The name whose last part is most similar to that of `wanted`, if one is similar.
-fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
-    let names: Vec<&str> = names.collect();
-    let near = crate::base::nearest_name::nearest(stem(wanted), names.iter().map(|name| stem(name)))?;
-    names.into_iter().find(|name| stem(name) == near).map(str::to_owned)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::search::sweep::built_in_names;
 
     #[test]
     fn a_bundled_scenario_is_found_by_its_path_its_name_and_its_file() {

@@ -1,0 +1,93 @@
+//! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
+
+use super::{EndedRun, Reporter, SingleRun, TracePrinter};
+use crate::frontend::cli::failure::advise;
+use crate::frontend::cli::{Output, github_output, json_output, junit_output};
+use crate::search::sweep::{Plan, Shard, ShardResult, Summary};
+use std::io;
+
+pub(super) struct Json {
+    /// Whether a sweep prints each run, besides its summary.
+    pub(super) has_swept_runs: bool,
+}
+
+pub(super) struct Junit;
+
+pub(super) struct Github;
+
+impl Reporter for Json {
+    fn trace_printer(&self) -> Option<TracePrinter> {
+        Some(json_output::trace_line)
+    }
+
+    fn is_mergeable(&self) -> bool {
+        true
+    }
+
+    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, how: SingleRun) -> io::Result<()> {
+        json_output::run(output, run.processed, Some(how.wall))?;
+        advise_on_stderr(run)
+    }
+
+    fn swept_run(&self, output: &mut Output, run: EndedRun<'_>) -> io::Result<()> {
+        if self.has_swept_runs { json_output::run(output, run.processed, None) } else { Ok(()) }
+    }
+
+    fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
+        json_output::sweep(output, summary)
+    }
+
+    fn shard(&self, output: &mut Output, plan: Plan, shard: Shard, summary: Summary) -> io::Result<()> {
+        json_output::shard(output, &ShardResult::new(plan, shard, summary))
+    }
+}
+
+impl Reporter for Junit {
+    fn single_run(&self, _: &mut Output, run: EndedRun<'_>, _: SingleRun) -> io::Result<()> {
+        advise_on_stderr(run)
+    }
+
+    fn all_single_runs(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
+        self.sweep(output, summary)
+    }
+
+    fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
+        junit_output::write(output, summary)
+    }
+}
+
+impl Reporter for Github {
+    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, _: SingleRun) -> io::Result<()> {
+        self.swept_run(output, run)?;
+        advise_on_stderr(run)
+    }
+
+    fn all_single_runs(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
+        self.sweep(output, summary)
+    }
+
+    fn swept_run(&self, output: &mut Output, run: EndedRun<'_>) -> io::Result<()> {
+        run.processed
+            .failure
+            .iter()
+            .try_for_each(|failure| github_output::error(output, run.source.file(), failure))
+    }
+
+    fn merged_failures(&self, output: &mut Output, plan: &Plan, summary: &Summary) -> io::Result<()> {
+        summary.failures.iter().try_for_each(|failure| {
+            let batch = plan.batches.iter().find(|batch| batch.argument == failure.argument);
+            github_output::error(output, batch.and_then(|batch| batch.file.as_deref()), failure)
+        })
+    }
+
+    fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
+        github_output::verdict(output, summary)
+    }
+}
+
+fn advise_on_stderr(EndedRun { simulator, source, processed }: EndedRun<'_>) -> io::Result<()> {
+    match processed.failure {
+        Some(_) => advise(simulator, &mut Output::stderr(), source, &processed.run),
+        None => Ok(()),
+    }
+}

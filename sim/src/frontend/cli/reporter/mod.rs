@@ -1,0 +1,93 @@
+//! One reporter per output format, which `run`, `sweep` and `merge` tell what has happened.
+
+mod human;
+mod for_programs;
+
+use super::Output;
+use super::arguments::Format;
+use super::failure::ProcessedOutcome;
+use crate::engine::run::Simulator;
+use crate::engine::trace::TraceLine;
+use crate::search::sweep::{Plan, Shard, Source, Summary};
+use std::io;
+use std::time::Duration;
+
+/// Prints a line of a trace.
+pub(super) type TracePrinter = fn(&mut Output, &TraceLine) -> io::Result<()>;
+
+/// A run that has ended.
+#[derive(Clone, Copy)]
+pub(super) struct EndedRun<'a> {
+    pub(super) simulator: &'a Simulator,
+    pub(super) source: &'a Source,
+    pub(super) processed: &'a ProcessedOutcome,
+}
+
+/// How `run` made a run.
+#[derive(Clone, Copy)]
+pub(super) struct SingleRun {
+    pub(super) wall: Duration,
+    /// Whether its trace was printed.
+    pub(super) is_traced: bool,
+}
+
+/// Prints results in one format. By default an event prints nothing.
+pub(super) trait Reporter {
+    /// `None` if the format has no place for a trace.
+    fn trace_printer(&self) -> Option<TracePrinter> {
+        None
+    }
+
+    /// Whether `merge` can read the result of a shard.
+    fn is_mergeable(&self) -> bool {
+        false
+    }
+
+    /// `run` begins a run that is not its first.
+    fn next_run(&self, _: &mut Output) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `run` has made a run.
+    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, how: SingleRun) -> io::Result<()>;
+
+    /// `run` has made all runs.
+    fn all_single_runs(&self, _: &mut Output, _: &Summary) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `sweep` has made a run.
+    fn swept_run(&self, _: &mut Output, _: EndedRun<'_>) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `sweep` has ended, and this run has failed. [`sweep`](Self::sweep) follows the last one.
+    fn failure_of_sweep(&self, _: &mut Output, _: EndedRun<'_>) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `merge` has read the failures of the shards. [`sweep`](Self::sweep) follows.
+    fn merged_failures(&self, _: &mut Output, _: &Plan, _: &Summary) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// The result of a whole sweep.
+    fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()>;
+
+    /// The result of one shard of a sweep.
+    fn shard(&self, output: &mut Output, _: Plan, _: Shard, summary: Summary) -> io::Result<()> {
+        self.sweep(output, &summary)
+    }
+}
+
+impl Format {
+    pub(super) fn reporter(self) -> &'static dyn Reporter {
+        match self {
+            Self::Human => &human::Human,
+            Self::Json => &for_programs::Json { has_swept_runs: false },
+            Self::Jsonl => &for_programs::Json { has_swept_runs: true },
+            Self::Junit => &for_programs::Junit,
+            Self::Github => &for_programs::Github,
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
+//! explained, and the commands to examine it are listed.
+
+use super::{Outcome, Panic, Source, catch_panic, difference, replay_command, verify_command};
+use crate::base::program::test_command;
+use crate::engine::report::{RunReport, Verdict, run_identity};
+use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
+use crate::output::artifact::{ArtifactError, Capture, capture, compare_traces, next_commands};
+use crate::output::explanation::explain;
+use std::path::{Path, PathBuf};
+
+/// The outcome of a run, with what its repetition has added.
+pub(crate) struct ExaminedRun {
+    pub(crate) seed: u64,
+    /// If the repetition differed or panicked, that is the outcome.
+    pub(crate) outcome: Outcome,
+    /// Trace and history of the run, if it failed or they were requested.
+    pub(crate) recording: Option<Recording>,
+    /// The folder of a failing run, or why it could not be saved.
+    pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
+}
+
+impl ExaminedRun {
+    /// Repeats a failing run with recording, and saves it below `out`. With `record`, any other run is repeated, too.
+    pub(crate) fn new(
+        simulator: &Simulator,
+        (source, seed): (&Source, u64),
+        outcome: Outcome,
+        out: &Path,
+        record: bool,
+    ) -> Self {
+        let only = |outcome| Self { seed, outcome, recording: None, artifact: None };
+        let Outcome::Finished(report) = outcome else { return only(outcome) };
+        let fails = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
+        if !fails && !record {
+            return only(Outcome::Finished(report));
+        }
+        let again = catch_panic(|| {
+            let scenario = source.scenario(seed);
+            if !fails {
+                let (second, recording) = simulator.run_recorded(&scenario, seed);
+                return if second == report { Ok((recording, None)) } else { Err(Box::new(second)) };
+            }
+            match capture(out, &scenario, &report, &|scenario, seed| simulator.run_recorded(scenario, seed)) {
+                Capture::Same { recording, artifact } => Ok((recording, Some(artifact))),
+                Capture::Differed { report: second, .. } => Err(second),
+            }
+        });
+        match again {
+            Ok(Ok((recording, artifact))) => {
+                Self { seed, outcome: Outcome::Finished(report), recording: Some(recording), artifact }
+            }
+            Ok(Err(second)) => only(Outcome::Differed { first: Box::new(report), second }),
+            Err(panic) => only(Outcome::Panicked(panic)),
+        }
+    }
+
+    /// The folder in which the run was saved.
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        self.artifact.as_ref()?.as_deref().ok()
+    }
+
+    /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
+    pub(crate) fn advice(&self, simulator: &Simulator, source: &Source) -> Vec<String> {
+        match (&self.outcome, self.folder()) {
+            (Outcome::Finished(report), Some(folder)) => {
+                let commands = next_commands(folder, report).into_iter();
+                commands.map(|(what, command)| format!("{what:8} {command}")).collect()
+            }
+            (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],
+            (Outcome::Differed { first, second }, _) => not_deterministic(simulator, source, first, second),
+            (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
+        }
+    }
+}
+
+/// The explanation of a failing run, after the place of the expectation that it has missed.
+pub(crate) fn explanation(source: Option<&Source>, report: &RunReport, recording: &Recording) -> Vec<String> {
+    let place = recording.missed.as_ref().and_then(|missed| source?.place_of(missed));
+    place.map(|place| format!("  {place}:")).into_iter().chain(explain(report, recording)).collect()
+}
+
+/// The lines about a panic outside of the steps of a node.
+pub(crate) fn panic_report(source: &Source, seed: u64, panic: &Panic) -> Vec<String> {
+    vec![
+        format!("PANIC in the simulator or the core: {panic}"),
+        format!("seed {seed} · scenario {}", source.name()),
+        replay_line(source, seed),
+    ]
+}
+
+fn replay_line(source: &Source, seed: u64) -> String {
+    format!("Replay:  {}", test_command(seed).unwrap_or_else(|| replay_command(source.argument(), seed)))
+}
+
+/// The lines about two runs that differ, with the first output or event in which they do.
+fn not_deterministic(
+    simulator: &Simulator,
+    source: &Source,
+    first: &RunReport,
+    second: &RunReport,
+) -> Vec<String> {
+    let seed = first.seed;
+    let mut lines = vec![format!("NOT DETERMINISTIC: {}", difference(first, second)), run_identity(first)];
+    let scenario = source.scenario(seed);
+    let compare = || {
+        let [one, other] = [(); 2].map(|()| simulator.run_recorded(&scenario, seed).1.trace);
+        compare_traces(&one, &other)
+    };
+    lines.push(simulator.first_difference(&scenario, seed).unwrap_or_else(|| match catch_panic(compare) {
+        Ok(Some(difference)) => difference.to_string(),
+        Ok(None) => "the traces of two recorded runs are equal: the difference is not in the trace".into(),
+        Err(panic) => format!("a recorded run panicked: {panic}"),
+    }));
+    let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
+    lines.push(format!("Repeat:  {repeat}"));
+    lines
+}
