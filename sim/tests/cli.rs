@@ -278,6 +278,7 @@ fn injected_bugs_are_found_and_only_the_time_depends_on_the_threads() {
             let seconds = bug.as_object_mut().unwrap().remove("cpu_seconds");
             assert!(seconds.unwrap()["median"].is_f64());
             assert_eq!(bug["verdict"], "found", "{bug}");
+            assert_eq!((&bug["searched_in"], &bug["ground"]), (&"swarm".into(), &"swarm".into()));
             assert_eq!(bug["found_by"][0], bug["caught_by"][0], "{bug}");
         }
     }
@@ -309,6 +310,8 @@ fn a_study_has_three_levels_of_visibility_and_runs_without_a_bug() {
         let results = study["bugs"][1]["results"].as_array().unwrap();
         results.iter().find(|result| result["visibility"] == visibility).unwrap()["found"].as_u64().unwrap()
     });
+    let sight = &study["bugs"][1]["sights"][0];
+    assert_eq!((&sight["sight"], &sight["found"]), (&"all".into(), &all.into()));
     assert_eq!(all, 2, "checkers that see disks find a vote that is not written");
     assert!(nodes < all && clients < all, "other checkers rarely do: {nodes} and {clients}");
 }
@@ -342,4 +345,40 @@ fn a_random_scenario_can_be_written_to_a_file() {
     assert_eq!(run(&["run", "injected.json", "--seed", "3"]).0, Some(1));
     assert_eq!(run(&["new", "former.json", "--swarm", "3", "--plant", "amnesia_at_restart"]).0, Some(0));
     assert_eq!(run(&["new", "other.json", "--swarm", "3", "--inject", "votes_thrice"]).0, Some(2));
+}
+
+#[test]
+fn an_injected_bug_is_part_of_the_argument_that_repeats_its_run() {
+    let sweep =
+        ["sweep", "message-orders", "--inject", "votes_twice", "--max-failures", "1", "--format", "json"];
+    let summary: serde_json::Value = serde_json::from_slice(&in_empty_dir(&sweep).stdout).unwrap();
+    let failure = &summary["failures"][0];
+    assert_eq!(failure["argument"], "message-orders#inject=votes_twice");
+    let (seed, fingerprint) = (failure["seed"].to_string(), failure["fingerprint"].as_str().unwrap());
+    for same in [&["message-orders#inject=votes_twice"][..], &["message-orders", "--inject", "votes_twice"]] {
+        let text = as_text(&in_empty_dir(&[&["run", "--seed", &seed], same].concat()));
+        assert!(text.contains("VIOLATION vote_once") && text.contains(fingerprint), "{text}");
+    }
+    let text = as_text(&in_empty_dir(&["sweep", "swarm", "--inject", "vote_twice"]));
+    assert!(text.starts_with("exit 2") && text.contains("did you mean \"votes_twice\"?"), "{text}");
+}
+
+#[test]
+fn a_property_can_be_switched_off() {
+    let sweep = ["sweep", "message-orders", "--inject", "votes_twice", "--max-failures", "1"];
+    assert!(as_text(&in_empty_dir(&sweep)).contains("VIOLATION vote_once"));
+    let text = as_text(&in_empty_dir(&[&sweep[..], &["--without", "vote_once"]].concat()));
+    assert!(text.contains("VIOLATION") && !text.contains("VIOLATION vote_once"), "{text}");
+    assert!(text.contains("Replay:  seaworthy --without vote_once replay "), "{text}");
+
+    let listed = as_text(&in_empty_dir(&["--without", "vote_once", "list", "--quiet"]));
+    assert!(listed.contains("\nelection_safety\n") && !listed.contains("\nvote_once\n"), "{listed}");
+    assert!(!listed.contains("injected/votes-twice\n"), "it expects that violation: {listed}");
+
+    for (name, reason) in
+        [("order", "other checkers rely on it"), ("vote_one", "did you mean \"vote_once\"?")]
+    {
+        let text = as_text(&in_empty_dir(&["run", "swarm", "--without", name]));
+        assert!(text.starts_with("exit 2") && text.contains(reason), "{text}");
+    }
 }

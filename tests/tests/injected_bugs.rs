@@ -2,14 +2,19 @@
 //! the same seeds without a bug must find nothing.
 
 use Property as P;
+use seaworthy_core::injected_bug::InjectedBugs;
+use seaworthy_core::kv::Store;
 use seaworthy_sim::bug_catalogue::{self, InjectedBug};
 use seaworthy_sim::check::Visibility;
 use seaworthy_sim::injected_bug_search::{
     BugSearch, MAX_STEPS, RANDOM_RUNS_PER_SEED, SearchEnd, SearchResult, random_runs, run_bounded,
 };
 use seaworthy_sim::property::Property;
+use seaworthy_sim::raft_replica::RaftReplica;
+use seaworthy_sim::randomness::Randomness;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::run;
+use seaworthy_sim::world::{Options, World};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
 use std::sync::atomic::AtomicBool;
 
@@ -95,6 +100,18 @@ fn random_scenarios_find_nothing_without_an_injected_bug() {
         let RunReport { verdict, violation, steps, .. } = run(&scenario, seed);
         assert!(verdict == Verdict::Ok, "{}: {verdict:?} {violation:?}", scenario.name);
         assert!(steps < MAX_STEPS, "{} takes {steps} steps", scenario.name);
+    }
+}
+
+/// With any bug, a second dispatcher steps the core. With every bug off, it must do what the right code does.
+#[test]
+fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
+    for (scenario, seed) in random_runs(0..40) {
+        let mut random = Randomness::seeded(seed);
+        let world =
+            World::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());
+        let (with_dispatcher, without) = (world.run().0, run(&scenario, seed));
+        assert_eq!(with_dispatcher.fingerprint, without.fingerprint, "{}", scenario.name);
     }
 }
 

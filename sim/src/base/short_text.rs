@@ -5,6 +5,19 @@ use std::fmt::{self, Debug, Write};
 /// The most bytes of a value in a line.
 const LENGTH_MAX: usize = 120;
 
+/// `1,247`
+pub(crate) fn grouped(number: u64) -> String {
+    let digits = number.to_string();
+    let mut text = String::new();
+    for (position, digit) in digits.chars().enumerate() {
+        if position > 0 && (digits.len() - position).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
 /// The `Debug` form of a value, shortened to fit into a message.
 pub(crate) fn short_debug(value: &impl Debug) -> String {
     debug_up_to(value, LENGTH_MAX)

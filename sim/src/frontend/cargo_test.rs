@@ -381,6 +381,17 @@ mod tests {
     }
 
     #[test]
+    fn a_random_sweep_runs_the_mix() {
+        let batches = batches(&stub(Verdict::Ok), Scenarios::Mix, &(1..3)).unwrap();
+        let parts =
+            batches.iter().map(|batch| (batch.source.argument(), batch.seeds.at(0), batch.seeds.len()));
+        assert_eq!(
+            Vec::from_iter(parts),
+            [("swarm", 1, 2), ("message-orders", 5, 10), ("transitions", 6, 12)]
+        );
+    }
+
+    #[test]
     fn an_empty_sweep_is_an_error() {
         let out = tempfile::tempdir().unwrap();
         let check = |seeds| check(&stub(Verdict::Ok), &[batch(seeds)], out.path());

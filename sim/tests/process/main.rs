@@ -2,6 +2,8 @@
 
 #![cfg(unix)]
 
+mod same_commands;
+
 use std::process::Command;
 use std::sync::LazyLock;
 use tempfile::TempDir;

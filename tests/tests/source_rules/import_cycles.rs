@@ -9,24 +9,37 @@ pub(crate) type Imports = BTreeMap<String, BTreeMap<String, String>>;
 /// Returns the text of a file, or `None` if there is no such file.
 pub(crate) type ReadSource<'a> = &'a dyn Fn(&Path) -> Option<String>;
 
-/// The imports between the top-level modules below `crate_root`. Everything inside a module's folder belongs to it.
-pub(crate) fn imports(crate_root: &Path, read: ReadSource) -> Imports {
+/// What each module that the file `root` declares names after `prefix`, which is the path of `root`, such as `crate::`.
+/// Everything inside a module's folder belongs to it.
+pub(crate) fn named_by_modules(root: &Path, prefix: &str, read: ReadSource) -> Imports {
     let mut found = Imports::new();
-    collect(crate_root, &read(crate_root).expect("the crate root exists"), &[], read, &mut found);
+    collect(root, &read(root).expect("the root exists"), (prefix, &[]), read, &mut found);
+    found
+}
+
+/// The imports between those modules.
+pub(crate) fn imports(root: &Path, prefix: &str, read: ReadSource) -> Imports {
+    let mut found = named_by_modules(root, prefix, read);
     let modules: BTreeSet<String> = found.keys().cloned().collect();
     for (module, imported) in &mut found {
-        // All other names are items of the crate root.
+        // All other names are items of the root.
         imported.retain(|name, _| name != module && modules.contains(name));
     }
     found
 }
 
-/// Adds the imports of `file` and of the files that it declares. `module` is its path from the crate root.
-fn collect(file: &Path, text: &str, module: &[&str], read: ReadSource, found: &mut Imports) {
+/// Adds the imports of `file` and of the files that it declares. `module` is its path from the root.
+fn collect(
+    file: &Path,
+    text: &str,
+    (prefix, module): (&str, &[&str]),
+    read: ReadSource,
+    found: &mut Imports,
+) {
     let code = without_comments_and_tests(text);
     if let Some(top) = module.first() {
         let imported = found.entry((*top).to_owned()).or_default();
-        for root in ["crate::".to_owned(), "super::".repeat(module.len())] {
+        for root in [prefix.to_owned(), "super::".repeat(module.len())] {
             for (start, _) in code.match_indices(&root) {
                 let number = code[..start].matches('\n').count();
                 let line = text.lines().nth(number).unwrap_or_default().trim();
@@ -46,7 +59,7 @@ fn collect(file: &Path, text: &str, module: &[&str], read: ReadSource, found: &m
             .iter()
             .find_map(|file| Some((file, read(file)?)))
             .unwrap_or_else(|| panic!("neither of {places:?} exists"));
-        collect(file, &text, &[module, &[child]].concat(), read, found);
+        collect(file, &text, (prefix, &[module, &[child]].concat()), read, found);
     }
 }
 
@@ -125,7 +138,7 @@ fn a_circle_is_found_with_the_lines_that_close_it() {
         }
     };
     let circle = |disk| {
-        let imports = imports(Path::new("src/lib.rs"), &sources(disk));
+        let imports = imports(Path::new("src/lib.rs"), "crate::", &sources(disk));
         shortest_circle(&imports).map(|lines| lines.join("\n"))
     };
     assert_eq!(circle("#[cfg(test)]\nmod tests {\n    use crate::world::World;\n}\n"), None);

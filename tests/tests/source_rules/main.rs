@@ -1,6 +1,7 @@
 //! Rules for the source code that a test can check.
 
 mod import_cycles;
+mod layers;
 
 use import_cycles::{imports, shortest_circle};
 use seaworthy_tests::{files, root};
@@ -18,6 +19,10 @@ fn code(text: &str) -> &str {
         return "";
     }
     text.split("#[cfg(test)]\nmod tests {").next().unwrap_or(text)
+}
+
+fn read(path: &Path) -> Option<String> {
+    std::fs::read_to_string(root().join(path)).ok()
 }
 
 fn relative(path: &Path) -> String {
@@ -91,26 +96,26 @@ fn core_history_and_simulator_use_no_outside_randomness() {
 
 #[test]
 fn checkers_see_only_observations() {
-    const FORBIDDEN: [&str; 4] =
-        ["crate::engine", "crate::interface", "crate::systems", "seaworthy_core::node"];
-    let mut found = Vec::new();
-    for (path, text) in sources(&["sim/src/checking"]) {
-        for name in FORBIDDEN {
-            let lines = text.lines().filter(|line| !line.trim_start().starts_with("//"));
-            if lines.into_iter().any(|line| line.contains(name)) {
-                found.push(format!("{} names {name}", relative(&path)));
-            }
-        }
-    }
-    assert!(found.is_empty(), "checkers may not look into a node or its surroundings:\n{}", found.join("\n"));
+    // The order of the layers keeps the replicas and the engine from them.
+    let names_node = |text: &str| {
+        text.lines().any(|line| !line.trim_start().starts_with("//") && line.contains("seaworthy_core::node"))
+    };
+    let checkers = sources(&["sim/src/checking"]);
+    let found: Vec<String> =
+        checkers.iter().filter(|(_, text)| names_node(text)).map(|(path, _)| relative(path)).collect();
+    assert!(found.is_empty(), "checkers may not look into a node:\n{}", found.join("\n"));
 }
 
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    for crate_root in ["core/src/lib.rs", "history/src/lib.rs", "sim/src/lib.rs", "server/src/lib.rs"] {
-        let read = |path: &Path| std::fs::read_to_string(root().join(path)).ok();
-        let imports = imports(Path::new(crate_root), &read);
+    let crates =
+        ["core", "history", "sim", "server"].map(|name| (format!("{name}/src/lib.rs"), "crate::".to_owned()));
+    // The other layers hold several modules. `scenario` is one.
+    let layers = layers::LAYERS.iter().filter(|(name, _)| *name != "scenario");
+    let layers = layers.map(|(name, _)| (format!("sim/src/{name}/mod.rs"), format!("crate::{name}::")));
+    for (file, prefix) in crates.into_iter().chain(layers) {
+        let imports = imports(Path::new(&file), &prefix, &read);
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));
         }

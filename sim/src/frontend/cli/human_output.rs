@@ -1,6 +1,7 @@
 //! Text for people, in at most 80 columns.
 
 use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
+pub(super) use crate::base::short_text::grouped;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::trace::TraceLine;
@@ -248,19 +249,6 @@ pub(super) fn counted(number: u64, noun: &str) -> String {
         _ => "s",
     };
     format!("{} {noun}{ending}", grouped(number))
-}
-
-/// `1,247`
-pub(super) fn grouped(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (position, digit) in digits.chars().enumerate() {
-        if position > 0 && (digits.len() - position).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
 }
 
 /// At most four digits: `999`, `9,999`, `12.3k`, `4.56M`.

@@ -227,3 +227,28 @@ pub(crate) fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed:
     let options = Options { max_steps: MAX_STEPS, ..Options::default() };
     simulator.run_with(scenario, Randomness::seeded(seed), seed, options).0
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::report::Verdict;
+    use crate::engine::report::tests::sample;
+
+    /// The result of a search in a system whose runs fail if `fails` says so for their scenario.
+    fn search(fails: fn(&Scenario) -> bool) -> SearchResult {
+        static BUG: InjectedBug = InjectedBug::named("mine");
+        let simulator = Simulator::new(Default::default(), move |scenario, _, _| {
+            (sample(0, if fails(scenario) { Verdict::Violation } else { Verdict::Ok }), Default::default())
+        });
+        let result = BugSearch::at_random(&simulator, &BUG).run(0..2, &AtomicBool::new(false));
+        assert_ne!(result.is_rightly_found(&BUG), Some(false), "any property may find it");
+        result
+    }
+
+    #[test]
+    fn a_failure_counts_only_if_the_run_passes_without_the_bug() {
+        assert_eq!(search(|_| true).end, SearchEnd::Missed);
+        let found = search(|scenario| scenario.injected == ["mine"] && scenario.name == "transitions-7");
+        assert_eq!((found.runs, found.found_in.as_str()), (12 + 1 + 5 + 2, "transitions"));
+    }
+}

@@ -1,0 +1,75 @@
+//! The order of the folders of `sim/src`, which `ARCHITECTURE.md` shows.
+
+use super::import_cycles::{Imports, named_by_modules};
+use super::{code, read, relative, sources};
+use std::path::Path;
+
+/// Each layer, from the lowest, with those from which it may import.
+pub(crate) const LAYERS: [(&str, &[&str]); 9] = [
+    ("base", &[]),
+    ("interface", &["base"]),
+    ("checking", &["base"]),
+    ("scenario", &["base", "interface"]),
+    ("engine", &["base", "interface", "checking", "scenario"]),
+    ("systems", &["base", "interface", "checking", "scenario", "engine"]),
+    ("output", &["base", "interface", "checking", "scenario", "engine"]),
+    ("search", &["base", "interface", "checking", "scenario", "engine", "output"]),
+    ("frontend", &["base", "interface", "checking", "scenario", "engine", "systems", "output", "search"]),
+];
+
+/// The lines that break the order. A re-export of `lib.rs` would hide the layer of an item, so only the top one may use it.
+fn violations(imports: &Imports) -> Vec<String> {
+    let mut found = Vec::new();
+    for (module, imported) in imports {
+        let Some((_, allowed)) = LAYERS.iter().find(|(layer, _)| layer == module) else {
+            found.push(format!("{module} is no layer"));
+            continue;
+        };
+        let is_allowed = |name: &str| name == module || module == "frontend" || allowed.contains(&name);
+        found.extend(imported.iter().filter(|(name, _)| !is_allowed(name)).map(|(_, line)| line.clone()));
+    }
+    found
+}
+
+#[test]
+fn each_layer_imports_only_from_those_below_it() {
+    let imports = named_by_modules(Path::new("sim/src/lib.rs"), "crate::", &read);
+    assert_eq!(violations(&imports), [] as [&str; 0]);
+    assert_eq!(imports.len(), LAYERS.len());
+}
+
+#[test]
+fn an_import_from_above_or_through_the_root_is_found() {
+    let read = |path: &Path| {
+        let text = match path.to_str()? {
+            "src/lib.rs" => "mod base;\nmod search;\nmod helpers;\n",
+            "src/base/mod.rs" => "use crate::engine::World;\n",
+            "src/search/mod.rs" => {
+                "use crate::engine::World;\nuse crate::systems::Raft;\nuse crate::world::World;\n"
+            }
+            "src/helpers.rs" => "",
+            _ => return None,
+        };
+        Some(text.to_owned())
+    };
+    let expected = [
+        "src/base/mod.rs:1: use crate::engine::World;",
+        "helpers is no layer",
+        "src/search/mod.rs:2: use crate::systems::Raft;",
+        "src/search/mod.rs:3: use crate::world::World;",
+    ];
+    assert_eq!(violations(&named_by_modules(Path::new("src/lib.rs"), "crate::", &read)), expected);
+}
+
+/// These defaults are our Raft, and need no import.
+#[test]
+fn no_layer_below_the_frontend_assumes_our_raft() {
+    // `parse`, `load` and `validate` are public shortcuts, whose path is that of their layer.
+    let allowed = ["sim/src/scenario/mod.rs", "sim/src/scenario/validation/mod.rs"];
+    let assumes =
+        |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
+    let found = sources(&["sim/src"]).into_iter().filter(|(_, text)| assumes(code(text)));
+    let found: Vec<String> =
+        found.map(|(path, _)| relative(&path)).filter(|path| !path.contains("/frontend/")).collect();
+    assert_eq!(found, [&["sim/src/main.rs"][..], &allowed].concat());
+}
