@@ -152,7 +152,8 @@ impl Checkers {
         if let Visibility::AllExcept(property) = visibility {
             self.unchecked.0.push(property);
         }
-        Self { visibility, ..self }
+        // A system without Raft's state shows less already.
+        Self { visibility: self.visibility.max(visibility), ..self }
     }
 
     /// Checks the next fact and records it.

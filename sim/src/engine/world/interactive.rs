@@ -48,8 +48,8 @@ mod tests {
     use super::*;
     use crate::base::randomness::Randomness;
     use crate::base::time::Span;
-    use crate::engine::run::{DEFAULT_MAX_STEPS, run};
     use crate::engine::world::Options;
+    use crate::run::{DEFAULT_MAX_STEPS, run};
     use crate::scenario::model::{Scenario, TimelineEvent};
     use crate::scenario::scalar::Target;
     use crate::systems::builtin::raft_replica::RaftReplica;
