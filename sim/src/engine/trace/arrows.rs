@@ -4,10 +4,10 @@
 use super::{Record, TraceLine};
 use crate::base::time::Time;
 use crate::engine::network::LossCause;
-use crate::interface::replica::MessageFacts;
-use seaworthy_core::types::NodeId;
+use crate::interface::replica::{MessageFacts, MessageKind};
+use seaworthy_core::types::{LogIndex, NodeId, Term};
 use serde::{Serialize, Serializer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -67,14 +67,29 @@ pub(crate) fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
 #[derive(Debug, Default)]
 struct Arrows {
     arrows: Vec<Arrow>,
-    /// By sender and receiver, the positions of the messages in transit.
-    in_transit: BTreeMap<(NodeId, NodeId), Vec<usize>>,
+    /// The messages in transit, each as its arrival and its position. A link may hold many, so they are grouped by key.
+    in_transit: BTreeMap<Key, BTreeSet<(Time, usize)>>,
+}
+
+/// Facts in which equal messages agree, and most others differ.
+type Key = (NodeId, NodeId, MessageKind, Term, LogIndex, u32, bool);
+
+fn key(message: &MessageFacts) -> Key {
+    (
+        message.from,
+        message.to,
+        message.kind,
+        message.term,
+        message.about.index,
+        message.entries,
+        message.granted,
+    )
 }
 
 impl Arrows {
     /// Adds a message that was sent and will arrive.
     fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
-        self.in_transit.entry((message.from, message.to)).or_default().push(self.arrows.len());
+        self.in_transit.entry(key(&message)).or_default().insert((arrival, self.arrows.len()));
         self.arrows.push(Arrow {
             message,
             sent: at,
@@ -87,7 +102,7 @@ impl Arrows {
 
     /// Notes that a message arrived.
     fn delivered(&mut self, line: usize, at: Time, message: MessageFacts) {
-        self.end(line, at, message, |arrival| arrival <= at, MessageOutcome::Arrived);
+        self.end(line, at, message, MessageOutcome::Arrived);
     }
 
     /// Notes that a message was lost, when it was sent or when it should have arrived.
@@ -95,9 +110,7 @@ impl Arrows {
         let was_in_transit = match cause {
             // The message may have waited for a paused node that then crashed, or the link may have been cut while the
             // message was in transit.
-            LossCause::Down | LossCause::Cut => {
-                self.end(line, at, message, |arrival| arrival <= at, MessageOutcome::LostAtEnd)
-            }
+            LossCause::Down | LossCause::Cut => self.end(line, at, message, MessageOutcome::LostAtEnd),
             LossCause::Random | LossCause::Rule | LossCause::Full => false,
         };
         if !was_in_transit {
@@ -107,21 +120,15 @@ impl Arrows {
     }
 
     /// Sets the outcome of the equal message in transit that was due first. Returns false if there is none.
-    fn end(
-        &mut self,
-        line: usize,
-        at: Time,
-        message: MessageFacts,
-        is_due: impl Fn(Time) -> bool,
-        outcome: MessageOutcome,
-    ) -> bool {
+    fn end(&mut self, line: usize, at: Time, message: MessageFacts, outcome: MessageOutcome) -> bool {
         let arrows = &mut self.arrows;
-        let Some(in_transit) = self.in_transit.get_mut(&(message.from, message.to)) else { return false };
-        let equal =
-            |position: &usize| arrows[*position].message == message && is_due(arrows[*position].arrival);
-        let first = in_transit.iter().copied().filter(equal).min_by_key(|position| arrows[*position].arrival);
-        let Some(position) = first else { return false };
-        in_transit.retain(|other| *other != position);
+        let Some(in_transit) = self.in_transit.get_mut(&key(&message)) else { return false };
+        let mut due = in_transit.iter().copied().take_while(|(arrival, _)| *arrival <= at);
+        let Some(first @ (_, position)) = due.find(|(_, position)| arrows[*position].message == message)
+        else {
+            return false;
+        };
+        in_transit.remove(&first);
         let arrow = &mut arrows[position];
         (arrow.arrival, arrow.end, arrow.outcome) = (at, Some(line), outcome);
         true
