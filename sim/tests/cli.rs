@@ -303,8 +303,8 @@ fn the_run_that_finds_a_bug_can_be_shrunk() {
 #[test]
 fn a_study_has_three_levels_of_visibility_and_runs_without_a_bug() {
     let study = search(&["--seeds", "0..3", "--study"]);
-    // Two searches with three seeds, each of which stands for twelve runs.
-    assert_eq!(study["control"]["runs"], 72);
+    // Two searches with three seeds, each of which stands for twenty runs.
+    assert_eq!(study["control"]["runs"], 120);
     assert_eq!(study["control"]["failed"], 0);
     let [all, nodes, clients] = ["all", "nodes", "clients"].map(|visibility| {
         let results = study["bugs"][1]["results"].as_array().unwrap();

@@ -61,8 +61,7 @@ enum Scenarios {
 }
 
 impl<S: Simulated> Sweep<S> {
-    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for one run of the swarm
-    /// and eleven small ones.
+    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for twenty runs.
     pub fn random() -> Self {
         Self::of(Scenarios::Mix)
     }
@@ -387,7 +386,13 @@ mod tests {
             batches.iter().map(|batch| (batch.source.argument(), batch.seeds.at(0), batch.seeds.len()));
         assert_eq!(
             Vec::from_iter(parts),
-            [("swarm", 1, 2), ("message-orders", 5, 10), ("transitions", 6, 12)]
+            [
+                ("swarm", 1, 2),
+                ("message-orders", 5, 10),
+                ("transitions", 6, 12),
+                ("staged", 7, 14),
+                ("storms", 1, 2)
+            ]
         );
     }
 

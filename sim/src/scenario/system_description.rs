@@ -1,6 +1,5 @@
 //! What scenarios need to know about the system for which they are read or generated.
 
-use super::message_wording::quoted;
 use super::model::{Action, HoldsFor, Scenario};
 use super::restrictions::restrict;
 use crate::base::capabilities::Capabilities;
@@ -99,20 +98,23 @@ impl SystemDescription {
         self.capabilities.shows.is_enough_for(property) && !unchecked.contains(property)
     }
 
-    /// The injected bug with this name. The error says what would be right.
-    pub(crate) fn bug(&self, name: &str) -> Result<&InjectedBug, String> {
-        self.bugs.iter().find(|bug| bug.has_name(name)).ok_or_else(|| {
-            let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
-            match (names.len(), nearest(name, names.iter().copied())) {
-                (0, _) => format!(
-                    "{} has none: `Replica::BUGS` declares them, or `bugs` in the `hello` of a process",
-                    self.name
-                ),
-                (1..=LISTED_BUGS_MAX, _) => format!("{} has: {}", self.name, names.join(", ")),
-                (_, Some(near)) => format!("did you mean {}?", quoted(near)),
-                (_, None) => format!("`{} list bugs` shows the names, as in {}", program(), quoted(names[0])),
-            }
-        })
+    /// The injected bug with this name.
+    pub(crate) fn bug(&self, name: &str) -> Option<&InjectedBug> {
+        self.bugs.iter().find(|bug| bug.has_name(name))
+    }
+
+    /// What would be right instead of the unknown name of a bug. `quoted` writes a name.
+    pub(crate) fn help_for_bug(&self, name: &str, quoted: fn(&str) -> String) -> String {
+        let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
+        match (names.len(), nearest(name, names.iter().copied())) {
+            (0, _) => format!(
+                "{} has none: `Replica::BUGS` declares them, or `bugs` in the `hello` of a process",
+                self.name
+            ),
+            (1..=LISTED_BUGS_MAX, _) => format!("{} has: {}", self.name, names.join(", ")),
+            (_, Some(near)) => format!("did you mean {}?", quoted(near)),
+            (_, None) => format!("`{} list bugs` shows the names, as in {:?}", program(), names[0]),
+        }
     }
 
     /// Whether the system must pass a bundled scenario that is valid for it.

@@ -15,13 +15,13 @@ fn json_lines(text: &str) -> Vec<Value> {
 fn bugs_prints_the_table_and_obeys_its_options() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let parts =
-        ["found votes_twice at seed", "found by", "median", "vote_once", "shrunk", "ok: 1 bug tested"];
+        ["found votes_twice at seed", "found by", "median", "monotonicity", "shrunk", "ok: 1 bug tested"];
     seaworthy.expect(&mistakes(), "bugs votes_twice --searches 1 --shrink --budget 1s", 0, &parts);
     seaworthy.expect(
         &mistakes(),
         "bugs votes_twice --searches 1 --seeds 1 --study",
         0,
-        &["12 runs", "| votes_twice |"],
+        &["20 runs", "| votes_twice |"],
     );
 
     let lines =
@@ -36,15 +36,19 @@ fn bugs_prints_the_table_and_obeys_its_options() {
 fn a_sweep_has_all_kinds_of_random_scenarios() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let command = "sweep calm.json --seeds 1 --swarm-seeds 1";
-    seaworthy.expect(&mistakes(), command, 0, &["swarm", "message-orders", "transitions", "ok: 13 runs"]);
+    seaworthy.expect(
+        &mistakes(),
+        command,
+        0,
+        &["swarm", "message-orders", "transitions", "staged", "storms", "ok: 21 runs"],
+    );
 }
 
 #[test]
 fn a_bug_is_injected_and_a_property_is_switched_off() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let sweep = "sweep message-orders --inject votes_twice --max-failures 1 --verify-determinism";
-    seaworthy.expect(&mistakes(), sweep, 1, &["VIOLATION vote_once"]);
+    seaworthy.expect(&mistakes(), sweep, 1, &["VIOLATION monotonicity"]);
     seaworthy.expect(&mistakes(), "replay", 1, &["same violation, same fingerprint"]);
-    let text = seaworthy.expect(&mistakes(), &format!("{sweep} --without vote_once"), 1, &["VIOLATION"]);
-    assert!(!text.contains("VIOLATION vote_once"), "{text}");
+    seaworthy.expect(&mistakes(), &format!("{sweep} --without monotonicity"), 1, &["VIOLATION vote_once"]);
 }

@@ -61,10 +61,9 @@ Examples:
   seaworthy run swarm --seed 1234 --format json";
 
 const SWEEP_EXAMPLES: &str = "\
-Without arguments, a sweep runs all bundled scenarios over 20 seeds each, 2000
-random scenarios (\"swarm\"), 10000 small ones in which messages arrive in any
-order (\"message-orders\"), and 12000 small ones in which a node catches up or
-the leader changes (\"transitions\").
+Without arguments, a sweep runs all bundled scenarios over 20 seeds each, and
+40000 random ones: of the kinds swarm, message-orders, transitions, staged and
+storms, which `seaworthy list scenarios` describes.
 A scenario that expects an injected bug to be found is also run without the bug,
 as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
 run as NAME#inject=BUG, which all commands accept.
@@ -105,8 +104,7 @@ const BUGS_EXAMPLES: &str = "\
 This tests the checkers. Each bug of the system is injected, and seed after seed
 is run until a checker finds it. A run counts only if it passes without the bug.
 The search is repeated with other seeds.
-Each seed stands for one run of the swarm and eleven small ones: five of
-message-orders and six of transitions.
+Each seed stands for twenty random scenarios, of the same kinds as in a sweep.
 Most bugs are searched for in random scenarios. A bug that is too rare there has
 a scenario of its own, and is marked with * in the table.
 
@@ -289,7 +287,7 @@ pub(super) struct SweepArguments {
     /// Seeds for each scenario: N for the first N, or A..B for A to B-1 [default: 20, or 100 if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
     pub(super) seeds: Option<Range<u64>>,
-    /// Seeds of the swarm, each with its small scenarios [default: 2000, or none if scenarios are named]
+    /// Seeds of the swarm, each with 19 other random scenarios [default: 2000, or none if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(super) swarm_seeds: Option<Range<u64>>,
     /// Run seed after seed for this real time, such as 10min, or until --seeds ends; the scenarios take turns

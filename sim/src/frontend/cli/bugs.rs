@@ -86,7 +86,8 @@ fn failed(report: &BugsReport) -> u64 {
 /// The bugs with these names, or all bugs if there are no names. The list is leaked, because results refer to it.
 fn all_named(simulator: &Simulator, names: &[String]) -> Result<&'static [InjectedBug], Error> {
     let system = simulator.system();
-    if let (true, Err(right)) = (names.is_empty() && system.bugs.is_empty(), system.bug("")) {
+    if names.is_empty() && system.bugs.is_empty() {
+        let right = system.help_for_bug("", str::to_owned);
         return Err(Error::Input(format!("name an injected bug; {right}")));
     }
     let named = names.iter().map(|name| find_bug(simulator, name).copied()).collect::<Result<Vec<_>, _>>()?;

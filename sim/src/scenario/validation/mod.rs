@@ -164,7 +164,8 @@ impl Validator<'_> {
         let mut seen = BTreeSet::new();
         for (position, name) in self.scenario.injected.iter().enumerate() {
             let path = root.index(position);
-            if let Err(help) = self.system.bug(name) {
+            if self.system.bug(name).is_none() {
+                let help = self.system.help_for_bug(name, quoted);
                 self.report("E0214", &path, format!("there is no injected bug {}", quoted(name)), help);
             } else if !seen.insert(name) {
                 self.report(

@@ -249,6 +249,6 @@ mod tests {
     fn a_failure_counts_only_if_the_run_passes_without_the_bug() {
         assert_eq!(search(|_| true).end, SearchEnd::Missed);
         let found = search(|scenario| scenario.injected == ["mine"] && scenario.name == "transitions-7");
-        assert_eq!((found.runs, found.found_in.as_str()), (12 + 1 + 5 + 2, "transitions"));
+        assert_eq!((found.runs, found.found_in.as_str()), (RANDOM_RUNS_PER_SEED + 1 + 5 + 2, "transitions"));
     }
 }

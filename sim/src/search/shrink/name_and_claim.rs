@@ -21,7 +21,7 @@ pub(super) fn labelled(
     report: &RunReport,
 ) -> Scenario {
     let bug = match scenario.injected.as_slice() {
-        [name] => system.bug(name).ok().filter(|bug| !bug.wrong.is_empty()),
+        [name] => system.bug(name).filter(|bug| !bug.wrong.is_empty()),
         _ => None,
     };
     let name = name_for(&bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()));

@@ -22,6 +22,7 @@ mod description;
 pub mod random_message_order;
 pub mod transitions;
 pub mod fault_classes;
+pub(crate) mod patterns;
 
 #[cfg(test)]
 mod tests;
@@ -69,9 +70,25 @@ impl RandomScenarios {
         applies_to: |_| true,
     };
 
+    pub(crate) const STAGED: Self = Self {
+        argument: patterns::staged::NAME,
+        description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
+        generate: |seed| patterns::staged::generate(seed, &Capabilities::FULL_RAFT),
+        applies_to: |_| true,
+    };
+
+    pub(crate) const STORMS: Self = Self {
+        argument: patterns::storms::NAME,
+        description: "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
+        generate: |seed| patterns::storms::generate(seed, &Capabilities::FULL_RAFT),
+        applies_to: |_| true,
+    };
+
     /// All kinds.
     pub fn all() -> impl Iterator<Item = Self> {
-        [Self::SWARM, Self::MESSAGE_ORDERS, Self::TRANSITIONS].into_iter().chain(fault_classes::FAULT_CLASSES)
+        [Self::SWARM, Self::MESSAGE_ORDERS, Self::TRANSITIONS, Self::STAGED, Self::STORMS]
+            .into_iter()
+            .chain(fault_classes::FAULT_CLASSES)
     }
 
     /// The kind that `argument` selects.

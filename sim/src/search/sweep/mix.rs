@@ -2,15 +2,18 @@
 
 use super::Source;
 use crate::scenario::{Scenario, SystemDescription};
-use crate::search::swarm::{random_message_order, transitions};
+use crate::search::swarm::patterns::staged;
+use crate::search::swarm::{RandomScenarios, random_message_order, transitions};
 use std::ops::Range;
 
 /// Each kind of random scenarios with its runs per seed of the mix. A small run takes about a tenth of the steps of a run of
 /// the swarm.
-const RANDOM: [(Source, u64); 3] = [
+const RANDOM: [(Source, u64); 5] = [
     (Source::SWARM, 1),
     (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED),
     (Source::TRANSITIONS, transitions::PER_SWARM_SEED),
+    (Source::random(RandomScenarios::STAGED), staged::PER_SWARM_SEED),
+    (Source::random(RandomScenarios::STORMS), 1),
 ];
 
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
@@ -20,7 +23,7 @@ pub(crate) struct Mix(Vec<(Source, u64)>);
 impl Mix {
     /// The runs per seed of [`Mix::random`], if every kind suits the system.
     pub(crate) const RANDOM_RUNS_PER_SEED: u64 =
-        1 + random_message_order::PER_SWARM_SEED + transitions::PER_SWARM_SEED;
+        1 + random_message_order::PER_SWARM_SEED + transitions::PER_SWARM_SEED + staged::PER_SWARM_SEED + 1;
 
     /// The random scenarios of `sweep`, of `bugs` and of `Sweep::random`.
     pub(crate) fn random(system: &SystemDescription) -> Self {
@@ -96,7 +99,7 @@ mod tests {
             system.capabilities.min_voters = min_voters;
             Mix::random(&system).sources().map(|source| source.argument().to_owned()).collect::<Vec<_>>()
         };
-        assert_eq!(kinds(3), ["swarm", "message-orders", "transitions"]);
-        assert_eq!(kinds(7), ["swarm"]);
+        assert_eq!(kinds(3), ["swarm", "message-orders", "transitions", "staged", "storms"]);
+        assert_eq!(kinds(7), ["swarm", "staged", "storms"]);
     }
 }

@@ -109,7 +109,7 @@ impl Source {
     /// A small random scenario for each seed, with faults while a node catches up or the leader changes.
     pub const TRANSITIONS: Self = Self::random(RandomScenarios::TRANSITIONS);
 
-    const fn random(RandomScenarios { argument, generate, .. }: RandomScenarios) -> Self {
+    pub(super) const fn random(RandomScenarios { argument, generate, .. }: RandomScenarios) -> Self {
         Self::Generated { argument, generate, system: None }
     }
 
@@ -121,7 +121,8 @@ impl Source {
             let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
         }
-        if let Some((argument, bug)) = argument.rsplit_once(INJECT).filter(|(_, bug)| system.bug(bug).is_ok())
+        if let Some((argument, bug)) =
+            argument.rsplit_once(INJECT).filter(|(_, bug)| system.bug(bug).is_some())
         {
             return Ok(Self::find(argument, system)?.with_bug(bug));
         }
@@ -319,7 +320,7 @@ impl Source {
         };
         let mut scenario = match system {
             None => generate(seed),
-            Some(system) => generate_for(system, generate, seed)
+            Some(system) => generate_for(system, (argument, generate), seed)
                 .unwrap_or_else(|| panic!("no scenario of {argument} suits the capabilities of {system:?}")),
         };
         argument.split(INJECT).skip(1).for_each(|bug| inject(&mut scenario, bug));
@@ -329,8 +330,8 @@ impl Source {
     /// Whether there is a scenario for each seed. A generator of small clusters has none for a system that needs more nodes.
     pub(super) fn has_scenarios(&self) -> bool {
         match self {
-            Self::Generated { generate, system: Some(system), .. } => {
-                generate_for(system, *generate, 0).is_some()
+            Self::Generated { argument, generate, system: Some(system) } => {
+                generate_for(system, (argument, *generate), 0).is_some()
             }
             Self::Generated { system: None, .. } | Self::Fixed { .. } => true,
         }
@@ -345,7 +346,14 @@ fn inject(scenario: &mut Scenario, bug: &str) {
 
 /// The scenario of `seed` without what a system does not support. If that is not valid, as with too few nodes, another one
 /// is drawn.
-fn generate_for(system: &SystemDescription, generate: fn(u64) -> Scenario, seed: u64) -> Option<Scenario> {
+fn generate_for(
+    system: &SystemDescription,
+    (argument, generate): (&str, fn(u64) -> Scenario),
+    seed: u64,
+) -> Option<Scenario> {
+    let pattern = argument.split(INJECT).next().and_then(swarm::patterns::find);
+    let generate =
+        |seed| pattern.map_or_else(|| generate(seed), |pattern| pattern(seed, &system.capabilities));
     let drawn = generate(seed);
     let again = |attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed);
     let adapted = system.adapt(drawn.clone(), seed).or_else(|| (1..1_000).find_map(again))?;
