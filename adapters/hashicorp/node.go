@@ -91,6 +91,10 @@ func (n *node) run(f func()) {
 	out := n.output
 	n.output = protocol.Output{}
 	_, leader := n.raft.LeaderWithID()
+	// The target of a transfer stays a candidate when it hears a leader, and still names that one in its next term.
+	if n.raft.State() == raft.Candidate {
+		leader = ""
+	}
 	out.Role, out.Leader = strings.ToLower(n.raft.State().String()), nodeID(leader)
 	out.Term, out.Vote, out.Commit = n.storage.term, n.storage.vote, n.raft.AppliedIndex()
 	if conf := n.configuration(); !slices.Equal(conf.Servers, n.shownServers) {
