@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""Measures how many defects of the crash test the default search finds, with one workaround off at a time.
+
+A failure counts only if the same run passes with the workaround. A defect without one counts if a failure has its
+symptom. Defects that share a workaround count once. `adapters/crash-test/run` builds the programs.
+"""
+
+import argparse
+import json
+import os
+import re
+import resource
+import subprocess
+import sys
+import tempfile
+from dataclasses import dataclass
+from typing import Any
+
+from systems import ROOT, SYSTEMS
+
+# The first seeds of two searches are this far apart.
+SEEDS_PER_SEARCH = 100_000
+
+
+@dataclass(frozen=True)
+class Defect:
+    name: str
+    command: list[str]
+    # The injected bug that switches its workaround off.
+    bug: str | None
+    # Without a workaround: a pattern for `property: detail`.
+    symptom: str
+
+
+@dataclass(frozen=True)
+class Result:
+    seconds: float
+    # The kind of random scenario that found the defect.
+    found_in: str | None
+
+
+def defects(profile: str) -> list[Defect]:
+    by_cause: dict[tuple[str, str], Defect] = {}
+    for system in SYSTEMS:
+        for finding in system.notes()["findings"]:
+            if finding["kind"] == "defect":
+                path = ROOT / finding["scenario"]
+                bug = next(iter(json.loads(path.read_text()).get("injected", [])), None)
+                symptom = re.sub(r"^\S+ seed \S+: ", "", finding.get("symptom", ""))
+                defect = Defect(f"{system.name}/{path.stem}", system.command(profile), bug, symptom)
+                by_cause.setdefault((system.name, bug or path.stem), defect)
+    return list(by_cause.values())
+
+
+def cpu_seconds() -> float:
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
+
+
+def last_object(command: list[str]) -> dict[str, Any]:
+    """The last JSON object that a command prints."""
+    with tempfile.TemporaryDirectory() as out:
+        environment = {**os.environ, "SEAWORTHY_OUT": out, "SEAWORTHY_SYSTEM_TIMEOUT": "60s"}
+        words = [*command, "--jobs=1", "--quiet", "--format=json"]
+        ended = subprocess.run(words, capture_output=True, text=True, cwd=ROOT, env=environment, check=False)
+    if ended.returncode not in (0, 1, 3):
+        sys.exit(f"{' '.join(words)} exited with {ended.returncode}:\n{ended.stderr}")
+    return dict(json.loads(ended.stdout.splitlines()[-1]))
+
+
+def try_seeds(defect: Defect, seeds: str) -> str | None:
+    """The kind of random scenario in which these seeds show the defect."""
+    if defect.bug:
+        bug = last_object([*defect.command, "bugs", defect.bug, "--searches=1", f"--seeds={seeds}"])["bugs"][0]
+        return str(bug["first_source"]) if bug["found"] else None
+    failures = last_object([*defect.command, "sweep", "--seeds=0..0", f"--swarm-seeds={seeds}"])["failures"]
+    for failure in failures:
+        is_random = "/" not in failure["argument"]
+        if is_random and re.fullmatch(defect.symptom, f"{failure['property']}: {failure['detail']}", re.DOTALL):
+            return str(failure["argument"])
+    return None
+
+
+def search(defect: Defect, first: int, budget: float) -> Result:
+    """Tries more and more seeds at once, because each start of a process has its cost."""
+    start, seed, count = cpu_seconds(), first, 8
+    while True:
+        found_in = try_seeds(defect, f"{seed}..{seed + count}")
+        seed, seconds = seed + count, cpu_seconds() - start
+        if budget < seconds:
+            return Result(seconds, None)
+        if found_in:
+            return Result(seconds, found_in)
+        that_fit = int((budget - seconds) / seconds * (seed - first))
+        count = max(1, min(2 * (seed - first), that_fit + 1))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--budget", type=float, default=15, help="CPU seconds per search [15]")
+    parser.add_argument("--searches", type=int, default=3, help="searches per defect; the median counts [3]")
+    parser.add_argument("--only", default="", help="regular expression for SYSTEM/DEFECT")
+    parser.add_argument("--built", default="release", help="the folder below target/ that has the programs [release]")
+    arguments = parser.parse_args()
+    if arguments.searches < 1 or arguments.budget <= 0:
+        parser.error("--searches and --budget must be above 0")
+    wanted = [defect for defect in defects(arguments.built) if re.search(arguments.only, defect.name)]
+    if not wanted:
+        parser.error(f"no defect matches {arguments.only}")
+    if missing := [defect.command[0] for defect in wanted if not (ROOT / defect.command[0]).exists()]:
+        sys.exit(f"{missing[0]} is not built: run adapters/crash-test/run --install --check")
+    found = 0
+    for defect in wanted:
+        results = [search(defect, number * SEEDS_PER_SEARCH, arguments.budget) for number in range(arguments.searches)]
+        median = sorted(results, key=lambda result: result.seconds)[len(results) // 2]
+        found += median.found_in is not None
+        print(f"{defect.name:55} {median.seconds:5.1f} CPU-s  {median.found_in or 'MISSED'}", flush=True)
+    print(f"{found} of {len(wanted)} defects found")
+
+
+if __name__ == "__main__":
+    main()
