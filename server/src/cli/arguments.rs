@@ -3,10 +3,9 @@
 use super::Result;
 use super::extended_help;
 use super::prompt_commands::{OperatorCommand, node};
+use super::torture_arguments::Torture;
 use crate::grpc::Tls;
-use crate::torture::{Fault, NetworkKind};
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
 use std::net::Ipv6Addr;
 use std::num::NonZeroU64;
@@ -225,75 +224,6 @@ pub(super) enum StorageKind {
 }
 
 #[derive(Debug, Args)]
-pub(super) struct Torture {
-    /// Number of rounds; each injects one fault
-    #[arg(long, default_value_t = 100, value_name = "N")]
-    pub(super) rounds: u32,
-    /// Number of clients
-    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=64), value_name = "N")]
-    pub(super) clients: u32,
-    /// Number of operations that must succeed between two faults
-    #[arg(long, default_value_t = 200, value_name = "N")]
-    pub(super) operations: u64,
-    /// Faults to inject, in this order and then again from the first: kill-leader, kill-one, kill-two, kill-all,
-    /// freeze-leader, isolate-leader, isolate-follower, mute-leader, cut-link, slow-network, cut-power, cut-all-power,
-    /// break-disk, fill-disk, overload [default: all that this machine supports, except overload, which takes long]
-    #[arg(long, alias = "blows", value_delimiter = ',', value_name = "FAULT")]
-    pub(super) faults: Vec<Fault>,
-    /// How clients read
-    #[arg(long, default_value = "leader")]
-    pub(super) reads: Reads,
-    /// The network between the servers
-    #[arg(long, default_value = "proxies")]
-    pub(super) network: Network,
-    /// With the fault overload: number of additional clients
-    #[arg(long, alias = "crowd", default_value_t = 512, value_parser = clap::value_parser!(u32).range(1..=4096), value_name = "N")]
-    pub(super) overload_clients: u32,
-    /// With the fault overload: how long it lasts
-    #[arg(long, alias = "rush", default_value_t = 60_000, value_parser = clap::value_parser!(u64).range(100..=86_400_000), value_name = "MS")]
-    pub(super) overload_duration: u64,
-}
-
-/// The network between the servers of `torture`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Network {
-    /// TCP proxies on loopback, which can block and delay connections
-    Proxies,
-    /// A network of the Linux kernel, which can drop packets; requires root
-    Kernel,
-}
-
-impl From<Network> for NetworkKind {
-    fn from(network: Network) -> Self {
-        match network {
-            Network::Proxies => Self::Proxies,
-            Network::Kernel => Self::Kernel,
-        }
-    }
-}
-
-/// How the clients of `torture` read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Reads {
-    /// From the leader
-    Leader,
-    /// From any server, which asks the leader first
-    Follower,
-    /// From any server, which asks no other: a control experiment that must report a violation
-    Stale,
-}
-
-impl From<Reads> for ReadMode {
-    fn from(reads: Reads) -> Self {
-        match reads {
-            Reads::Leader => Self::Leader,
-            Reads::Follower => Self::Follower,
-            Reads::Stale => Self::Stale,
-        }
-    }
-}
-
-#[derive(Debug, Args)]
 pub(super) struct Bench {
     /// Numbers of concurrent clients to measure with
     #[arg(long, value_delimiter = ',', default_value = "1,16,64,256", value_parser = clap::value_parser!(u32).range(1..=1024), value_name = "N")]
@@ -494,6 +424,7 @@ fn milliseconds(text: &str) -> std::result::Result<Duration, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::torture::Fault;
     use clap::CommandFactory;
 
     #[test]

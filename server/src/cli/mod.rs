@@ -8,6 +8,7 @@
 //! - `serve`, `backup`, `torture` and `bench` are the commands of these names. `storage_kind` and `interrupt` support them.
 //! - `application` is the command line of all applications but the key-value store.
 
+mod torture_arguments;
 mod arguments;
 mod extended_help;
 mod config_file;

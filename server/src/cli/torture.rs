@@ -1,7 +1,8 @@
 //! `torture`: injects faults into real server processes under load, and prints the report.
 
 use super::interrupt::termination_signal;
-use super::{Result, USAGE, arguments};
+use super::torture_arguments::Torture;
+use super::{Result, USAGE};
 use crate::torture::{
     Fault, NetworkKind, OverloadReport, Plan, Report, TortureError, check_disk_faults_possible,
     check_kernel_network_possible, server_command, torture as run,
@@ -19,7 +20,7 @@ const UNSUPPORTED_HERE: u8 = 4;
 /// The exit code if the test itself failed, and not the cluster.
 const HARNESS_FAILED: u8 = 70;
 
-pub(super) async fn torture(torture: &arguments::Torture) -> Result<ExitCode> {
+pub(super) async fn torture(torture: &Torture) -> Result<ExitCode> {
     let network_kind = NetworkKind::from(torture.network);
     if network_kind == NetworkKind::Kernel {
         if torture.faults.contains(&Fault::SlowNetwork) {

@@ -1,6 +1,7 @@
 //! Runs the commands of the prompt on one of three kinds of cluster.
 
 pub(super) mod simulated_cluster;
+mod simulated_instructions;
 pub(super) mod in_process_cluster;
 pub(super) mod remote_cluster;
 
@@ -17,17 +18,12 @@ use simulated_cluster::SimulatedCluster;
 use crate::client::{Client, ClientError, Failure};
 use crate::driver::Status;
 use crate::grpc::Endpoints;
-use seaworthy_sim::scenario::model::Action;
-use seaworthy_sim::scenario::scalar::Target;
 
 use std::time::Duration;
 use tokio::time::{self, Instant};
 
 /// How long an operator command may take, with all its attempts.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// How long an instruction in the simulated cluster may take before it is repeated.
-const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The pause between two looks at the cluster, or two attempts.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -150,7 +146,7 @@ impl Backend {
     /// Repeats an instruction to the leader until it has been carried out. All instructions to leaders are idempotent.
     async fn instruct_leader(&mut self, instruction: Instruction) -> Result<String, String> {
         if let Self::Simulated(cluster) = self {
-            return instruct_simulated_leader(cluster, &instruction).await;
+            return simulated_instructions::instruct_simulated_leader(cluster, &instruction).await;
         }
         let deadline = Instant::now() + COMMAND_TIMEOUT;
         let mut failure = "the leader did not answer".to_owned();
@@ -203,64 +199,6 @@ async fn whole_answer(client: &mut Client<Endpoints>, command: Command) -> Resul
     };
     client.execute_in_pieces(command, join).await?;
     Ok(whole)
-}
-
-/// Repeats an instruction in the simulated cluster until the leader's status shows its effect.
-async fn instruct_simulated_leader(
-    cluster: &SimulatedCluster,
-    instruction: &Instruction,
-) -> Result<String, String> {
-    let deadline = Instant::now() + COMMAND_TIMEOUT;
-    loop {
-        cluster.apply(actions(instruction)).await?;
-        let again = (Instant::now() + RETRY_INTERVAL).min(deadline);
-        while Instant::now() < again {
-            if is_done(instruction, &cluster.statuses().await) {
-                return Ok("OK".to_owned());
-            }
-            time::sleep(POLL_INTERVAL).await;
-        }
-        if deadline <= Instant::now() {
-            return Err(format!("not done within {COMMAND_TIMEOUT:?}, but it may still take effect"));
-        }
-    }
-}
-
-/// The scenario actions for an instruction to the leader.
-fn actions(instruction: &Instruction) -> Vec<Action> {
-    match instruction {
-        Instruction::ChangeMembership(changes) => {
-            let changed = changes.iter().map(|change| {
-                let (mut add, mut learn, mut remove) = (vec![], vec![], vec![]);
-                match change {
-                    Change::AddVoter(node) => add.push(Target::Node(node.get())),
-                    Change::AddLearner(node) => learn.push(Target::Node(node.get())),
-                    Change::Remove(node) => remove.push(Target::Node(node.get())),
-                }
-                Action::ChangeMembership { add, learn, remove, node: None }
-            });
-            changed.collect()
-        }
-        Instruction::TransferLeadership(to) => vec![Action::TransferLeadership(Target::Node(to.get()))],
-        Instruction::TakeSnapshot => vec![Action::TakeSnapshot(Target::Leader)],
-        Instruction::StepDown => vec![Action::StepDown {}],
-    }
-}
-
-/// Whether the leader's status shows the effect of an instruction.
-fn is_done(instruction: &Instruction, statuses: &[ServerStatus]) -> bool {
-    let Some(status) = leader_status(statuses) else { return false };
-    let membership = &status.membership;
-    let holds = |change: &Change| match change {
-        Change::AddVoter(node) => membership.voters.contains(*node),
-        Change::AddLearner(node) => membership.learners.contains(node),
-        Change::Remove(node) => !membership.contains(*node),
-    };
-    match instruction {
-        Instruction::ChangeMembership(changes) => !membership.is_joint() && changes.iter().all(holds),
-        Instruction::TransferLeadership(to) => status.id == *to,
-        Instruction::TakeSnapshot | Instruction::StepDown => true,
-    }
 }
 
 /// Why a command is refused before it is sent to the leader: it has no effect, has another effect than its name says,
