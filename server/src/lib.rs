@@ -112,8 +112,12 @@
 //! | [`backup`] | the state of a cluster as a file, from which a new cluster starts |
 //! | [`grpc`] | the protocol between servers, clients and operators; authentication |
 //! | [`processes`] | three server processes, for the next two modules |
-//! | [`torture`] | a test with injected faults under load |
+//! | `torture` | a test with injected faults under load |
 //! | [`bench`](mod@bench) | a benchmark |
+//!
+//! # Features
+//! `simulator` (default) provides the commands `start memory` and `torture`. Without it, the crate does not depend on
+//! `seaworthy-sim`.
 //!
 //! # Guarantees
 //! - **A message is sent only after the data on which it depends is durable.** All writes that arrive during one
@@ -154,7 +158,9 @@ pub mod backup;
 pub mod grpc;
 mod local_cluster;
 mod percentile;
+#[cfg_attr(not(feature = "simulator"), expect(dead_code, reason = "only `torture` injects faults"))]
 pub mod processes;
+#[cfg(feature = "simulator")]
 pub mod torture;
 pub mod bench;
 mod cli;

@@ -5,10 +5,6 @@ mod server_process;
 use seaworthy_core::kv;
 use seaworthy_server::client::{Client, Settings};
 use seaworthy_server::grpc::Endpoints;
-use seaworthy_sim::history::{Completion, HistoryEvent};
-use seaworthy_sim::report::Verdict;
-use seaworthy_sim::run::run_recorded;
-use seaworthy_sim::scenario::parse;
 use server_process::{ServerProcess, free_addresses, member, program};
 use std::io::Write;
 use std::net::TcpListener;
@@ -36,6 +32,7 @@ fn stderr(output: &Output) -> &str {
 }
 
 #[test]
+#[cfg(feature = "simulator")]
 fn piped_commands_are_answered_in_order() {
     let output = piped(&[], "SET a 1\nGET a\n");
     assert_eq!((stdout(&output), stderr(&output)), ("OK\n\"1\"\n", ""));
@@ -43,6 +40,7 @@ fn piped_commands_are_answered_in_order() {
 }
 
 #[test]
+#[cfg(feature = "simulator")]
 fn the_prompt_answers_what_the_book_shows() {
     let session = include_str!("../../docs/server.md").split("```").nth(1).expect("the page has a block");
     let (typed, shown): (Vec<&str>, Vec<&str>) =
@@ -67,7 +65,13 @@ fn the_commands_in_the_book_have_valid_options() {
 }
 
 #[test]
+#[cfg(feature = "simulator")]
 fn a_saved_session_is_a_scenario_with_the_same_answers() {
+    use seaworthy_sim::history::{Completion, HistoryEvent};
+    use seaworthy_sim::report::Verdict;
+    use seaworthy_sim::run::run_recorded;
+    use seaworthy_sim::scenario::parse;
+
     let root = tempfile::tempdir().expect("the directory can be created");
     let path = root.path().join("session.json");
     let path = path.to_str().expect("the path is UTF-8");
@@ -130,7 +134,8 @@ fn real_servers_answer_all_commands_and_wrong_arguments_with_the_usage() {
 
 #[test]
 fn injected_faults_lose_no_acknowledged_write() {
-    for protocol in ["memory", "rpc"] {
+    let simulated = cfg!(feature = "simulator").then_some("memory");
+    for protocol in simulated.into_iter().chain(["rpc"]) {
         let lines = "SET a 1\nCRASH leader\nGET a\nRESTART 1\nRESTART 2\nRESTART 3\nADD 4\nREMOVE 1\nSET a 2\n\
             ISOLATE leader\nSET a 3\nDELAY 1ms\nLOSS 1%\nHEAL\nSNAPSHOT 4\nTRANSFER 4\nGET a\nADD 1\nCRASH 9\nEXIT\nGET a\n";
         let output = piped(&["start", protocol], lines);
@@ -143,6 +148,16 @@ fn injected_faults_lose_no_acknowledged_write() {
 
 fn run(arguments: &[&str]) -> Output {
     program().args(arguments).stdin(Stdio::null()).output().expect("the program starts")
+}
+
+#[test]
+#[cfg(not(feature = "simulator"))]
+fn commands_that_need_the_simulator_say_so() {
+    for words in [&[][..], &["start", "memory"], &["torture"], &["torture", "--rounds", "1"]] {
+        let output = run(words);
+        assert_eq!(output.status.code(), Some(2), "{words:?}");
+        assert!(stderr(&output).contains("build it with the feature `simulator`"), "{}", stderr(&output));
+    }
 }
 
 #[test]

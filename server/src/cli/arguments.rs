@@ -3,6 +3,7 @@
 use super::Result;
 use super::extended_help;
 use super::prompt_commands::{OperatorCommand, node};
+#[cfg(feature = "simulator")]
 use super::torture_arguments::Torture;
 use crate::grpc::Tls;
 use clap::{Args, Parser, Subcommand, ValueEnum};
@@ -38,8 +39,16 @@ pub(super) enum Task {
     #[command(flatten)]
     Operator(OperatorTask),
     /// Inject faults into real servers under load, and check the answers of their clients
+    #[cfg(feature = "simulator")]
     #[command(after_help = extended_help::TORTURE)]
     Torture(Torture),
+    /// Not available: this program was built without the simulator
+    #[cfg(not(feature = "simulator"))]
+    #[command(disable_help_flag = true)]
+    Torture {
+        #[arg(allow_hyphen_values = true, hide = true)]
+        _options: Vec<String>,
+    },
     /// Measure throughput and latency of a cluster on this machine
     #[command(after_help = extended_help::BENCH)]
     Bench(Bench),
@@ -424,6 +433,7 @@ fn milliseconds(text: &str) -> std::result::Result<Duration, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    #[cfg(feature = "simulator")]
     use crate::torture::Fault;
     use clap::CommandFactory;
 
@@ -434,7 +444,7 @@ mod tests {
 
     #[test]
     fn a_usage_error_says_what_is_expected() {
-        let cases: [(&[&str], &str); 11] = [
+        let cases: &[(&[&str], &str)] = &[
             (&["start", "memory", "0"], "1..=99"),
             (&["start", "memory", "100"], "1..=99"),
             (&["start", "telex"], "memory"),
@@ -444,10 +454,11 @@ mod tests {
             (&["client", "--endpoints", "::1:7101"], "a host and a port"),
             (&["serve", "--peers", "2=b"], "a host and a port"),
             (&["transfer", "--endpoints", "a:1", "0"], "from 1"),
+            #[cfg(feature = "simulator")]
             (&["torture", "--faults", "rain"], "kill-leader, "),
             (&["status", "--endpoints", "a:1", "--tls-ca", "f"], "--tls-cert"),
         ];
-        for (words, hint) in cases {
+        for &(words, hint) in cases {
             let line = ["seaworthy-server"].iter().chain(words);
             let error = Arguments::try_parse_from(line).expect_err("the usage is wrong").to_string();
             assert!(error.contains(hint), "{words:?}: {error}");
@@ -461,6 +472,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(feature = "simulator")]
     fn the_former_names_of_options_are_still_accepted() {
         let line = "seaworthy-server torture --blows cut-leader,cut-pair,slow --crowd 7 --rush 100";
         let arguments = Arguments::try_parse_from(line.split(' ')).expect("these are aliases");

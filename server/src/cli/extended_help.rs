@@ -50,6 +50,7 @@ The new cluster has one server. Add the others with empty data directories:
 start them with `serve --join`, and run `member add`.";
 
 /// After the help of `torture`.
+#[cfg(any(feature = "simulator", test))]
 pub(super) const TORTURE: &str = "\
 Starts three server processes on loopback, with their data in a temporary
 directory, and clients that read and write all the time. Each round injects one

@@ -6,8 +6,10 @@
 //!   of three kinds of cluster: `simulated_cluster`, `in_process_cluster` (real servers in this process) or
 //!   `remote_cluster`. All of them report a `cluster_status`.
 //! - `serve`, `backup`, `torture` and `bench` are the commands of these names. `storage_kind` and `interrupt` support them.
+//! - `torture`, `torture_arguments` and `simulated_cluster` exist only with the feature `simulator`.
 //! - `application` is the command line of all applications but the key-value store.
 
+#[cfg(feature = "simulator")]
 mod torture_arguments;
 mod arguments;
 mod extended_help;
@@ -20,6 +22,7 @@ mod storage_kind;
 mod serve;
 mod backup;
 mod interrupt;
+#[cfg(feature = "simulator")]
 mod torture;
 mod bench;
 mod application;
@@ -128,6 +131,9 @@ fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
                     );
                     return Ok(ExitCode::from(USAGE));
                 }
+                #[cfg(not(feature = "simulator"))]
+                Protocol::Memory => return Ok(needs_simulator("`start memory`", "use `start rpc`, or ")),
+                #[cfg(feature = "simulator")]
                 Protocol::Memory => Backend::Simulated(
                     prompt_backend::simulated_cluster::SimulatedCluster::launch(start.servers)?,
                 ),
@@ -142,7 +148,10 @@ fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
         }
         Task::Serve(serve) => serve::serve::<Store>(ApplicationName::STORE, runtime, serve),
         Task::Operator(task) => run_operator_task::<Store>(ApplicationName::STORE, runtime, task),
+        #[cfg(feature = "simulator")]
         Task::Torture(torture) => runtime.block_on(torture::torture(&torture)),
+        #[cfg(not(feature = "simulator"))]
+        Task::Torture { .. } => Ok(needs_simulator("`torture`", "")),
         Task::Bench(bench) => runtime.block_on(bench::bench(&bench)),
         Task::Client { connection, command } => {
             let greeting = format!(
@@ -158,6 +167,15 @@ fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
             }
         }
     }
+}
+
+/// Refuses a command that this build lacks. `alternative` is the beginning of the advice, or empty.
+#[cfg(not(feature = "simulator"))]
+fn needs_simulator(command: &str, alternative: &str) -> ExitCode {
+    usage_error(format_args!(
+        "{command} needs the simulator, and this program was built without it: {alternative}build it with the feature \
+         `simulator`"
+    ))
 }
 
 fn run_operator_task<A: Application>(

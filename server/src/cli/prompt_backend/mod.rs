@@ -1,6 +1,8 @@
 //! Runs the commands of the prompt on one of three kinds of cluster.
 
+#[cfg(feature = "simulator")]
 pub(super) mod simulated_cluster;
+#[cfg(feature = "simulator")]
 mod simulated_instructions;
 pub(super) mod in_process_cluster;
 pub(super) mod remote_cluster;
@@ -13,6 +15,7 @@ use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
+#[cfg(feature = "simulator")]
 use simulated_cluster::SimulatedCluster;
 
 use crate::client::{Client, ClientError, Failure};
@@ -30,6 +33,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The cluster that the prompt controls.
 pub(super) enum Backend {
+    #[cfg(feature = "simulator")]
     Simulated(SimulatedCluster),
     Local(InProcessCluster),
     Remote(RemoteCluster),
@@ -38,6 +42,7 @@ pub(super) enum Backend {
 impl Backend {
     pub(super) async fn execute(&mut self, command: Command) -> Result<Answer, ClientError> {
         match self {
+            #[cfg(feature = "simulator")]
             Self::Simulated(cluster) => cluster.execute(command).await,
             Self::Local(cluster) => whole_answer(cluster.client(), command).await,
             Self::Remote(remote) => whole_answer(remote.client(), command).await,
@@ -75,6 +80,7 @@ impl Backend {
             OperatorCommand::Remove(node) => {
                 self.change(Change::Remove(*node)).await?;
                 match self {
+                    #[cfg(feature = "simulator")]
                     Self::Simulated(cluster) => cluster.retire(*node),
                     Self::Local(cluster) => cluster.retire(*node).await,
                     Self::Remote(_) => {}
@@ -86,6 +92,7 @@ impl Backend {
                 self.instruct_leader(Instruction::TransferLeadership(*node)).await
             }
             OperatorCommand::Snapshot(node) => {
+                #[cfg(feature = "simulator")]
                 if let Self::Simulated(cluster) = self {
                     return cluster.snapshot(*node).await.map(|()| "OK".to_owned());
                 }
@@ -94,7 +101,9 @@ impl Backend {
                 let taken = taken.map_err(|_| format!("{node} did not answer within {COMMAND_TIMEOUT:?}"))?;
                 taken.map(|()| "OK".to_owned()).map_err(|failure| failure.to_string())
             }
+            #[cfg_attr(not(feature = "simulator"), expect(unused_variables))]
             OperatorCommand::Save(path) => match self {
+                #[cfg(feature = "simulator")]
                 Self::Simulated(cluster) => cluster.save(path).await,
                 Self::Local(_) | Self::Remote(_) => Err(
                     "SAVE works only in a simulated cluster: start one with `seaworthy-server start memory`"
@@ -115,6 +124,7 @@ impl Backend {
 
     async fn fault(&mut self, fault: &Fault) -> Result<String, String> {
         match self {
+            #[cfg(feature = "simulator")]
             Self::Simulated(cluster) => cluster.fault(fault).await.map(|()| "OK".to_owned()),
             Self::Local(cluster) => cluster.fault(fault).await.map(|()| "OK".to_owned()),
             Self::Remote(_) => {
@@ -129,6 +139,7 @@ impl Backend {
         if let Self::Local(cluster) = self {
             cluster.launch_blank(node).await?;
         }
+        #[cfg(feature = "simulator")]
         if let Self::Simulated(cluster) = self {
             cluster.check_can_be_added(node)?;
             // The simulated operator adds the node as a learner first, by itself.
@@ -145,6 +156,7 @@ impl Backend {
 
     /// Repeats an instruction to the leader until it has been carried out. All instructions to leaders are idempotent.
     async fn instruct_leader(&mut self, instruction: Instruction) -> Result<String, String> {
+        #[cfg(feature = "simulator")]
         if let Self::Simulated(cluster) = self {
             return simulated_instructions::instruct_simulated_leader(cluster, &instruction).await;
         }
@@ -174,6 +186,7 @@ impl Backend {
 
     async fn instruct(&self, node: NodeId, instruction: Instruction) -> Result<(), Failure> {
         match self {
+            #[cfg(feature = "simulator")]
             Self::Simulated(_) => unreachable!("a simulated cluster gets actions, not instructions"),
             Self::Local(cluster) => cluster.instruct(node, instruction).await,
             Self::Remote(remote) => remote.instruct(node, instruction).await,
@@ -182,6 +195,7 @@ impl Backend {
 
     async fn statuses(&self) -> Vec<ServerStatus> {
         match self {
+            #[cfg(feature = "simulator")]
             Self::Simulated(cluster) => cluster.statuses().await,
             Self::Local(cluster) => cluster.statuses().await,
             Self::Remote(remote) => remote.statuses().await,
