@@ -20,7 +20,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use std::{fmt, iter};
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, mpsc};
 use tokio::task::spawn_blocking;
 use tokio::time;
 use tonic::Status;
@@ -39,10 +39,20 @@ const LARGE_ANSWER: usize = 64 << 10;
 /// in which it sends no heartbeats.
 const LONG_READS_MAX: usize = 16;
 
+/// The most answers that are read in pieces at the same time. Further ones wait. Each keeps its value in memory, also if
+/// the store has changed it meanwhile.
+const ANSWERS_IN_PIECES_MAX: usize = 8;
+
 /// The most bytes that a stream adds to a reply.
 const STREAM_OVERHEAD: usize = 16;
 
 type PendingCall<'a, T> = Pin<Box<dyn Future<Output = Result<T, RequestError>> + Send + 'a>>;
+
+/// The replies to a read, and its place among the [`ANSWERS_IN_PIECES_MAX`] unless it is refused.
+pub(super) type LimitedPieces = (Pieces<proto::ExecuteReply>, Option<OwnedSemaphorePermit>);
+
+/// A decoded request, or its refusal.
+type Decoded<A> = Result<(Request<<A as Application>::Command>, ReadMode), proto::Refusal>;
 
 /// A running server, without the type of its application. Most methods are those of [`ServerHandle`].
 pub(super) trait ApplicationService: fmt::Debug + Send + Sync {
@@ -53,10 +63,7 @@ pub(super) trait ApplicationService: fmt::Debug + Send + Sync {
         caller: Option<Arc<Caller>>,
     ) -> BoxFuture<LimitedReply, Status>;
     /// Answers a read of a client that has the permission, in at least one reply.
-    fn reply_in_pieces(
-        self: Arc<Self>,
-        request: proto::ExecuteRequest,
-    ) -> BoxFuture<Pieces<proto::ExecuteReply>, Status>;
+    fn reply_in_pieces(self: Arc<Self>, request: proto::ExecuteRequest) -> BoxFuture<LimitedPieces, Status>;
     fn inbox(&self) -> &mpsc::Sender<Message>;
     fn counters(&self) -> &Counters;
     fn status(&self) -> PendingCall<'_, driver::Status>;
@@ -74,6 +81,8 @@ pub(super) struct TypedService<A: Application> {
     /// One permit per byte, see [`UNDELIVERED_MAX`].
     undelivered: Arc<Semaphore>,
     long_reads: Semaphore,
+    /// One permit per answer, see [`ANSWERS_IN_PIECES_MAX`].
+    answers_in_pieces: Arc<Semaphore>,
     session_rate: SessionRate,
 }
 
@@ -86,8 +95,17 @@ impl<A: Application> TypedService<A> {
             in_progress,
             undelivered: Arc::new(Semaphore::new(UNDELIVERED_MAX as usize)),
             long_reads: Semaphore::new(LONG_READS_MAX),
+            answers_in_pieces: Arc::new(Semaphore::new(ANSWERS_IN_PIECES_MAX)),
             session_rate: SessionRate::default(),
         }
+    }
+
+    /// Decodes a request. Its bytes count among those in progress until the permit is dropped.
+    fn admit(&self, request: proto::ExecuteRequest) -> Result<(SemaphorePermit<'_>, Decoded<A>), Status> {
+        let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
+        let permit = self.in_progress.try_acquire_many(size);
+        let permit = permit.map_err(|_| Status::resource_exhausted("the server is overloaded"))?;
+        Ok((permit, self.codec.decode_request(self.peers.application(), request)))
     }
 
     async fn execute(
@@ -95,8 +113,8 @@ impl<A: Application> TypedService<A> {
         request: proto::ExecuteRequest,
         caller: Option<&Caller>,
     ) -> Result<LimitedReply, Status> {
-        let _in_progress = reserve(&self.in_progress, &request)?;
-        let (mut request, mode) = match self.codec.decode_request(self.peers.application(), request) {
+        let (_in_progress, decoded) = self.admit(request)?;
+        let (mut request, mode) = match decoded {
             Ok(request) => request,
             Err(refusal) => return Ok((refuse(refusal), None)),
         };
@@ -129,12 +147,10 @@ impl<A: Application> TypedService<A> {
         Ok((reply, Some(UntilDelivered::new(permit, caller.map(|caller| caller.connection.clone())))))
     }
 
-    async fn execute_in_pieces(
-        &self,
-        request: proto::ExecuteRequest,
-    ) -> Result<Pieces<proto::ExecuteReply>, Status> {
-        let refused = |refusal| -> Pieces<_> { Box::new(iter::once(refuse(refusal))) };
-        let (request, mode) = match self.codec.decode_request(self.peers.application(), request) {
+    async fn execute_in_pieces(&self, request: proto::ExecuteRequest) -> Result<LimitedPieces, Status> {
+        let refused = |refusal| -> LimitedPieces { (Box::new(iter::once(refuse(refusal))), None) };
+        let (_in_progress, decoded) = self.admit(request)?;
+        let (request, mode) = match decoded {
             Ok(request) => request,
             Err(refusal) => return Ok(refused(refusal)),
         };
@@ -147,13 +163,15 @@ impl<A: Application> TypedService<A> {
                 return Ok(refused(client_codec::invalid(text.to_owned())));
             }
         };
+        let permit = answer(Arc::clone(&self.answers_in_pieces).acquire_owned()).await?;
+        let permit = permit.expect("the semaphore is never closed");
         match answer(self.handle.freeze_after(self.codec.barrier_request(), mode)).await? {
             Ok(frozen) => {
                 let encode_answer = self.codec.encode_answer;
                 let reply = move |piece| {
                     client_codec::encode_reply(Ok(Outcome::Answer(piece)), encode_answer, |_| None)
                 };
-                Ok(Box::new(read_in_pieces(frozen.state.application(), &command).map(reply)))
+                Ok((Box::new(read_in_pieces(frozen.state.application(), &command).map(reply)), Some(permit)))
             }
             Err(RequestError::Refused(refusal)) => {
                 Ok(refused(client_codec::encode_refusal(refusal, |node| self.peers.address(node))))
@@ -191,10 +209,7 @@ impl<A: Application> ApplicationService for TypedService<A> {
         Box::pin(async move { self.execute(request, caller.as_deref()).await })
     }
 
-    fn reply_in_pieces(
-        self: Arc<Self>,
-        request: proto::ExecuteRequest,
-    ) -> BoxFuture<Pieces<proto::ExecuteReply>, Status> {
+    fn reply_in_pieces(self: Arc<Self>, request: proto::ExecuteRequest) -> BoxFuture<LimitedPieces, Status> {
         Box::pin(async move { self.execute_in_pieces(request).await })
     }
 
@@ -254,13 +269,4 @@ pub(super) async fn answer<T>(answer: impl Future<Output = T>) -> Result<T, Stat
 
 pub(super) fn stopped() -> Status {
     Status::unavailable("the server has stopped")
-}
-
-/// Counts the bytes of a request among those in progress, until the result is dropped.
-pub(super) fn reserve<'a>(
-    in_progress: &'a Semaphore,
-    request: &proto::ExecuteRequest,
-) -> Result<SemaphorePermit<'a>, Status> {
-    let size = u32::try_from(request.encoded_len()).unwrap_or(u32::MAX);
-    in_progress.try_acquire_many(size).map_err(|_| Status::resource_exhausted("the server is overloaded"))
 }

@@ -1,7 +1,7 @@
 //! Handles the calls of other servers, clients and operators: checks their permissions, and passes them to the server.
 
 use super::access::Access;
-use super::application_service::{ApplicationService, TypedService, answer, reserve, stopped};
+use super::application_service::{ApplicationService, TypedService, answer, stopped};
 use super::founding::{Introductions, Reply};
 use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
@@ -38,10 +38,6 @@ const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most bytes of client requests that are in progress. Further requests are refused.
 const IN_PROGRESS_MAX: usize = 64 << 20;
 
-/// The most answers that are sent in pieces at the same time. Further ones wait. Each keeps its value in memory, also if
-/// the store has changed it meanwhile.
-const ANSWERS_IN_PIECES_MAX: usize = 8;
-
 /// A ping is sent on connections without traffic at this interval.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -70,8 +66,6 @@ pub struct Service {
     in_progress: Arc<Semaphore>,
     /// One permit: a backup holds the whole encoded state.
     backups: Arc<Semaphore>,
-    /// One permit per answer, see [`ANSWERS_IN_PIECES_MAX`].
-    answers_in_pieces: Arc<Semaphore>,
 }
 
 /// Serves until `shutdown` completes. The services for health and reflection need no permission.
@@ -210,17 +204,7 @@ impl Service {
         let in_progress = Arc::new(Semaphore::new(IN_PROGRESS_MAX));
         let server = Arc::new(TypedService::new(handle, peers.clone(), Arc::clone(&in_progress)));
         let backups = Arc::new(Semaphore::new(1));
-        let answers_in_pieces = Arc::new(Semaphore::new(ANSWERS_IN_PIECES_MAX));
-        Self {
-            server,
-            peers,
-            access,
-            founders: Arc::default(),
-            stays_alone: false,
-            in_progress,
-            backups,
-            answers_in_pieces,
-        }
+        Self { server, peers, access, founders: Arc::default(), stays_alone: false, in_progress, backups }
     }
 
     /// Sets the data directories with which this server has founded its cluster, see
@@ -336,11 +320,7 @@ impl store_server::Store for Service {
     ) -> Result<Response<Self::ExecuteInPiecesStream>, Status> {
         self.access.check(&request, CertificateRole::Client)?;
         let connection = request.extensions().get::<Caller>().map(|caller| caller.connection.clone());
-        let request = request.into_inner();
-        let _in_progress = reserve(&self.in_progress, &request)?;
-        let permit = answer(Arc::clone(&self.answers_in_pieces).acquire_owned()).await?;
-        let permit = permit.expect("the semaphore is never closed");
-        let replies = Arc::clone(&self.server).reply_in_pieces(request).await?;
+        let (replies, permit) = Arc::clone(&self.server).reply_in_pieces(request.into_inner()).await?;
         let mut timeout = DeliveryTimeout::start(connection.clone());
         // HTTP/2 asks for the next reply only when the client has made room for it.
         let replies = replies.map(move |reply| {
