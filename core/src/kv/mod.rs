@@ -17,4 +17,4 @@ pub use answer::{Answer, ValueType};
 pub use command::{Command, KEYS_MAX, NAME_MAX, Part, TooLong, VALUE_MAX};
 pub use command_syntax::{ParseError, SYNOPSES, Synopsis};
 pub use quoted_words::QuoteError;
-pub use store::{ANSWER_MAX, Store, Value};
+pub use store::{ANSWER_MAX, ELEMENT_SIZE, Store, Value};

@@ -13,8 +13,9 @@ use core::hint::black_box;
 /// it has.
 pub const ANSWER_MAX: usize = 4 << 20;
 
-/// What an element costs besides its bytes.
-const ELEMENT_SIZE: usize = 64;
+/// The approximate memory that a field, value or member of an answer needs besides its bytes.
+#[doc(hidden)]
+pub const ELEMENT_SIZE: usize = 64;
 
 /// A store with at most this number of keys stays in the processor's cache, so that prefetching would only cost time.
 const CACHED_KEYS_MAX: usize = 50_000;

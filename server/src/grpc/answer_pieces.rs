@@ -3,9 +3,8 @@
 //! The pieces come from a clone of the value, which shares its memory with the store. So they show one moment, and a
 //! reader costs one piece, whatever the size of the value.
 
-use super::client_codec::ELEMENT_SIZE;
 use seaworthy_core::copy_on_write_map::CopyOnWriteMap;
-use seaworthy_core::kv::{Answer, Command, Store, Value};
+use seaworthy_core::kv::{Answer, Command, ELEMENT_SIZE, Store, Value};
 use seaworthy_core::types::Bytes;
 use std::iter;
 

@@ -4,7 +4,7 @@ use super::peer_codec::{self, DecodeError};
 use super::proto::{self, execute_reply::Reply, refusal::Reason};
 use crate::client::{Failure, refusal_text};
 use crate::driver::{FollowerStatus, Status};
-use seaworthy_core::kv::{Answer, ValueType};
+use seaworthy_core::kv::{Answer, ELEMENT_SIZE, ValueType};
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::role::Role;
@@ -48,9 +48,6 @@ pub(super) fn encode_reply<R>(
     };
     proto::ExecuteReply { reply: Some(reply) }
 }
-
-/// The approximate memory that a field, value or member of an answer needs besides its bytes.
-pub(super) const ELEMENT_SIZE: usize = 64;
 
 /// The approximate number of bytes that an answer of the store has in memory while it is encoded and sent.
 pub(super) fn answer_size(answer: &Answer) -> usize {
