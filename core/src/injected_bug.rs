@@ -4,7 +4,7 @@
 //! and the simulator must find it. Which bugs a node has is a type parameter, not a cargo feature: features are unified
 //! over a workspace, types are not. With [`NoBugs`], the default everywhere, [`Bugs::INJECTED`] is `false`, and the
 //! compiler removes the few places where the right code asks. What a bug does stands apart from the protocol, in the
-//! modules called `injected_bugs`.
+//! modules called `injected_bugs`. Only the bugs of the journal, a few lines each, are branches in its own code.
 
 /// The bugs that are injected in a node.
 pub trait Bugs: Copy {
