@@ -356,9 +356,9 @@ pub(super) struct Serve {
     /// Shortest election timeout; each timeout is chosen at random between this and twice this
     #[arg(long, default_value = "1000", env = "SEAWORTHY_ELECTION_TIMEOUT", value_parser = milliseconds, value_name = "MS")]
     pub(super) election_timeout: Duration,
-    /// Interval of the leader's heartbeats
-    #[arg(long, default_value = "100", env = "SEAWORTHY_HEARTBEAT", value_parser = milliseconds, value_name = "MS")]
-    pub(super) heartbeat: Duration,
+    /// Interval of the leader's heartbeats [default: 100, or half of an election timeout of at most 100]
+    #[arg(long, env = "SEAWORTHY_HEARTBEAT", value_parser = milliseconds, value_name = "MS")]
+    heartbeat: Option<Duration>,
     /// Take a snapshot when the log has this percentage of the size of the last one, and at least 16 MiB. A higher value
     /// means fewer writes to the disk, more memory, and slower starts
     #[arg(long, default_value_t = 30, env = "SEAWORTHY_SNAPSHOT_LOG_PERCENT", value_name = "N")]
@@ -383,6 +383,13 @@ pub(super) struct Serve {
 }
 
 impl Serve {
+    /// The interval of the leader's heartbeats. Its default is always below the election timeout.
+    pub(super) fn heartbeat(&self) -> Duration {
+        const USUAL: Duration = Duration::from_millis(100);
+        let default = if USUAL < self.election_timeout { USUAL } else { self.election_timeout / 2 };
+        self.heartbeat.unwrap_or(default)
+    }
+
     /// The certificates; `None` without TLS.
     pub(super) fn read_certificates(&self) -> Result<Option<Tls>> {
         self.tls.read(self.tls_cluster.as_ref().unwrap_or(&self.cluster))
@@ -440,6 +447,23 @@ mod tests {
     #[test]
     fn clap_accepts_the_definition_of_the_command_line() {
         Arguments::command().debug_assert();
+    }
+
+    #[test]
+    fn the_default_heartbeat_is_below_the_election_timeout() {
+        for (options, microseconds) in [
+            ("", 100_000),
+            ("--election-timeout 101", 100_000),
+            ("--election-timeout 100", 50_000),
+            ("--election-timeout 1", 500),
+            ("--election-timeout 100 --heartbeat 200", 200_000),
+        ] {
+            let line = format!("seaworthy-server serve --id 1 --listen a:1 --data d {options}");
+            let arguments =
+                Arguments::try_parse_from(line.split_whitespace()).expect("the options are valid");
+            let Some(Task::Serve(serve)) = arguments.task else { panic!("the command is serve") };
+            assert_eq!(serve.heartbeat(), Duration::from_micros(microseconds), "{options}");
+        }
     }
 
     #[test]

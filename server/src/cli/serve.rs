@@ -154,7 +154,7 @@ async fn open_resources(
     let config = Config {
         election_timeout_min: serve.election_timeout,
         election_timeout_max: 2 * serve.election_timeout,
-        heartbeat_interval: serve.heartbeat,
+        heartbeat_interval: serve.heartbeat(),
         snapshot_log_percent: serve.snapshot_log_percent,
         snapshot_interval: serve.snapshot_interval,
         snapshot_bytes: serve.snapshot_bytes,
