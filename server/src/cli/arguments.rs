@@ -7,6 +7,7 @@ use super::prompt_commands::{OperatorCommand, node};
 use super::torture_arguments::Torture;
 use crate::grpc::Tls;
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use seaworthy_core::kv::ANSWER_MAX;
 use seaworthy_core::types::NodeId;
 use std::net::Ipv6Addr;
 use std::num::NonZeroU64;
@@ -373,6 +374,10 @@ pub(super) struct Serve {
     /// Accept snapshots of at most this many bytes from the leader. A server that needs a larger one cannot catch up
     #[arg(long, default_value_t = 1 << 30, env = "SEAWORTHY_MAX_SNAPSHOT_BYTES", value_name = "N")]
     pub(super) max_snapshot_bytes: u64,
+    /// For clients of the key-value store that cannot read a HASH or SET in pieces: send it in one answer of up to this
+    /// many bytes. Eight such answers can be in memory at once [default: 4 MiB]
+    #[arg(long, env = "SEAWORTHY_MAX_ANSWER_BYTES", value_parser = clap::value_parser!(u32).range(ANSWER_MAX as i64..=1 << 30), value_name = "N")]
+    pub(super) max_answer_bytes: Option<u32>,
     /// Number of threads, not counting that of the disk. More than one helps only if one is always busy and other cores
     /// are idle
     #[arg(long, default_value_t = 1, env = "SEAWORTHY_THREADS", value_parser = clap::value_parser!(u16).range(1..=1_024), value_name = "N")]

@@ -41,6 +41,7 @@ struct Resources {
     founders: BTreeMap<NodeId, u64>,
     /// Whether these options found a cluster in an empty directory without asking any other server.
     founds_alone: bool,
+    max_answer_bytes: Option<usize>,
     listener: TcpListener,
     metrics: Option<TcpListener>,
     stop_request: Pin<Box<dyn Future<Output = ()>>>,
@@ -190,12 +191,32 @@ async fn open_resources(
     let founders = founders(&serve.data)?;
     let storage = serve.storage.open(&serve.data, identity).map_err(explain_storage_error)?;
     let peers = Peers::for_application(application, identity, address, addresses, tls);
-    Ok(Some(Resources { config, storage, peers, founders, founds_alone, listener, metrics, stop_request }))
+    let max_answer_bytes = serve.max_answer_bytes.map(|bytes| bytes as usize);
+    Ok(Some(Resources {
+        config,
+        storage,
+        peers,
+        founders,
+        founds_alone,
+        max_answer_bytes,
+        listener,
+        metrics,
+        stop_request,
+    }))
 }
 
 async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
-    let Resources { config, storage, peers, founders, founds_alone, listener, metrics, stop_request } =
-        resources;
+    let Resources {
+        config,
+        storage,
+        peers,
+        founders,
+        founds_alone,
+        max_answer_bytes,
+        listener,
+        metrics,
+        stop_request,
+    } = resources;
     let id = config.id;
     let mut server =
         Server::<A>::start_application(config, storage, peers.clone()).map_err(|error| match error {
@@ -218,7 +239,8 @@ async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
         println!("{id} serves metrics at http://{}/metrics", listener.local_addr()?);
         tokio::spawn(metrics::serve(server.handle(), listener));
     }
-    let service = Service::new(server.handle(), peers).with_founders(founders);
+    let service =
+        Service::new(server.handle(), peers).with_founders(founders).with_max_answer_bytes(max_answer_bytes);
     let service = if founds_alone { service.alone() } else { service };
     let (stop, mut serving) = grpc::spawn(service, listener);
     tokio::select! {

@@ -4,6 +4,7 @@
 use super::REPLY_MAX;
 use super::proto::store_client::StoreClient;
 use super::proto::{ExecuteReply, ExecuteRequest, ExecuteStreamReply};
+use super::whole_answer::READS_PIECES;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use prost::Message as _;
 use std::collections::VecDeque;
@@ -12,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::UnboundedReceiverStream;
+use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 
@@ -104,6 +106,9 @@ impl RequestStreams {
     }
 
     async fn call(&self, request: ExecuteRequest) -> Result<ExecuteReply, Status> {
+        // A joined answer could exceed `REPLY_MAX`.
+        let mut request = tonic::Request::new(request);
+        request.metadata_mut().insert(READS_PIECES, MetadataValue::from_static("true"));
         Ok(self.client().execute(request).await?.into_inner())
     }
 

@@ -5,7 +5,7 @@
 //! `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
 //! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
-//! `take_backup` takes backups. `answer_pieces` divides large answers.
+//! `take_backup` takes backups. `answer_pieces` divides large answers, and `whole_answer` joins them.
 //! `client_stream_pool` and `reply_stream` are the two sides of a client's streams.
 //!
 //! `application_codec` and `application_service` know the types of the application. The gRPC stack around them does not,
@@ -26,6 +26,7 @@ mod take_backup;
 mod answer_pieces;
 mod reply_stream;
 mod application_service;
+mod whole_answer;
 mod service;
 mod peer_connections;
 mod client_stream_pool;

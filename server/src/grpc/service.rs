@@ -10,7 +10,7 @@ use super::reply_stream::ReplyStream;
 use super::request_limits::{DeliveryTimeout, ReceivedBytes, limit_request};
 use super::take_backup;
 use super::tls::{CertificateRole, Tls, TlsError};
-use super::{PEER_MESSAGE_MAX, Peers, REQUEST_MAX, client_codec, peer_codec};
+use super::{PEER_MESSAGE_MAX, Peers, REQUEST_MAX, client_codec, peer_codec, whole_answer};
 use crate::client::refusal_text;
 use crate::driver::state_hashes::StateHash;
 use crate::driver::{RequestError, ServerHandle};
@@ -66,6 +66,8 @@ pub struct Service {
     in_progress: Arc<Semaphore>,
     /// One permit: a backup holds the whole encoded state.
     backups: Arc<Semaphore>,
+    /// See [`with_max_answer_bytes`](Self::with_max_answer_bytes).
+    max_answer_bytes: Option<usize>,
 }
 
 /// Serves until `shutdown` completes. The services for health and reflection need no permission.
@@ -204,7 +206,16 @@ impl Service {
         let in_progress = Arc::new(Semaphore::new(IN_PROGRESS_MAX));
         let server = Arc::new(TypedService::new(handle, peers.clone(), Arc::clone(&in_progress)));
         let backups = Arc::new(Semaphore::new(1));
-        Self { server, peers, access, founders: Arc::default(), stays_alone: false, in_progress, backups }
+        Self {
+            server,
+            peers,
+            access,
+            founders: Arc::default(),
+            stays_alone: false,
+            in_progress,
+            backups,
+            max_answer_bytes: None,
+        }
     }
 
     /// Sets the data directories with which this server has founded its cluster, see
@@ -219,6 +230,13 @@ impl Service {
     #[must_use]
     pub fn alone(self) -> Self {
         Self { stays_alone: true, ..self }
+    }
+
+    /// Lets `Execute` answer with a whole HASH or SET of up to this number of bytes, for clients that cannot read it in
+    /// pieces. With `None`, the limit is [`ANSWER_MAX`](seaworthy_core::kv::ANSWER_MAX).
+    #[must_use]
+    pub(crate) fn with_max_answer_bytes(self, max_answer_bytes: Option<usize>) -> Self {
+        Self { max_answer_bytes, ..self }
     }
 
     async fn instruct(&self, instruction: Instruction) -> Result<Response<proto::InstructReply>, Status> {
@@ -284,9 +302,13 @@ impl store_server::Store for Service {
         request: Request<proto::ExecuteRequest>,
     ) -> Result<Response<proto::ExecuteReply>, Status> {
         self.access.check(&request, CertificateRole::Client)?;
-        let caller = request.extensions().get::<Caller>().cloned();
-        let request = request.into_inner();
-        let (reply, until_delivered) = Arc::clone(&self.server).reply(request, caller.map(Arc::new)).await?;
+        let caller = request.extensions().get::<Caller>().cloned().map(Arc::new);
+        let reads_pieces = request.metadata().contains_key(whole_answer::READS_PIECES);
+        let (server, request) = (Arc::clone(&self.server), request.into_inner());
+        let (reply, until_delivered) = match self.max_answer_bytes {
+            Some(limit) if !reads_pieces => whole_answer::reply(server, request, caller, limit).await?,
+            _ => server.reply(request, caller).await?,
+        };
         let mut response = Response::new(reply);
         if let Some(until_delivered) = until_delivered {
             response.extensions_mut().insert(until_delivered);
