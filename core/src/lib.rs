@@ -246,7 +246,10 @@ pub mod journal;
 pub mod background_work;
 pub mod raft;
 pub mod injected_bug;
+mod old_names;
 
 pub use application::Application;
 pub use node::Node;
+#[doc(hidden)]
+pub use old_names::{durable, flaw, member, storage, view};
 pub use raft::Raft;
