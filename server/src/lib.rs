@@ -164,10 +164,13 @@ pub mod processes;
 pub mod torture;
 pub mod bench;
 mod cli;
+mod old_names;
 
 pub use application_name::{ApplicationName, OtherApplication};
 pub use cli::{main, store_main};
 pub use local_cluster::{LocalCluster, LocalClusterError};
+#[doc(hidden)]
+pub use old_names::{fleet, network, scratch, server};
 
 /// A [client](client::Client) of the application `A`, over gRPC.
 pub type Client<A = seaworthy_core::kv::Store> = client::Client<grpc::TypedEndpoints<A>, A>;

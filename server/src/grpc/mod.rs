@@ -54,3 +54,7 @@ const REQUEST_MAX: usize = 9 << 20;
 
 /// Bytes of the largest reply: more than [`ANSWER_MAX`](seaworthy_core::kv::ANSWER_MAX), and the overhead of the encoding.
 const REPLY_MAX: usize = 8 << 20;
+
+// Names of the release 6d33db6, see `old_names`.
+#[doc(hidden)]
+pub use tls::CertificateRole as Role;

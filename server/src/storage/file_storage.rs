@@ -157,4 +157,8 @@ impl Storage for FileStorage {
         self.journal().seal();
         self.perform_all()
     }
+
+    fn rest(&mut self) -> Result<(), StorageError> {
+        self.on_idle()
+    }
 }

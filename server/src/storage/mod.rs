@@ -53,7 +53,14 @@ pub trait Storage: Send + 'static {
     ///
     /// # Errors
     /// As for [`persist`](Self::persist).
+    #[expect(deprecated, reason = "a storage for the release 6d33db6 implements `rest`")]
     fn on_idle(&mut self) -> Result<(), StorageError> {
+        self.rest()
+    }
+
+    #[doc(hidden)]
+    #[deprecated = "use `on_idle`"]
+    fn rest(&mut self) -> Result<(), StorageError> {
         Ok(())
     }
 
@@ -75,6 +82,10 @@ impl Storage for Box<dyn Storage> {
 
     fn on_idle(&mut self) -> Result<(), StorageError> {
         self.as_mut().on_idle()
+    }
+
+    fn rest(&mut self) -> Result<(), StorageError> {
+        self.on_idle()
     }
 
     fn snapshot_files(&self) -> Option<SnapshotFiles> {
@@ -184,3 +195,14 @@ fn check_format(directory: &Directory, is_own: fn(&str) -> bool) -> Result<(), S
         (false, false) => Err(StorageError::TwoFormats(path)),
     }
 }
+
+// Names of the release 6d33db6, see `old_names`.
+#[doc(hidden)]
+#[deprecated = "use `FileStorage`"]
+pub type Files = FileStorage;
+#[doc(hidden)]
+#[deprecated = "use `JsonStorage`"]
+pub type Json = JsonStorage;
+#[doc(hidden)]
+#[deprecated = "use `MemoryStorage`"]
+pub type Memory = MemoryStorage;

@@ -152,3 +152,13 @@ pub async fn torture(
         verdict: check(&history),
     })
 }
+
+// Names of the release 6d33db6, see `old_names`.
+#[doc(hidden)]
+pub use {
+    Fault as Blow, NetworkKind as Wiring, check_disk_faults_possible as try_disks,
+    check_kernel_network_possible as try_network,
+};
+#[doc(hidden)]
+#[deprecated = "use `OverloadReport`"]
+pub type Rush = OverloadReport;
