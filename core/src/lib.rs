@@ -132,7 +132,7 @@
 //! |---|---|
 //! | [`types`], [`message`] | ids, terms and log positions; the messages between nodes and the entries that they carry |
 //! | [`input`], [`effect`], [`durable_state`] | the inputs of a step; its effects; the state of a node's disk |
-//! | [`config`], [`log`], [`quorum`], [`membership`], [`snapshot`] | the parts of a node that do not depend on it |
+//! | [`config`], `log`, `quorum`, [`membership`], [`snapshot`] | the parts of a node that do not depend on it |
 //! | [`role`] | the roles of a node |
 //! | [`node`] | the consensus protocol, one file per activity |
 //! | [`encoding`], [`application`] | the trait of the replicated state, and its bytes; start here to replicate your own |
@@ -141,7 +141,9 @@
 //! | [`journal`] | the journal: the bytes on a node's disk, how they are written and recovered |
 //! | [`background_work`] | work on the whole state, which the driver does beside the steps |
 //! | [`raft`] | consensus, sessions and application as one state machine; start here to use the crate |
-//! | [`injected_bug`] | the catalogue of injected bugs; their code is in the modules called `injected_bugs` |
+//! | `injected_bug` | the catalogue of injected bugs; their code is in the modules called `injected_bugs` |
+//!
+//! The modules without a link are internal.
 //!
 //! # Glossary
 //! These words have one meaning each, in all crates of the project:
@@ -161,7 +163,7 @@
 //! | timeline, event | the schedule of a scenario, and one item of it |
 //! | property, checker, violation | a rule that must hold; the code that checks it; the evidence that it does not hold |
 //! | seed, randomness | the number from which every random choice of a run is derived; those choices |
-//! | injected bug | a deliberate deviation from the protocol, used to test the checkers ([`injected_bug`]) |
+//! | injected bug | a deliberate deviation from the protocol, used to test the checkers (`injected_bug`) |
 //!
 //! # Invariants
 //! A node asserts them after every step, also in release builds, at the cost of a few comparisons:
@@ -229,7 +231,9 @@ pub mod input;
 pub mod effect;
 pub mod durable_state;
 pub mod config;
+#[doc(hidden)]
 pub mod log;
+#[doc(hidden)]
 pub mod quorum;
 pub mod membership;
 mod encoded_state;
@@ -245,6 +249,7 @@ pub mod kv;
 pub mod journal;
 pub mod background_work;
 pub mod raft;
+#[doc(hidden)]
 pub mod injected_bug;
 mod old_names;
 

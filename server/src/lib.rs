@@ -105,15 +105,17 @@
 //! | module | content |
 //! |---|---|
 //! | [`storage`] | the durable state of a server: in files, in JSON, or in memory |
-//! | [`in_process_network`], [`faulty_network`] | the network between the servers of one process; injected faults for any network |
+//! | `in_process_network`, `faulty_network` | the network between the servers of one process; injected faults for any network |
 //! | [`driver`] | the task that runs a server, without ever waiting for its disk |
 //! | [`metrics`] | metrics for Prometheus |
 //! | [`client`] | sessions, redirects, retries and timeouts |
 //! | [`backup`] | the state of a cluster as a file, from which a new cluster starts |
 //! | [`grpc`] | the protocol between servers, clients and operators; authentication |
-//! | [`processes`] | three server processes, for the next two modules |
+//! | `processes` | three server processes, for the next two modules |
 //! | `torture` | a test with injected faults under load |
-//! | [`bench`](mod@bench) | a benchmark |
+//! | `bench` | a benchmark |
+//!
+//! The modules without a link are internal: they serve the command line and tests.
 //!
 //! # Features
 //! `simulator` (default) provides the commands `start memory` and `torture`. Without it, the crate does not depend on
@@ -147,10 +149,13 @@ mod unpoisoned_lock;
 mod randomness;
 mod half_pace;
 mod application_name;
+#[doc(hidden)]
 pub mod temporary_directory;
 pub mod storage;
 pub mod driver;
+#[doc(hidden)]
 pub mod in_process_network;
+#[doc(hidden)]
 pub mod faulty_network;
 pub mod metrics;
 pub mod client;
@@ -159,9 +164,12 @@ pub mod grpc;
 mod local_cluster;
 mod percentile;
 #[cfg_attr(not(feature = "simulator"), expect(dead_code, reason = "only `torture` injects faults"))]
+#[doc(hidden)]
 pub mod processes;
 #[cfg(feature = "simulator")]
+#[doc(hidden)]
 pub mod torture;
+#[doc(hidden)]
 pub mod bench;
 mod cli;
 mod old_names;

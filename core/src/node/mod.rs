@@ -74,7 +74,7 @@ const REPEATED_TERM_INCREASE_MAX: u64 = 4 * TERM_INCREASE_MAX;
 /// - The vote, once given in a term, does not change in it.
 /// - A leader knows itself as the leader of its term.
 ///
-/// `B` is [`NoBugs`] everywhere but in tests of the simulator: see [`crate::injected_bug`].
+/// `B` is [`NoBugs`] everywhere but in tests of the simulator: see the module `injected_bug`.
 #[derive(Clone, Debug)]
 pub struct Node<B: Bugs = NoBugs> {
     config: Config,
