@@ -32,21 +32,23 @@ pub(super) struct Codec<A: Application> {
 
 type ReadInPieces<A> = fn(&A, &<A as Application>::Command) -> Pieces<<A as Application>::Answer>;
 
-const STORE: Codec<Store> = Codec {
-    encode_command: |command, request| request.command = Some(command.to_string()),
-    decode_command: |request| {
-        let line = request.command.as_ref().ok_or("the key-value store takes its commands as text")?;
-        Command::parse(line).map_err(|error| error.to_string())
-    },
-    encode_answer: client_codec::encode_answer,
-    decode_answer: client_codec::decode_answer,
-    answer_size: client_codec::answer_size,
-    is_long_read: |command| {
-        matches!(command, Command::HGetAll { .. } | Command::SMembers { .. } | Command::Keys { .. })
-    },
-    read_in_pieces: Some(answer_pieces::of_store),
-    barrier: || Operation::Command(Command::Exists { key: Bytes::default() }),
-};
+impl Codec<Store> {
+    pub(super) const STORE: Self = Self {
+        encode_command: |command, request| request.command = Some(command.to_string()),
+        decode_command: |request| {
+            let line = request.command.as_ref().ok_or("the key-value store takes its commands as text")?;
+            Command::parse(line).map_err(|error| error.to_string())
+        },
+        encode_answer: client_codec::encode_answer,
+        decode_answer: client_codec::decode_answer,
+        answer_size: client_codec::answer_size,
+        is_long_read: |command| {
+            matches!(command, Command::HGetAll { .. } | Command::SMembers { .. } | Command::Keys { .. })
+        },
+        read_in_pieces: Some(answer_pieces::of_store),
+        barrier: || Operation::Command(Command::Exists { key: Bytes::default() }),
+    };
+}
 
 impl<A: Application> Codec<A> {
     const ENCODED: Self = Self {
@@ -72,8 +74,10 @@ impl<A: Application> Codec<A> {
         barrier: || Operation::Register,
     };
 
+    /// The codec of `A`. Only its type can tell: [`Application`] knows no protocol, and the public functions that lead
+    /// here, such as `Service::new`, take no codec.
     pub(super) fn new() -> Self {
-        <dyn Any>::downcast_ref::<Self>(&STORE).cloned().unwrap_or(Self::ENCODED)
+        <dyn Any>::downcast_ref::<Self>(&Codec::STORE).cloned().unwrap_or(Self::ENCODED)
     }
 
     /// The request for [`barrier`](Self::barrier).
