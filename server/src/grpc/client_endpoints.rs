@@ -11,7 +11,7 @@ use crate::client::{Client, ClientError, Failure, Transport};
 use crate::driver::Status;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::Application;
-use seaworthy_core::kv::{Answer, Command, Store};
+use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
@@ -130,7 +130,7 @@ impl Endpoints {
         let unknown = |reason| Failure::Unknown { reason, leader: None };
         let late = |_| unknown(format!("{server} did not answer in time"));
         let failed = |status| self.failure(server, &status);
-        let codec = Codec::<Store>::new();
+        let codec = Codec::STORE;
         let request =
             Request { session: SessionId::ZERO, sequence: 0, operation: Operation::Command(command) };
         let request = codec.encode_request(ApplicationName::STORE, &request, ReadMode::Follower);
@@ -203,7 +203,13 @@ impl Endpoints {
     fn failure(&self, server: &str, status: &tonic::Status) -> Failure {
         // If the error comes from this side, its source says more than the status.
         let text = status.source().map_or_else(|| status.message().to_owned(), describe);
-        let text = format!("{server}: {text}");
+        let text = match status.code() {
+            _ if !text.is_empty() => format!("{server}: {text}"),
+            Code::Unimplemented => {
+                format!("{server} does not know this request: it may run an earlier version")
+            }
+            code => format!("{server}: {}", code.description()),
+        };
         match status.code() {
             Code::ResourceExhausted => Failure::RetryLater(text),
             Code::PermissionDenied | Code::InvalidArgument | Code::Unimplemented | Code::OutOfRange => {
@@ -255,7 +261,7 @@ impl Transport for Endpoints {
         request: Request<Command>,
         mode: ReadMode,
     ) -> Result<Outcome<Answer>, Failure> {
-        let codec = Codec::<Store>::new();
+        let codec = Codec::STORE;
         let request = codec.encode_request(ApplicationName::STORE, &request, mode);
         client_codec::decode_reply(self.send(server, request).await?, codec.decode_answer)
     }

@@ -1,0 +1,119 @@
+//! Today's server and client with the scripts, clients and servers of the release 6d33db6.
+
+#[expect(dead_code, reason = "these tests need only single servers")]
+mod server_process;
+
+mod proto {
+    #![allow(dead_code, missing_docs, unreachable_pub, clippy::all)]
+    tonic::include_proto!("seaworthy.v1");
+}
+
+use proto::answer::Answer;
+use seaworthy_core::kv::{self, Command};
+use seaworthy_core::types::Bytes;
+use seaworthy_server::client::{Client, Settings};
+use seaworthy_server::grpc::Endpoints;
+use server_process::ServerProcess;
+use std::time::Duration;
+
+type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+const MINUTE: Duration = Duration::from_secs(60);
+const MEBIBYTE: usize = 1 << 20;
+
+fn client(server: &ServerProcess) -> Client<Endpoints> {
+    let settings = Settings { operation_timeout: MINUTE, attempt_timeout: MINUTE };
+    Client::new(Endpoints::new(vec![server.address.clone()], None), settings)
+}
+
+/// Writes a HASH of this many fields with a mebibyte each, and returns them.
+async fn write_hash(server: &ServerProcess, key: &str, fields: u8) -> Result<Vec<proto::Pair>> {
+    let pairs =
+        (0..fields).map(|number| proto::Pair { field: vec![number], value: vec![b'a' + number; MEBIBYTE] });
+    let (pairs, mut client) = (Vec::from_iter(pairs), client(server));
+    for pair in &pairs {
+        let pairs = vec![(Bytes::new(&pair.field), Bytes::new(&pair.value))];
+        client.execute(Command::HSet { key: Bytes::from(key), pairs }).await?;
+    }
+    Ok(pairs)
+}
+
+/// Reads as the client of 6d33db6 does.
+async fn read_in_one_call(server: &ServerProcess, line: &str) -> Result<Answer> {
+    let client = proto::store_client::StoreClient::connect(format!("http://{}", server.address)).await?;
+    let request = proto::ExecuteRequest { command: Some(line.to_owned()), ..Default::default() };
+    match client.max_decoding_message_size(256 * MEBIBYTE).execute(request).await?.into_inner().reply {
+        Some(proto::execute_reply::Reply::Answer(proto::Answer { answer: Some(answer) })) => Ok(answer),
+        other => Err(format!("{line}: {other:?}").into()),
+    }
+}
+
+#[tokio::test]
+async fn a_large_collection_comes_in_one_answer_up_to_the_chosen_limit() -> Result {
+    let root = tempfile::tempdir()?;
+    let limit = (7 * MEBIBYTE).to_string();
+    let server = ServerProcess::start(&root.path().join("data"), "1", &["--max-answer-bytes", &limit]);
+    let pairs = write_hash(&server, "six", 6).await?;
+    assert!(read_in_one_call(&server, "HGETALL six").await? == Answer::Pairs(proto::Pairs { pairs }));
+
+    let members = Vec::from_iter((0..70_000).map(|number| format!("{number:05}").into_bytes()));
+    for some in members.chunks(1_000) {
+        let members = some.iter().map(|member| Bytes::new(member)).collect();
+        client(&server).execute(Command::SSet { key: Bytes::from("set"), members }).await?;
+    }
+    assert_eq!(client(&server).execute(Command::parse("SMEMBERS set")?).await?, kv::Answer::TooLarge);
+    assert!(read_in_one_call(&server, "SMEMBERS set").await? == Answer::Members(proto::Members { members }));
+
+    write_hash(&server, "seven", 7).await?;
+    assert!(matches!(read_in_one_call(&server, "HGETALL seven").await?, Answer::TooLarge(_)));
+    Ok(())
+}
+
+#[tokio::test]
+async fn without_the_option_a_large_collection_is_too_large() -> Result {
+    let root = tempfile::tempdir()?;
+    let server = ServerProcess::start(&root.path().join("data"), "1", &[]);
+    write_hash(&server, "six", 6).await?;
+    assert!(matches!(read_in_one_call(&server, "HGETALL six").await?, Answer::TooLarge(_)));
+    Ok(())
+}
+
+/// Today's client accepts replies of 8 MiB. It sends a long request in a call of its own, as an old client does.
+#[tokio::test]
+async fn a_client_that_reads_pieces_gets_no_joined_answer() -> Result {
+    let root = tempfile::tempdir()?;
+    let server = ServerProcess::start(&root.path().join("data"), "1", &["--max-answer-bytes", "268435456"]);
+    let key = "\0".repeat(kv::NAME_MAX);
+    write_hash(&server, &key, 9).await?;
+    let mut pieces = 0;
+    let read = Command::HGetAll { key: Bytes::from(key.as_str()) };
+    client(&server).execute_in_pieces(read, |_| pieces += 1).await?;
+    assert_eq!(pieces, 9);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_old_program_name_and_a_short_election_timeout_work() -> Result {
+    let root = tempfile::tempdir()?;
+    let server = ServerProcess::start(&root.path().join("data"), "1", &["--election-timeout", "100"]);
+    client(&server).execute(Command::parse("SET ship Beagle")?).await?;
+    let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_seaworthy-node"));
+    let output =
+        program.env_clear().args(["client", "--endpoints", &server.address, "-c", "GET ship"]).output()?;
+    assert_eq!(str::from_utf8(&output.stdout)?, "\"Beagle\"\n");
+    Ok(())
+}
+
+/// A server of 6d33db6 has no route for backups. gRPC then sends a code without a text.
+#[tokio::test]
+async fn a_backup_from_a_server_without_backups_fails_with_the_reason() -> Result {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+    let address = listener.local_addr()?.to_string();
+    let server = tonic::transport::Server::builder().add_service(tonic_health::server::health_reporter().1);
+    tokio::spawn(server.serve_with_incoming(tokio_stream::wrappers::TcpListenerStream::new(listener)));
+    let root = tempfile::tempdir()?;
+    let saved = Endpoints::new(vec![], None).save_backup(&address, &root.path().join("backup")).await;
+    let error = saved.expect_err("the route is missing").to_string();
+    assert_eq!(error, format!("{address} does not know this request: it may run an earlier version"));
+    Ok(())
+}
