@@ -188,6 +188,7 @@ fn a_cluster_that_has_lost_its_majority_continues_from_a_survivor() {
     assert!(fail(&recover("1", "2,4")).contains("n4 is not among the voters"));
     let report = succeed(&recover("1", "2,3"));
     assert!(report.contains("are lost: n1 has not received them"), "{report}");
+    assert!(report.contains("The backup may contain writes that were never acknowledged"), "{report}");
 
     // One of any two servers has the write.
     succeed(&recover("2", "1,3"));

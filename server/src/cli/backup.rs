@@ -7,7 +7,7 @@ use crate::backup::{Backup, Survivor};
 use crate::grpc::Endpoints;
 use crate::storage::{NewDirectory, StorageError, claim_directory};
 use seaworthy_core::Application;
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{EntryId, NodeId};
 use std::path::Path;
 use std::process::ExitCode;
 use tokio::runtime::Runtime;
@@ -102,7 +102,12 @@ fn recover<A: Application>(
         "If other servers are left, run this for each, and restore the backup with the highest last entry."
     );
     if committed < last {
-        println!("Entries after {committed} may contain writes that were never acknowledged.");
+        let entries = if committed == EntryId::ZERO {
+            "The backup".to_owned()
+        } else {
+            format!("Entries after {committed}")
+        };
+        println!("{entries} may contain writes that were never acknowledged.");
     }
     Ok(())
 }

@@ -123,7 +123,7 @@ pub enum StorageError {
     #[error("{} does not contain a server", .0.display())]
     Vacant(PathBuf),
     /// A server has lived in the directory, but its data is missing.
-    #[error("{}: the data of its server is missing: remove the server from the cluster, and add it again with a new id and an empty directory", .0.display())]
+    #[error("{}: the data of its server is missing: remove the server from the cluster, and add it again with a new id and an empty directory; if it is the only server, use `backup restore`", .0.display())]
     DataMissing(PathBuf),
     /// The directory belongs to a server with another implementation of [`Storage`].
     #[error("{} contains a server with another storage format", .0.display())]
@@ -148,7 +148,7 @@ pub enum StorageError {
         source: OtherApplication,
     },
     /// The files are damaged. They are unchanged.
-    #[error("{}: {source}; the server cannot continue with it: remove it from the cluster, and add it again with a new id and an empty directory", path.display())]
+    #[error("{}: {source}; the server cannot continue with it: remove it from the cluster, and add it again with a new id and an empty directory; if it is the only server, use `backup restore`", path.display())]
     Damaged {
         /// The directory.
         path: PathBuf,
