@@ -6,6 +6,7 @@
 // A benchmark reads a clock. No run sees it.
 #![allow(clippy::disallowed_types, clippy::float_arithmetic)]
 
+use seaworthy_core::Application;
 use seaworthy_core::effect::Record;
 use seaworthy_core::kv::Command;
 use seaworthy_core::kv::state_machine::{Operation, Request, StateMachine};
@@ -73,6 +74,45 @@ fn main() {
         }
     });
     println!("write entries        {journal:8.2} ns/byte");
+
+    compare_prefetching();
+}
+
+/// Overwrites scattered keys of a large store in batches, with and without [`Application::prefetch`] in turn.
+fn compare_prefetching() {
+    const LARGE: u64 = 1_000_000;
+    const PAIRS: usize = 21;
+    let mut writes = (0..).map(|number: u64| {
+        // The factor is prime to `LARGE`, so that the first writes create each key once.
+        let key = Bytes::from(format!("key{:08}", number * 618_031 % LARGE).as_str());
+        let set = Command::Set { key, value: Bytes::new(&[7; 100]) };
+        (LogIndex(number + 2), request(number + 1, Operation::Command(set)))
+    });
+    let mut machine = StateMachine::default();
+    machine.apply(LogIndex(1), &request(0, Operation::Register));
+    for (index, data) in writes.by_ref().take(LARGE as usize) {
+        machine.apply(index, &data);
+    }
+    let command = |(_, data): &(LogIndex, Bytes)| match Request::decode(data)?.operation {
+        Operation::Command(command) => Some(command),
+        Operation::Register => None,
+    };
+    for batch in [2, 8, 32] {
+        let mut time = |prefetches: bool| {
+            let entries = Vec::from_iter(writes.by_ref().take(512));
+            let start = Instant::now();
+            for entries in entries.chunks(batch) {
+                if prefetches {
+                    machine.application().prefetch(entries.iter().filter_map(command));
+                }
+                entries.iter().for_each(|(index, data)| assert!(machine.apply(*index, data).executed));
+            }
+            start.elapsed().as_secs_f64()
+        };
+        let mut ratios = [(); PAIRS].map(|()| time(true) / time(false));
+        ratios.sort_by(f64::total_cmp);
+        println!("prefetch {batch:2} entries  {:8.2} of the time without", ratios[PAIRS / 2]);
+    }
 }
 
 fn journal() -> seaworthy_core::journal::Journal {
