@@ -7,11 +7,13 @@
 //! - **A read takes effect as soon as its answer fits.** Moving it to an earlier time changes nothing for the others.
 //! - **Of equal operations only the one that ends first is tried.** If another one were used first, the two could change
 //!   places.
+//! - **Of equal writes with an unknown outcome only the first unused one is looked at**: [`spare_writes`].
 //! - **A state is not left while answers still need it** and nothing can lead back to it: [`LookAhead`].
 //! - **A write whose value is never read comes before other writes**, which overwrite it without a trace.
 //! - **Operations wait unless they can influence the one that ends first**: [`Model::commute`].
 
 mod candidates;
+mod spare_writes;
 mod look_ahead;
 mod field_values;
 mod visited;
@@ -23,6 +25,7 @@ use crate::part::Part;
 use crate::selected_operations::Selection;
 use field_values::FieldValues;
 use look_ahead::LookAhead;
+use std::num::NonZeroU32;
 use visited::Visited;
 
 /// The result of a search.
@@ -57,6 +60,8 @@ pub(crate) struct Search {
     /// The items that have not taken effect, as a list sorted by call: neighbours of each item, and of the two ends at
     /// the position after the last item.
     links: Vec<Link>,
+    /// For each item the equal one that joins the list once it has taken effect. Empty if there are none.
+    spares: Vec<Option<NonZeroU32>>,
     look_ahead: LookAhead,
     /// The state, if the part has fields.
     field_values: FieldValues,
@@ -230,6 +235,7 @@ impl Search {
                 self.unlink(item);
             }
         }
+        self.set_spares_aside(part);
     }
 
     /// Lets the reads take effect that fit the current state, and lists the other operations that can be next. An
@@ -321,6 +327,9 @@ impl Search {
         };
         let point = self.point();
         self.remove(part, candidate);
+        if let Some(spare) = self.spare_of(candidate) {
+            self.link_spare(spare);
+        }
         let from = std::mem::replace(&mut self.state, to);
         if self.point() == point {
             // An optional item that changes nothing is of no use here.
@@ -376,6 +385,9 @@ impl Search {
         while before.order < self.order.len() {
             let entry = self.order.pop().expect("it is longer");
             let item = entry & !LEFT_OUT;
+            if let Some(spare) = self.spare_of(item) {
+                self.unlink(spare);
+            }
             let Link { previous, next } = self.links[item as usize];
             self.links[previous as usize].next = item;
             self.links[next as usize].previous = item;

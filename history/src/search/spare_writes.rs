@@ -1,0 +1,61 @@
+//! Keeps all but the first of equal writes with an unknown outcome out of the list of a search.
+//!
+//! Such a write stays possible for ever. If values repeat, thousands of them pile up, and each step would look at all. An
+//! order can use equal ones in the order of their calls, so the next one is needed only when the first has taken effect.
+
+use super::{Link, Search};
+use crate::compact_operation::NumberedEffect;
+use crate::part::Part;
+use rustc_hash::FxHashMap;
+use std::num::NonZeroU32;
+
+impl Search {
+    /// Removes the spare writes from the list, in which nothing has taken effect.
+    pub(super) fn set_spares_aside<S>(&mut self, part: &Part<S>) {
+        self.spares.clear();
+        if part.has_any || !part.positions.is_empty() {
+            return;
+        }
+        let mut last_equal = FxHashMap::default();
+        for (number, item) in
+            (0..).zip(&part.items).filter(|(_, item)| !item.is_required && item.end == u64::MAX)
+        {
+            let change = match item.effect {
+                _ if !self.is_linked(number) => continue,
+                NumberedEffect::Write(to) => (None, to),
+                NumberedEffect::Replace(from, to) => (Some(from), to),
+                _ => continue,
+            };
+            if let Some(last) = last_equal.insert(change, number) {
+                self.spares.resize(part.items.len(), None);
+                self.spares[last as usize] = NonZeroU32::new(number);
+                self.unlink(number);
+            }
+        }
+    }
+
+    #[inline]
+    pub(super) fn spare_of(&self, item: u32) -> Option<u32> {
+        self.spares.get(item as usize)?.map(NonZeroU32::get)
+    }
+
+    /// Puts a spare write at its place in the list. An old one is near the start of the list, and one that was called after
+    /// the items that took effect is near an item of the list, so both ways are tried at once.
+    pub(super) fn link_spare(&mut self, spare: u32) {
+        let end = self.links.len() as u32 - 1;
+        let (mut in_list, mut later) = (self.links[end as usize].next, spare + 1);
+        while in_list < spare && later < end && !self.is_linked(later) {
+            (in_list, later) = (self.links[in_list as usize].next, later + 1);
+            self.steps += 1;
+        }
+        let next = if spare < in_list { in_list } else { later };
+        let previous = self.links[next as usize].previous;
+        self.links[spare as usize] = Link { previous, next };
+        self.links[previous as usize].next = spare;
+        self.links[next as usize].previous = spare;
+    }
+
+    fn is_linked(&self, item: u32) -> bool {
+        self.links[self.links[item as usize].previous as usize].next == item
+    }
+}
