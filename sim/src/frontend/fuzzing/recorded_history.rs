@@ -19,7 +19,7 @@ pub fn recorded_history(bytes: &[u8]) {
         let history = match read {
             Ok(history) => history.operations,
             Err(ReadError::Format(error)) => {
-                let lines = bytes.iter().filter(|byte| **byte == b'\n').count() as u64 + 1;
+                let lines = bytes.iter().filter(|byte| matches!(byte, b'\n' | b'\r')).count() as u64 + 1;
                 assert!((1..=lines).contains(&error.line), "{error:?}");
                 assert!(error.excerpt.get(error.marked.clone()).is_some(), "{error:?}");
                 assert!(!error.message.is_empty() && !error.help.is_empty(), "{error:?}");
