@@ -179,6 +179,20 @@ impl<S: Eq> Effect<S> {
         }
     }
 
+    /// The same effect on states of another type.
+    pub(crate) fn map<T>(self, convert: impl Fn(S) -> T) -> Effect<T> {
+        match self {
+            Self::Read(state) => Effect::Read(convert(state)),
+            Self::ReadOther(state) => Effect::ReadOther(convert(state)),
+            Self::ReadAny => Effect::ReadAny,
+            Self::Write(state) => Effect::Write(convert(state)),
+            Self::ConditionalWrite(state) => Effect::ConditionalWrite(convert(state)),
+            Self::Replace(from, to) => Effect::Replace(convert(from), convert(to)),
+            Self::Update => Effect::Update,
+            Self::Any => Effect::Any,
+        }
+    }
+
     /// Whether the state after the operation is the same in every order that gives its answer.
     pub(crate) fn determines_state(&self) -> bool {
         matches!(self, Self::Read(_) | Self::Write(_) | Self::ConditionalWrite(_) | Self::Replace(..))

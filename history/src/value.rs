@@ -18,7 +18,16 @@ pub enum Value {
     Text(Text),
 }
 
+/// The first character of a text that stands for a list. Unicode reserves it for such uses within a program.
+const LIST_MARK: char = '\u{fdd0}';
+
 impl Value {
+    /// A list as one value, which equals only a list with equal items.
+    pub(crate) fn list(items: impl Iterator<Item = Self>) -> Self {
+        let items: Vec<String> = items.map(|item| item.to_string()).collect();
+        Self::Text(format!("{LIST_MARK}[{}]", items.join(" ")).into())
+    }
+
     /// The text to which an append adds: nothing for nil, and the digits of a number.
     pub(crate) fn text(&self) -> Cow<'_, str> {
         match self {
@@ -72,7 +81,10 @@ impl fmt::Display for Value {
         match self {
             Self::Nil => f.write_str("nil"),
             Self::Integer(number) => number.fmt(f),
-            Self::Text(text) => write!(f, "{text:?}"),
+            Self::Text(text) => match text.strip_prefix(LIST_MARK) {
+                Some(list) if list.starts_with('[') && !list.contains(char::is_control) => f.write_str(list),
+                _ => write!(f, "{text:?}"),
+            },
         }
     }
 }

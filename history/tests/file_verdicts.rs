@@ -97,9 +97,9 @@ fn a_read_that_ends_with_ok_has_an_answer() {
     assert_mistakes(
         "the answer is missing",
         &[
-            "process,type,operation,val,time\n1,invoke,read,,1\n1,ok,read,9,2\n",
-            r#"{"process":1,"type":"invoke","f":"read"}{"process":1,"type":"ok","f":"read","result":9}"#,
-            "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :result 9}",
+            "process,type,operation,got,time\n1,invoke,read,,1\n1,ok,read,9,2\n",
+            r#"{"process":1,"type":"invoke","f":"read"}{"process":1,"type":"ok","f":"read","got":9}"#,
+            "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :got 9}",
             "1,invoke,contains,1\n1,ok,contains\n",
             "1,invoke,hget,f\n1,ok,hget\n",
             "1,invoke,dequeue\n1,ok,dequeue\n",

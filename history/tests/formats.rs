@@ -115,7 +115,7 @@ fn variants_of_each_format_are_read() {
         ("a process goes on after an unknown outcome", "{:process 0, :type :invoke, :f :write, :value 1} {:process 0, :type :info, :f :write, :value 1}
             {:process 0, :type :invoke, :f :read, :value nil} {:process 0, :type :ok, :f :read, :value nil}"),
         ("info without an operation", "{:process 0, :type :info, :f :write, :value 1} {:process 0, :type :invoke, :f :read, :value nil}"),
-        ("a failed compare-and-set in a log found another value", "3 :invoke :cas [1 2]\n3 :fail :cas [1 2]\n3 :invoke :cas [1 2]\n3 :fail :cas :timed-out"),
+        ("a failed compare-and-set in a log had no effect", "3 :invoke :cas [1 2]\n3 :fail :cas [1 2]\n3 :invoke :cas [1 2]\n3 :fail :cas :timed-out"),
         ("newer logs, and a failure with an error", "INFO [2024-03-01 10:00:00,001] jepsen worker 3 - jepsen.util 3\t:invoke\t:cas\t[9 [1 2]]\nINFO [2024-03-01 10:00:00,002] jepsen worker 3 - jepsen.util 3\t:fail\t:cas\t[9 [1 2]]\t:connection-refused"),
         ("an operation without an end", "1,invoke,write,5\n1,invoke,read,\n1,ok,read,5"),
         ("other lines of a log", "INFO  jepsen.core - Worker 3 starting\n\nINFO  jepsen.util - :nemesis :info :start \"Cut off\"\nINFO  jepsen.util - 3 :invoke :read nil"),
@@ -146,8 +146,8 @@ fn variants_of_each_format_are_read() {
         # info without an operation
         0: read (unknown 0..)
 
-        # a failed compare-and-set in a log found another value
-        3: compare-and-set 1 to 2: differs (ok 0..1)
+        # a failed compare-and-set in a log had no effect
+        3: compare-and-set 1 to 2 (failed 0..1)
         3: compare-and-set 1 to 2 (failed 2..3)
 
         # newer logs, and a failure with an error
@@ -241,7 +241,7 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
     }
     insta::assert_snapshot!(text, @r#"
         this is not a history in a known format
-        1:32: unknown operation [these are known: read, write, cas, append, delete, acquire, release, add, remove, contains, hset, hget, hdel, hgetall, enqueue, dequeue, txn]
+        1:32: unknown operation: its workload is not supported [these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn)]
           {:process 0, :type :invoke, :f «:raed», :value nil}
         1:20: unknown type of an event [a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)]
           {:process 0, :type «:begin», :f :read}
@@ -285,19 +285,15 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           1,ok,read,5«»
         2:13: the operation ends before it starts [take all times from one clock that never goes back]
           1,ok,read,5,«11»
-        1:16: this is not a time [write a number, in any unit from one clock]
+        1:16: this is not a time [write a number in any unit, or a time such as 2030-01-02T03:04:05.678Z; `--order lines` ignores times]
           1,invoke,read,,«noon»
         1:19: a comma is missing here [write a quote in a text twice]
           1,invoke,write,"a"«b»
-        1:18: the line ends within a value [close its bracket or quote]
-          1,invoke,write,"a«»
+        1:1: this event does not end [close its bracket or quote]
+          «1»,invoke,write,"a
         1:1: the process is missing [write the number or name of the client]
           «,»invoke,read
     "#);
-    let Err(ReadError::Format(error)) = read(b"1,invoke,write,a\xff\n1,ok,write\n", Some(Format::Csv)) else {
-        panic!("bytes that are not text are a mistake")
-    };
-    assert_eq!((error.line, error.column, error.message.as_str()), (1, 17, "this is not valid UTF-8"));
 }
 
 /// Two concurrent writes may take effect in any order, unless the system says in which.

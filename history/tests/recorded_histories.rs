@@ -18,14 +18,16 @@ fn histories() -> Option<PathBuf> {
     Some(folder)
 }
 
-/// Asserts that these histories have the right verdicts, with the model and the initial value that are recognised.
+/// Asserts that these histories have the right verdicts, with the model that is recognised.
 fn assert_verdicts(model: StandardModel, files: &[(PathBuf, bool)]) {
     for (path, is_linearizable) in files {
         let name = path.display();
         let file = File::open(path).unwrap_or_else(|error| panic!("{name}: {error}"));
         let mut events = Events::new(file, None).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(StandardModel::recognise(&events), model, "{name}");
-        let report = check_events(&mut events, model, CheckOptions::default());
+        // The transactions of Knossos start from 0.
+        let initial = (model == StandardModel::Transactions).then_some(0.into());
+        let report = check_events(&mut events, model, CheckOptions { initial, ..CheckOptions::default() });
         let report = report.unwrap_or_else(|error| panic!("{name}: {error}"));
         assert!(report.cut_off.is_none(), "{name} is complete");
         match report.verdict {

@@ -70,20 +70,21 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
           process 3  "x": read "a"                                   ├───────┤
 
         warning: all/cut.edn:2: the last event is cut off and was left out
-        ok all/cut.edn: 1 operation (register)
+        EMPTY all/cut.edn: 1 operation without an answer, so nothing was checked
         EMPTY all/empty.log: no operations
         ok all/good.jsonl: 1 operation (set)
-        1 VIOLATION: 5 histories: 2 ok, 1 not linearizable, 1 unreadable, 1 empty; 1 other file skipped
-        error[E0301]: unknown operation
+        1 VIOLATION: 5 histories: 1 ok, 1 not linearizable, 1 unreadable, 2 empty; 1 other file skipped
+        error[E0301]: unknown operation: its workload is not supported
          --> all/broken.csv:2:6
           |
         2 | 1,ok,writ,
           |      ^^^^
           |
-          = help: these are known: read, write, cas, append, delete, acquire, release, add, remove, contains, hset, hget, hdel, hgetall, enqueue, dequeue, txn
+          = help: these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn)
+        skipped all/notes/README.md: not a history in a known format
     "#);
     for (file, code) in
-        [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 0), ("empty.log", 4), ("good.jsonl", 0)]
+        [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 4), ("empty.log", 4), ("good.jsonl", 0)]
     {
         let output = seaworthy(&folder.path().join("all"), &["check", file]).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{file}");
@@ -96,9 +97,11 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
 }
 
 #[test]
-fn a_skipped_file_with_the_extension_of_a_history_is_named() {
+fn a_skipped_file_is_named() {
     let folder = tempfile::tempdir().unwrap();
-    for (name, text) in [("a.csv", "1,invoke,read\n"), ("b.csv", "client,event\n"), ("c.md", "Notes\n")] {
+    for (name, text) in
+        [("a.csv", "1,invoke,read\n1,ok,read,\n"), ("b.csv", "client,event\n"), ("c.md", "Notes\n")]
+    {
         fs::write(folder.path().join(name), text).unwrap();
     }
     let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
@@ -107,14 +110,101 @@ fn a_skipped_file_with_the_extension_of_a_history_is_named() {
         ok ./a.csv: 1 operation (register)
         ok: 1 history: 1 ok; 2 other files skipped
         warning: ./b.csv is not a history in a known format and was skipped
+        skipped ./c.md: not a history in a known format
     "#);
+}
+
+/// The files in `saved-files`, each with its exit code and a part of its output.
+const SAVED_FILES: [(&str, i32, &str); 32] = [
+    ("edn-initial.edn", 1, "`--initial 0` would make it pass"),
+    ("txn-nil.edn", 1, "read 4 nil of process 1 is impossible"),
+    ("set-nil.csv", 1, "read [] of process 1 is impossible"),
+    ("no-header.csv", 2, "write a header"),
+    ("time-ignored.csv", 1, "read nil of process 1 is impossible"),
+    ("key-ignored.csv", 0, "3 operations (register)"),
+    ("own-field.jsonl", 1, "read 1 of process 1 is impossible"),
+    ("nothing-answered.edn", 4, "nothing was checked"),
+    ("text-for-number.edn", 0, "`--digits text` would make it fail"),
+    ("lock-digits.csv", 2, "a lock has no such answer"),
+    ("initial-hint.txt", 1, "`--initial 0` would make it pass"),
+    ("log-lines.log", 0, "2 operations (register)"),
+    ("store-folder", 0, "1 history: 1 ok; 1 other file skipped"),
+    ("list-append.edn", 0, "strictly serializable"),
+    ("counter.edn", 0, "3 operations (counter)"),
+    ("txn-spelling.edn", 0, "2 operations (transactions)"),
+    ("map-value.edn", 0, "2 operations (register)"),
+    ("one-row-per-op.json", 0, "2 operations (register)"),
+    ("utf16.csv", 1, "read 1 of process 1 is impossible"),
+    ("upper-case.csv", 1, "read 1 of process 1 is impossible"),
+    ("iso-time.csv", 1, "read 1 of process 1 is impossible"),
+    ("line-before-header.csv", 1, "read 1 of process 1 is impossible"),
+    ("table-form.tsv", 1, "read 1 of process 1 is impossible"),
+    ("csv-cells.csv", 0, "1 operation (register)"),
+    ("wrong-cause.csv", 1, "\"tür\": read 1"),
+    ("event-size.jsonl.zst", 2, "16 MiB"),
+    ("workflow-command.csv", 1, "a ::error::forged"),
+    ("failed-cas.txt", 0, "2 operations (register)"),
+    ("nemesis-vector.edn", 0, "1 operation (register)"),
+    ("edn-syntax.edn", 0, "2 operations (register)"),
+    ("csv-quoting.csv", 1, "\"k\": read 2"),
+    ("nil-read.edn", 0, "`--nil-read absent` would make it fail"),
+];
+
+#[test]
+fn files_as_people_save_them_have_the_right_result() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
+    for (file, code, part) in SAVED_FILES {
+        let text = as_text(&seaworthy(&folder, &["check", file]).output().unwrap());
+        assert!(text.starts_with(&format!("exit {code}\n")) && text.contains(part), "{file}\n{text}");
+        assert!(text.lines().all(|line| !line.trim_start().starts_with("::")), "{file}\n{text}");
+    }
+    let scenario = folder.join("scenario-encoding.json");
+    let elsewhere = tempfile::tempdir().unwrap();
+    let output = seaworthy(elsewhere.path(), &["run", scenario.to_str().unwrap()]).output().unwrap();
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+}
+
+#[test]
+fn each_flag_changes_the_verdict_that_depends_on_it() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
+    let cases = [
+        ("edn-initial.edn --initial 0", 0),
+        ("nil-read.edn --nil-read absent", 1),
+        ("txn-nil.edn --nil-read unknown", 0),
+        ("text-for-number.edn --digits text", 1),
+        ("time-ignored.csv --order lines", 0),
+        ("key-ignored.csv --column key=", 1),
+        ("failed-cas.txt --failed-cas compared", 1),
+        ("counter.edn --model set", 2),
+    ];
+    for (arguments, code) in cases {
+        let output = seaworthy(&folder, &["check"]).args(arguments.split(' ')).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn no_name_begins_a_workflow_command_or_controls_the_terminal() {
+    let folder = tempfile::tempdir().unwrap();
+    let process = "\"p\n::error::a\u{1b}[2J\u{9b}\"";
+    let history = format!("process,type,f,value\n{process},invoke,read,\n{process},ok,read,{process}\n");
+    for (ending, text) in [("csv", &*history), ("edn", "{:process 1 :f \u{1b}}\n"), ("md", "Notes\n")] {
+        fs::write(folder.path().join(format!("\n::error::\u{1b}[2J.{ending}")), text).unwrap();
+    }
+    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    assert!(text.contains("1 not linearizable, 1 unreadable; 1 other file skipped"), "{text}");
+    assert!(
+        text.lines().all(|line| !line.trim_start().starts_with("::") && !line.contains(char::is_control)),
+        "{text}"
+    );
 }
 
 #[cfg(unix)]
 #[test]
 fn a_folder_with_links_to_itself_is_read_once() {
     let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("history.csv"), "1,invoke,read\n").unwrap();
+    fs::write(folder.path().join("history.csv"), "1,invoke,read\n1,ok,read,\n").unwrap();
     for name in ["a", "b"] {
         std::os::unix::fs::symlink(".", folder.path().join(name)).unwrap();
     }
@@ -160,6 +250,8 @@ fn a_compressed_history_is_read_from_standard_input_and_reported_as_json() {
     insta::assert_snapshot!(serde_json::to_string_pretty(&report).unwrap(), @r#"
         {
           "abandoned": 0,
+          "answered": 4,
+          "assumptions": [],
           "cut_off": false,
           "file": "standard input",
           "input": "csv",
@@ -206,8 +298,12 @@ fn recorded_histories_have_the_known_verdicts() {
         println!("no recorded histories at {}: nothing is checked", folder.display());
         return;
     }
-    let output = seaworthy(&folder, &["check", ".", "--format", "json"]).output().unwrap();
-    let lines = String::from_utf8(output.stdout).unwrap();
+    let check = |arguments: &[&str]| {
+        seaworthy(&folder, &["check", "--format", "json"]).args(arguments).output().unwrap()
+    };
+    // The later verdict about a file counts.
+    let outputs = [check(&["."]), check(&["knossos/multi-register", "--initial", "0"])];
+    let lines = String::from_utf8(outputs.map(|output| output.stdout).concat()).unwrap();
     let verdicts: BTreeMap<String, bool> = lines
         .lines()
         .map(|line| {

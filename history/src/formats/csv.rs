@@ -1,241 +1,279 @@
-//! Histories as tables: `process,type,operation,value,time`.
+//! Histories as tables (RFC 4180): `process,type,operation,value,time`.
 //!
-//! A first line with names of columns may change their order, leave some out, and add `key` and `position`. A text with a
-//! comma or a quote is written in double quotes, as usual. A compare-and-set has two values: `1 2`. If the names of
-//! the columns have semicolons between them, as some spreadsheets write, so have the cells.
+//! A header may name other columns, in any order. It also decides what is between two cells: a comma, a semicolon, a tab or
+//! a bar. A compare-and-set has two values: `1 2`. A list or a map needs no quotes, even if it has commas.
 
-use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
+use super::event::{EventKind, Visit};
 use super::mistake::Mistake;
-use super::notation::{Notation, Stop, on_one_line};
+use super::notation::{Notation, Stop};
 use super::parsed_value::Data;
-use super::time::TimeUnit;
-use memchr::memchr;
+use super::record::{Record, RecordReader};
+use super::role::{Names, Role};
+use csv_core::{ReadFieldResult, ReaderBuilder};
+use memchr::{memchr2, memchr3};
 use std::borrow::Cow;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Column {
-    Process,
-    Kind,
-    Function,
-    Key,
-    Value,
-    Time,
-    Position,
-    Other,
-}
+/// The bytes that can be between two cells.
+pub(super) const SEPARATORS: [u8; 4] = *b",;\t|";
 
-/// Reads the lines of a table.
+/// Reads the rows of a table.
 #[derive(Clone, Debug)]
 pub(super) struct TableReader {
-    pub(super) columns: Vec<Column>,
-    /// The byte between two cells: a comma or a semicolon.
-    separator: u8,
-    pub(super) times: TimeUnit,
+    /// `None` for a column that is ignored.
+    pub(super) columns: Vec<Option<Role>>,
+    pub(super) cells: CellReader,
+    has_header: bool,
+    keeps_spaces: bool,
+    /// Whether a key or a value had spaces around it.
+    pub(super) has_spaces: bool,
 }
 
 impl TableReader {
-    pub(super) fn new() -> Self {
-        let columns = [Column::Process, Column::Kind, Column::Function, Column::Value, Column::Time];
-        Self { columns: columns.to_vec(), separator: b',', times: TimeUnit::default() }
+    /// A reader for a table without a header, until it meets one.
+    pub(super) fn new(separator: u8, keeps_spaces: bool) -> Self {
+        let columns = [Role::Process, Role::Kind, Role::Function, Role::Value, Role::Time].map(Some).to_vec();
+        Self {
+            columns,
+            cells: CellReader::new(separator),
+            has_header: false,
+            keeps_spaces,
+            has_spaces: false,
+        }
     }
 
-    /// Reads a line. It may also have the names of the columns.
-    pub(super) fn read(&mut self, line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
-        if line.is_empty() {
-            return Ok(());
+    /// Reads the first row of the text, which is the rest of the file if `ends`. Returns its length.
+    pub(super) fn next(
+        &mut self,
+        records: &mut RecordReader,
+        (text, ends): (&str, bool),
+        visit: &mut Visit<'_>,
+    ) -> Result<usize, Stop> {
+        // Files that are joined keep their byte order marks.
+        if text.starts_with('\u{feff}') {
+            return Ok('\u{feff}'.len_utf8());
         }
-        let mut spans = [(ABSENT, ABSENT); Column::Other as usize + 1];
-        let mut at = 0;
-        for column in &self.columns {
-            if line.len() < at {
-                break;
+        let line_end = memchr2(b'\n', b'\r', text.as_bytes());
+        let line =
+            &text[..line_end.or((ends && !text.is_empty()).then_some(text.len())).ok_or(Stop::Incomplete)?];
+        let row = self.cells.row(text, ends);
+        let cells = row.as_deref().unwrap_or_default();
+        let kind = self.columns.iter().zip(cells).find(|(role, _)| **role == Some(Role::Kind));
+        if kind.is_none_or(|(_, cell)| EventKind::of_name(cell.text.trim_ascii()).is_none()) {
+            let is_data = cells.iter().any(|cell| matches!(cell.data(false), Data::Integer(_)));
+            if !is_data && self.adopt_header(line, &mut records.names) {
+                return Ok(behind_line_end(text, line.len()));
             }
-            let end = cell_end(line, at, *column, self.separator)?;
-            spans[*column as usize] = (at as u32, end as u32);
-            at = end + 1;
-        }
-        let cell = |column: Column| Cell::new(line, spans[column as usize]);
-        let (process, kind, function) = (cell(Column::Process), cell(Column::Kind), cell(Column::Function));
-        let (key, value, time) = (cell(Column::Key), cell(Column::Value), cell(Column::Time));
-        let position = cell(Column::Position);
-        let places = Places {
-            process: process.at,
-            kind: kind.at,
-            function: function.at,
-            key: key.at,
-            value: value.at,
-            time: time.at,
-        };
-        let process = Process::parse(Cow::Borrowed(process.word()));
-        if process.is_nemesis() {
-            return Ok(());
-        }
-        if matches!(&process, Process::Name(name) if name.is_empty()) {
             // Spreadsheets write empty rows so.
-            if line.bytes().all(|byte| byte == self.separator) {
-                return Ok(());
+            let is_empty = line.bytes().all(|byte| byte == b' ' || SEPARATORS.contains(&byte));
+            if is_empty
+                || line.starts_with("# ")
+                || line.starts_with("//")
+                || (line.starts_with('#') && !is_data)
+            {
+                return Ok(behind_line_end(text, line.len()));
             }
-            let help = "write the number or name of the client";
-            return Err(Mistake::new(places.process, "the process is missing", help).into());
         }
-        let kind = match EventKind::parse(kind.word(), places.kind) {
-            Ok(kind) => kind,
-            Err(mistake) => {
-                (self.columns, self.separator) = header(line).ok_or(mistake)?;
-                return Ok(());
-            }
+        let cells = row?;
+        let end = cells.last().map_or(0, |cell| cell.end);
+        self.refuse_further_cells(&cells)?;
+        let mut record = Record::default();
+        record.absent_at = end as u32;
+        for (role, cell) in self.columns.iter().zip(&cells) {
+            let Some(role) = *role else { continue };
+            let is_content = matches!(role, Role::Key | Role::Value | Role::Input | Role::Output);
+            self.has_spaces |=
+                is_content && !cell.is_quoted && cell.text.trim_ascii().len() < cell.text.len();
+            record.set(
+                (role, 0),
+                cell.data(is_content && (cell.is_quoted || self.keeps_spaces)),
+                cell.at as u32,
+            );
+        }
+        records.read(&mut record, visit)?;
+        Ok(behind_line_end(text, end))
+    }
+
+    /// Cells without a column show that the columns are not those that are assumed.
+    fn refuse_further_cells(&self, cells: &[Cell<'_>]) -> Result<(), Mistake> {
+        let further = cells.iter().skip(self.columns.len()).find(|cell| !cell.text.trim_ascii().is_empty());
+        // A separator in a last column that is ignored moves no other cell.
+        let Some(cell) = further.filter(|_| self.columns.last() != Some(&None)) else { return Ok(()) };
+        let help = match self.has_header {
+            true => "name each column in the header, and put a text with the separator in double quotes",
+            false => "write a header that names the columns, such as `process,type,operation,key,value,time`",
         };
-        let function = Function::parse(function.word(), places.function)?;
-        let key = if key.word().is_empty() { None } else { Some(key.data()?) };
-        let value = match function {
-            _ if !value.is_present => None,
-            Function::CompareAndSet | Function::HashSet => Some(pair(value.data()?)),
-            _ => Some(value.data()?),
+        Err(Mistake::new(cell.at as u32, "the row has more cells than there are columns", help))
+    }
+
+    /// Takes the columns and the separator from this line, if it names them.
+    fn adopt_header(&mut self, line: &str, names: &mut Names) -> bool {
+        let Some((separator, titles)) = header(line, names) else { return false };
+        let roles: Vec<_> = titles.iter().map(|title| names.meet(title)).collect();
+        let column = |(index, role): (usize, &Option<(Role, u8)>)| {
+            let (role, rank) = (*role)?;
+            let mut others = roles.iter().enumerate().filter_map(|(other, role)| Some((other, (*role)?)));
+            let is_beaten = others.any(|(other, found)| found.0 == role && (found.1, other) < (rank, index));
+            (!is_beaten).then_some(role)
         };
-        let time = match time.word() {
-            "" => None,
-            word => Some(self.times.read(&Data::of_word(word), places.time)?),
-        };
-        let position = parse_position(position.word(), position.at)?;
-        Ok(visit(&mut Event {
-            process,
-            kind,
-            function,
-            key,
-            value,
-            is_nil_unknown: false,
-            time,
-            position,
-            places,
-        })?)
+        self.columns = roles.iter().enumerate().map(column).collect();
+        (self.cells, self.has_header) = (CellReader::new(separator), true);
+        true
     }
 }
 
-/// Whether this line names the columns.
-pub(super) fn is_header(line: &str) -> bool {
-    header(line).is_some()
-}
-
-/// The columns and their separator, if this line names them.
-fn header(line: &str) -> Option<(Vec<Column>, u8)> {
-    let column = |name: &str| match &*name.trim_matches([' ', '"']).to_ascii_lowercase() {
-        "process" => Column::Process,
-        "type" => Column::Kind,
-        "operation" | "f" => Column::Function,
-        "key" => Column::Key,
-        "value" => Column::Value,
-        "time" => Column::Time,
-        "position" | "revision" => Column::Position,
-        _ => Column::Other,
-    };
-    let required = [Column::Process, Column::Kind, Column::Function];
-    b",;".iter().find_map(|separator| {
-        let columns: Vec<Column> = line.split(char::from(*separator)).map(column).collect();
-        required.iter().all(|column| columns.contains(column)).then_some((columns, *separator))
+/// The separator and the names of the columns, if this line is a header.
+pub(super) fn header(line: &str, names: &Names) -> Option<(u8, Vec<String>)> {
+    SEPARATORS.into_iter().filter(|separator| line.as_bytes().contains(separator)).find_map(|separator| {
+        let cells = CellReader::new(separator).row(line, true).ok()?;
+        let has = |role| cells.iter().any(|cell| names.role(&cell.text).is_some_and(|found| found.0 == role));
+        let has_events = has(Role::Process) && has(Role::Kind);
+        let has_operation = has(Role::Function) || has(Role::Command) || (has_events && has(Role::Value));
+        let is_header = has_operation && (has_events || (has(Role::Start) && has(Role::End)));
+        is_header.then(|| (separator, cells.into_iter().map(|cell| cell.text.into_owned()).collect()))
     })
 }
 
-/// The position of a cell that a line lacks.
-const ABSENT: u32 = u32::MAX;
+/// The position after the line end at `at`.
+fn behind_line_end(text: &str, at: usize) -> usize {
+    text.len().min(at + if text[at..].starts_with("\r\n") { 2 } else { 1 })
+}
 
-/// The text between two commas, as it is written.
-#[derive(Clone, Copy)]
+/// The text between two separators.
 struct Cell<'a> {
-    text: &'a str,
-    at: u32,
-    /// Whether the line has this column.
-    is_present: bool,
+    /// Without its quotes.
+    text: Cow<'a, str>,
+    at: usize,
+    end: usize,
+    is_quoted: bool,
 }
 
 impl<'a> Cell<'a> {
-    /// A cell that the line lacks is an empty one at its end.
-    #[inline(always)]
-    fn new(line: &'a str, (at, end): (u32, u32)) -> Self {
-        match at {
-            ABSENT => Self { text: "", at: line.len() as u32, is_present: false },
-            _ => Self { text: &line[at as usize..end as usize], at, is_present: true },
-        }
-    }
-
-    /// The text without spaces and quotes around it.
-    #[inline(always)]
-    fn word(&self) -> &'a str {
-        match self.text.as_bytes() {
-            [b' ' | b'"', ..] | [.., b' '] => self.text.trim_matches([' ', '"']),
-            _ => self.text,
-        }
-    }
-
-    /// The value. Programs write nothing for one that does not exist.
-    #[inline(always)]
-    fn data(&self) -> Result<Data<'a>, Stop> {
-        let text = self.text.trim_ascii();
-        match text.as_bytes() {
-            [] | b"\"\"" => Ok(Data::Nil),
-            [b'[', ..] => list(text)
-                .ok_or_else(|| Mistake::new(self.at, "this is not a list", "write a list as [1 2]").into()),
-            [b'"', .., b'"'] => Ok(unquoted(&text[1..text.len() - 1])),
-            _ => Ok(Data::of_word(text)),
-        }
-    }
-}
-
-/// The value for the text between quotes. They do not make it a text: some programs put every cell in quotes, and all do so
-/// for a list with commas.
-fn unquoted(text: &str) -> Data<'_> {
-    if text.contains('"') {
-        let text = text.replace("\"\"", "\"");
-        return list(&text).map(Data::into_owned).unwrap_or(Data::Text(Cow::Owned(text)));
-    }
-    list(text).unwrap_or_else(|| Data::of_word(text))
-}
-
-/// The list, if this text is one.
-fn list(text: &str) -> Option<Data<'_>> {
-    let mut notation = Notation::new(text, false, true);
-    text.starts_with('[').then(|| notation.value().ok())?.filter(|_| notation.at == text.len())
-}
-
-/// The end of the cell that starts at `at`. Commas in quotes, and in the list of a value, do not end it.
-#[inline]
-fn cell_end(line: &str, at: usize, column: Column, separator: u8) -> Result<usize, Stop> {
-    let bytes = line.as_bytes();
-    let mut end = at;
-    match bytes.get(at) {
-        Some(b'"') => {
-            // Two quotes stand for one.
-            while bytes.get(end) == Some(&b'"') {
-                end +=
-                    2 + memchr(b'"', &bytes[end + 1..]).ok_or_else(|| on_one_line(Stop::Incomplete, line))?;
-            }
-            // The names in the first line decide the separator, so it is not known there yet.
-            if bytes.get(end).is_some_and(|byte| *byte != separator) && !is_header(line) {
-                return Err(Mistake::new(
-                    end as u32,
-                    "a comma is missing here",
-                    "write a quote in a text twice",
-                )
-                .into());
+    /// The value. Quotes do not make it a text: some programs put every cell in quotes.
+    fn data(&self, keeps_spaces: bool) -> Data<'a> {
+        fn of(text: &str, keeps_spaces: bool) -> Data<'_> {
+            let text = if keeps_spaces { text } else { text.trim_ascii() };
+            match collection(text) {
+                Some((data, length)) if length == text.len() => data,
+                // Programs write nothing for a value that does not exist.
+                _ if text.is_empty() => Data::Nil,
+                _ => Data::of_word(text),
             }
         }
-        Some(b'[') if column == Column::Value => {
-            let mut notation = Notation::new(line, false, true);
-            notation.at = at;
-            notation.value().map_err(|stop| on_one_line(stop, line))?;
-            end = notation.at;
+        match &self.text {
+            Cow::Borrowed(text) => of(text, keeps_spaces),
+            Cow::Owned(text) => of(text, keeps_spaces).into_owned(),
         }
-        _ => {}
     }
-    Ok(end + bytes[end..].iter().position(|byte| *byte == separator).unwrap_or(bytes.len() - end))
+}
+
+/// The list, set or map with which a text starts, in JSON or EDN, and its length.
+fn collection(text: &str) -> Option<(Data<'_>, usize)> {
+    if !text.starts_with(['[', '{']) && !text.starts_with("#{") {
+        return None;
+    }
+    [true, false].into_iter().find_map(|is_json| {
+        let mut notation = Notation::new(text, is_json, true);
+        Some((notation.value().ok()?, notation.at))
+    })
+}
+
+/// Splits rows into cells.
+#[derive(Debug)]
+pub(super) struct CellReader {
+    pub(super) separator: u8,
+    /// Reads the cells in quotes. It takes long to build, and is built for the first one.
+    quoted: Option<Box<csv_core::Reader>>,
+}
+
+impl Clone for CellReader {
+    fn clone(&self) -> Self {
+        Self::new(self.separator)
+    }
+}
+
+impl CellReader {
+    fn new(separator: u8) -> Self {
+        Self { separator, quoted: None }
+    }
+
+    fn row<'a>(&mut self, text: &'a str, ends: bool) -> Result<Vec<Cell<'a>>, Stop> {
+        let mut cells = Vec::with_capacity(8);
+        let mut at = 0;
+        loop {
+            let cell = self.cell(text, at)?;
+            let next = text.as_bytes().get(cell.end);
+            at = cell.end + 1;
+            cells.push(cell);
+            match next {
+                Some(byte) if *byte == self.separator => {}
+                None if !ends => return Err(Stop::Incomplete),
+                _ => return Ok(cells),
+            }
+        }
+    }
+
+    fn cell<'a>(&mut self, text: &'a str, at: usize) -> Result<Cell<'a>, Stop> {
+        let bytes = text.as_bytes();
+        let start = text.len() - text[at..].trim_start_matches(' ').len();
+        let mut inner_end = start;
+        match bytes.get(start) {
+            Some(b'"') => return self.quoted_cell(text, at, start),
+            Some(b'[' | b'{' | b'#') => {
+                let line_end =
+                    memchr2(b'\n', b'\r', &bytes[start..]).map_or(text.len(), |length| start + length);
+                inner_end += collection(&text[start..line_end]).map_or(0, |(_, length)| length);
+            }
+            _ => {}
+        }
+        let length = memchr3(self.separator, b'\n', b'\r', &bytes[inner_end..]);
+        let end = length.map_or(text.len(), |length| inner_end + length);
+        Ok(Cell { text: Cow::Borrowed(&text[at..end]), at, end, is_quoted: false })
+    }
+
+    /// The cell at `at`, whose first quote is at `start`.
+    fn quoted_cell<'a>(&mut self, text: &'a str, at: usize, start: usize) -> Result<Cell<'a>, Stop> {
+        let build = || Box::new(ReaderBuilder::new().delimiter(self.separator).build());
+        let reader = self.quoted.get_or_insert_with(build);
+        reader.reset();
+        let (mut content, mut buffer, mut end) = (Vec::new(), [0; 256], start);
+        while end < text.len() {
+            let (result, read, written) = reader.read_field(&text.as_bytes()[end..], &mut buffer);
+            content.extend_from_slice(&buffer[..written]);
+            end += read;
+            if matches!(result, ReadFieldResult::Field { .. }) {
+                end -= 1;
+                break;
+            }
+        }
+        // The library takes a text after the closing quote as content, and a quote that is not closed as closed.
+        let written = text[start..end].trim_end_matches(' ');
+        let is_closed = written.matches('"').count().is_multiple_of(2);
+        if !is_closed && end == text.len() {
+            return Err(Stop::Incomplete);
+        }
+        if !is_closed || !written.ends_with('"') {
+            let after = start + written.rfind('"').map_or(0, |quote| quote + 1);
+            return Err(Mistake::new(
+                after as u32,
+                "a comma is missing here",
+                "write a quote in a text twice",
+            )
+            .into());
+        }
+        content.truncate(content.len() - (end - start - written.len()));
+        let content = String::from_utf8(content).expect("only quotes are removed");
+        Ok(Cell { text: Cow::Owned(content), at, end, is_quoted: true })
+    }
 }
 
 /// The two values of a compare-and-set, which may be one text: `1 2`.
 pub(super) fn pair(value: Data<'_>) -> Data<'_> {
-    match value {
-        Data::Text(Cow::Borrowed(text)) => match text.split_once(' ') {
-            Some((from, to)) => Data::List(vec![Data::of_word(from), Data::of_word(to)]),
-            None => value,
-        },
+    fn split(text: &str) -> Option<Data<'_>> {
+        text.split_once(' ').map(|(from, to)| Data::List(vec![Data::of_word(from), Data::of_word(to)]))
+    }
+    match &value {
+        Data::Text(Cow::Borrowed(text)) => split(text).unwrap_or(value),
+        Data::Text(Cow::Owned(text)) => split(text).map(Data::into_owned).unwrap_or(value),
         _ => value,
     }
 }

@@ -79,7 +79,7 @@ impl<'a> Process<'a> {
     /// Whether this is the part of a test that injects faults. Its events are no operations.
     #[inline]
     pub(super) fn is_nemesis(&self) -> bool {
-        matches!(self, Self::Name(name) if name.starts_with("nemesis"))
+        matches!(self, Self::Name(name) if name.get(..7).is_some_and(|start| start.eq_ignore_ascii_case("nemesis")))
     }
 }
 
@@ -100,10 +100,28 @@ impl EventKind {
     /// Reads the type of an event at this position.
     #[inline(always)]
     pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
-        match Self::leading(name.as_bytes()) {
-            Some((kind, length)) if length == name.len() => Ok(kind),
-            _ => Err(unknown_kind(name, at)),
-        }
+        Self::of_name(name).ok_or_else(|| unknown_kind(name, at))
+    }
+
+    /// The type with this name in any letter case.
+    pub(super) fn of_name(name: &str) -> Option<Self> {
+        let name = name.strip_prefix(':').unwrap_or(name);
+        let names = [
+            ("invoke", Self::Invoke),
+            ("ok", Self::Ok),
+            ("fail", Self::Fail),
+            ("info", Self::Info),
+            ("call", Self::Invoke),
+            ("return", Self::Ok),
+            ("timeout", Self::Info),
+            ("unknown", Self::Info),
+        ];
+        names.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, kind)| kind)
+    }
+
+    /// Whether it is an end that has no answer.
+    pub(super) fn is_without_answer(self) -> bool {
+        matches!(self, Self::Fail | Self::Info)
     }
 
     /// The type whose name these bytes start with, and the length of that.
@@ -138,11 +156,13 @@ macro_rules! functions {
                 None
             }
 
-            /// Reads the name of a function at this position.
-            #[inline(always)]
+            /// Reads the name of a function at this position, in any letter case.
             pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
                 match name {
                     $($($name)|+ => Ok(Self::$function),)+
+                    _ if name.bytes().any(|byte| byte.is_ascii_uppercase()) => {
+                        Self::parse(&name.to_ascii_lowercase(), at)
+                    }
                     _ => Err(unknown_function(name, at)),
                 }
             }
@@ -165,7 +185,7 @@ functions! {
     Acquire = "acquire" | "lock";
     /// Free a lock.
     Release = "release" | "unlock";
-    /// Add a member to a set.
+    /// Add a member to a set, or a number to a counter.
     Add = "add";
     /// Remove a member from a set.
     Remove = "remove";
@@ -199,9 +219,10 @@ fn unknown_kind(name: &str, at: u32) -> Mistake {
 #[cold]
 fn unknown_function(name: &str, at: u32) -> Mistake {
     let is_prefix = Function::NAMES.iter().copied().flatten().any(|known| known.starts_with(name));
-    let own = "command";
-    let names: Vec<&str> = Function::NAMES.iter().map(|names| names[0]).filter(|name| *name != own).collect();
-    Mistake::new(at, "unknown operation", format!("these are known: {}", names.join(", "))).cut_if(is_prefix)
+    let help = "these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, \
+                remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, \
+                dequeue), transactions and list-append (txn)";
+    Mistake::new(at, "unknown operation: its workload is not supported", help).cut_if(is_prefix)
 }
 
 /// Reads the position of an operation, which stands at `at`.
@@ -215,4 +236,4 @@ pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake
 }
 
 /// Takes the events of a file, one after another.
-pub(super) type Visit<'v> = dyn FnMut(&mut Event<'_>) -> Result<(), Mistake> + 'v;
+pub(crate) type Visit<'v> = dyn FnMut(&mut Event<'_>) -> Result<(), Mistake> + 'v;

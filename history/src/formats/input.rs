@@ -1,9 +1,9 @@
 //! The part of a file that is in memory.
 
+use super::encoding::{Decoder, with_latin_1};
 use super::mistake::{FormatError, Mistake};
 use memchr::{memchr, memchr_iter, memrchr};
 use std::io::{self, Read};
-use std::str::Utf8Error;
 
 /// The number of bytes that are read first. The format and the model are recognised from them.
 const FIRST_CHUNK: usize = 1 << 20;
@@ -19,14 +19,17 @@ const MARGIN: usize = 200;
 
 /// Reads a file in chunks, and knows the place of the next event.
 pub(super) struct Input<R> {
-    reader: R,
+    reader: Decoder<R>,
     /// - `..start`: bytes that have been used, kept to show the line of a mistake
-    /// - `start..end`: the next bytes
-    buffer: Vec<u8>,
+    /// - `start..`: the next bytes
+    buffer: String,
     start: usize,
-    end: usize,
+    /// The bytes after the buffer that were read: the start of a character.
+    raw: Vec<u8>,
     /// Whether the file ends with the buffer.
     pub(super) is_complete: bool,
+    /// Whether some byte was not UTF-8.
+    pub(super) has_latin_1: bool,
     /// The number of lines before the buffer.
     lines: u64,
     /// The number of bytes before the buffer on its first line.
@@ -36,88 +39,96 @@ pub(super) struct Input<R> {
 impl<R: Read> Input<R> {
     /// Reads the first chunk.
     pub(super) fn new(reader: R) -> io::Result<Self> {
-        let buffer = Vec::new();
-        let mut input = Self { reader, buffer, start: 0, end: 0, is_complete: false, lines: 0, column: 0 };
+        let (reader, buffer, raw) = (Decoder::new(reader)?, String::new(), Vec::new());
+        let mut input = Self {
+            reader,
+            buffer,
+            start: 0,
+            raw,
+            is_complete: false,
+            has_latin_1: false,
+            lines: 0,
+            column: 0,
+        };
         input.fill()?;
-        if input.rest().starts_with(b"\xef\xbb\xbf") {
-            // The byte order mark, which some programs write at the start of a text.
-            input.start = 3;
-        }
         Ok(input)
     }
 
-    /// The bytes that are in memory and have not been used.
-    pub(super) fn rest(&self) -> &[u8] {
-        &self.buffer[self.start..self.end]
-    }
-
-    /// The text at the start of these bytes. It ends where they are not valid UTF-8.
+    /// The text that is in memory and has not been used.
     pub(super) fn text(&self) -> &str {
-        let rest = self.rest();
-        match str::from_utf8(rest) {
-            Ok(text) => text,
-            Err(error) => str::from_utf8(&rest[..error.valid_up_to()]).unwrap_or_default(),
-        }
+        &self.buffer[self.start..]
     }
 
-    /// The position of the next bytes that are not valid UTF-8.
-    pub(super) fn invalid(&self) -> Option<usize> {
-        // The last character may continue after the bytes in memory.
-        let is_wrong = |error: &Utf8Error| self.is_complete || error.error_len().is_some();
-        str::from_utf8(self.rest()).err().filter(is_wrong).map(|error| error.valid_up_to())
+    /// The bytes of that text.
+    pub(super) fn rest(&self) -> &[u8] {
+        self.text().as_bytes()
     }
 
     /// Whether neither a field nor an event ends after this position in the next bytes.
-    pub(super) fn is_in_last_field(&self, at: usize) -> bool {
-        self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b';' | b'}'))
+    pub(super) fn is_in_last_field(&self, at: usize, separator: u8) -> bool {
+        self.rest().iter().skip(at).all(|byte| !matches!(byte, b',' | b';' | b'}') && *byte != separator)
     }
 
     /// Uses the next bytes.
     pub(super) fn skip(&mut self, bytes: usize) {
         self.start += bytes;
-        assert!(self.start <= self.end, "only bytes in memory are used");
+        assert!(self.start <= self.buffer.len(), "only bytes in memory are used");
     }
 
     /// Reads more bytes. The event that starts with the next bytes is not complete.
     pub(super) fn fill(&mut self) -> io::Result<()> {
-        let kept = self.start.saturating_sub(MARGIN);
-        let dropped = &self.buffer[..kept];
-        let newlines = memchr_iter(b'\n', dropped).count() as u64;
-        self.lines += newlines;
+        let chunk = if self.buffer.is_empty() { FIRST_CHUNK } else { CHUNK };
+        let kept = self.buffer.floor_char_boundary(self.start.saturating_sub(MARGIN));
+        let dropped = &self.buffer.as_bytes()[..kept];
+        self.lines += memchr_iter(b'\n', dropped).count() as u64;
         self.column = match memrchr(b'\n', dropped) {
             Some(newline) => (kept - newline - 1) as u64,
             None => self.column + kept as u64,
         };
-        self.buffer.copy_within(kept..self.end, 0);
-        (self.start, self.end) = (self.start - kept, self.end - kept);
-        let chunk = if self.buffer.is_empty() { FIRST_CHUNK } else { CHUNK };
+        self.buffer.drain(..kept);
+        self.start -= kept;
         // An event that is longer than a chunk is read again and again: twice as many bytes keep that linear.
-        let wanted = self.end + chunk.max(self.end - self.start);
-        self.buffer.resize(wanted, 0);
-        while self.end < wanted {
-            match self.reader.read(&mut self.buffer[self.end..]) {
-                Ok(0) => {
-                    self.is_complete = true;
-                    break;
-                }
-                Ok(length) => self.end += length,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(error),
-            }
+        let pending = self.rest().len();
+        let wanted = chunk.max(pending).min((EVENT_MAX + 1).saturating_sub(pending));
+        let mut raw = std::mem::take(&mut self.buffer).into_bytes();
+        let known = raw.len();
+        raw.append(&mut self.raw);
+        raw.reserve(wanted);
+        let result = self.reader.by_ref().take(wanted as u64).read_to_end(&mut raw);
+        let is_last = result.as_ref().is_ok_and(|length| *length < wanted);
+        self.raw = raw.split_off(raw.len() - unfinished_character(&raw[known..]));
+        self.buffer = String::from_utf8(raw).unwrap_or_else(|error| {
+            self.has_latin_1 = true;
+            with_latin_1(error.as_bytes())
+        });
+        if is_last && self.has_latin_1 {
+            self.buffer.push_str(&with_latin_1(&std::mem::take(&mut self.raw)));
         }
-        Ok(())
+        self.is_complete = is_last;
+        result.map(drop)
+    }
+
+    /// Whether the file ends within a character. Then its last event is not complete, even if it looks so.
+    fn ends_within_character(&self) -> bool {
+        self.is_complete && !self.raw.is_empty()
+    }
+
+    /// The text for a reader, and whether its last event ends with it.
+    pub(super) fn chunk(&self) -> (&str, bool) {
+        (self.text(), self.is_complete && !self.ends_within_character())
     }
 
     /// Whether the event that starts with the next bytes is too long to read on.
     pub(super) fn is_too_long(&self) -> bool {
-        EVENT_MAX < self.end - self.start
+        EVENT_MAX < self.rest().len()
     }
 
     /// The error for a mistake in the event that starts with the next bytes.
     pub(super) fn error(&self, mistake: Mistake) -> FormatError {
         let Mistake { at, message, help, .. } = mistake;
-        let at = (self.start + at as usize).min(self.end);
-        let before = &self.buffer[..at];
+        let buffer = self.buffer.as_bytes();
+        let at = (self.start + at as usize).min(buffer.len());
+        let before = &buffer[..at];
         let line_start = memrchr(b'\n', before).map(|newline| newline + 1);
         let line = self.lines + memchr_iter(b'\n', before).count() as u64 + 1;
         let column = match line_start {
@@ -125,18 +136,27 @@ impl<R: Read> Input<R> {
             None => self.column + at as u64,
         };
         let shown_from = line_start.unwrap_or(0).max(at.saturating_sub(MARGIN));
-        let rest = &self.buffer[at..self.end];
+        let rest = &buffer[at..];
         let line_end = memchr(b'\n', rest).unwrap_or(rest.len());
         let marked = rest[..line_end.min(MARGIN)].trim_ascii_end();
         let marked = &marked[..part_length(marked)];
         let after = &rest[marked.len()..line_end.min(marked.len() + MARGIN).max(marked.len())];
-        let mut excerpt = String::from_utf8_lossy(&self.buffer[shown_from..at]).into_owned();
+        let mut excerpt = String::from_utf8_lossy(&buffer[shown_from..at]).into_owned();
         let start = excerpt.len();
         excerpt.push_str(&String::from_utf8_lossy(marked));
         let marked = start..excerpt.len();
         excerpt.push_str(String::from_utf8_lossy(after).trim_end());
         FormatError { line, column: column + 1, message, help, excerpt, marked }
     }
+}
+
+/// The number of bytes at the end of a text that are the start of a character of UTF-8.
+fn unfinished_character(bytes: &[u8]) -> usize {
+    let is_unfinished = |length: &usize| {
+        let error = str::from_utf8(&bytes[bytes.len() - length..]).err();
+        error.is_some_and(|error| error.valid_up_to() == 0 && error.error_len().is_none())
+    };
+    (1..=bytes.len().min(3)).find(is_unfinished).unwrap_or(0)
 }
 
 /// The length of the value or word at the start of a line.

@@ -1,8 +1,8 @@
 //! Logs of Jepsen, such as those that Porcupine is tested with:
 //! `INFO  jepsen.util - 3  :invoke  :cas  [1 2]`, with tabs or spaces between the columns.
 //!
-//! They come from tests of etcd, in which a compare-and-set that failed found another value. With an error, such as
-//! `:timed-out`, it did not happen.
+//! The file `history.txt` of a run has the columns alone. In `jepsen.log` they stand between other messages, some of which
+//! have many lines.
 
 use super::event::{Event, EventKind, Function, Places, Process, Visit};
 use super::find_byte::find_any;
@@ -11,50 +11,115 @@ use super::notation::{Notation, Stop, on_one_line};
 use super::parsed_value::Data;
 use crate::parse_integer::integer;
 use memchr::{memchr, memchr_iter};
+use std::borrow::Cow;
 
-/// Reads a line. It may describe something else than an operation of a client.
-pub(super) fn read(line: &str, visit: &mut Visit<'_>) -> Result<(), Stop> {
+/// Reads the lines of a log.
+#[derive(Clone, Debug)]
+pub(super) struct LogReader {
+    /// Whether some line had a level and a source. Then a line without them continues a message.
+    pub(super) has_prefixes: bool,
+    has_events: bool,
+    /// See [`ReadOptions::has_failed_cas_compared`](super::ReadOptions::has_failed_cas_compared).
+    has_failed_cas_compared: bool,
+}
+
+impl LogReader {
+    pub(super) fn new(has_failed_cas_compared: bool) -> Self {
+        Self { has_prefixes: false, has_events: false, has_failed_cas_compared }
+    }
+
+    /// Reads the first line of the text, which is the rest of the file if `ends`. Returns its length.
+    pub(super) fn next(&mut self, (text, ends): (&str, bool), visit: &mut Visit<'_>) -> Result<usize, Stop> {
+        let (line, length) = match memchr(b'\n', text.as_bytes()) {
+            Some(length) => (&text[..length], length + 1),
+            None if ends && !text.is_empty() => (text, text.len()),
+            None => return Err(Stop::Incomplete),
+        };
+        let line = line.strip_suffix('\r').unwrap_or(line);
+        let (mut columns, has_prefix) = message(line);
+        self.has_prefixes |= has_prefix;
+        let [(process, at), (kind, _), (function, _)] = columns.peek();
+        let is_function = Function::parse(function.trim_start_matches(':'), 0).is_ok();
+        let is_event = match (integer(process), kind.strip_prefix(':')) {
+            _ if process.trim_start_matches(':').starts_with("nemesis") => return Ok(length),
+            (Some(_), Some(name)) if has_prefix || !self.has_prefixes => {
+                is_kind(name) || function.is_empty() || function.starts_with(':')
+            }
+            (Some(_), Some(name)) => is_kind(name) && function.starts_with(':'),
+            (None, Some(name)) => is_kind(name) && is_function && !process.starts_with([':', '{', '[', '(']),
+            (_, None) => false,
+        };
+        if is_event {
+            self.has_events = true;
+            return event(&mut columns, self.has_failed_cas_compared, visit).map(|()| length);
+        }
+        let lacks_colon =
+            integer(process).is_some() && is_kind(kind) && (is_function || function.starts_with(':'));
+        let lacks_process =
+            has_prefix && process.strip_prefix(':').is_some_and(is_kind) && kind.starts_with(':');
+        let is_remark = process.is_empty() || process.starts_with(['#', ';']);
+        if lacks_colon || lacks_process || (self.has_events && !self.has_prefixes && !is_remark) {
+            // The line may end before its process.
+            let can_be_cut = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
+            return Err(not_an_operation(at).cut_if(can_be_cut).into());
+        }
+        Ok(length)
+    }
+}
+
+/// Whether an operation starts in this line.
+pub(super) fn is_call(line: &str) -> bool {
+    let [(process, _), (kind, _), _] = message(line).0.peek();
+    kind.eq_ignore_ascii_case(":invoke") && !process.starts_with([':', '{', '[', '('])
+}
+
+/// The columns of the message in a line, and whether a level or a source stands before it.
+fn message(line: &str) -> (Columns<'_>, bool) {
     let bytes = line.as_bytes();
     let mut dashes = memchr_iter(b'-', bytes);
     let separator = dashes.find(|at| 0 < *at && bytes[at - 1] == b' ' && bytes.get(at + 1) == Some(&b' '));
-    let start =
-        behind_source(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2)).unwrap_or(0);
-    let mut columns = Columns { line, at: start };
-    let (mut process, mut process_at) = columns.next();
-    if start != 0 && process.starts_with("jepsen.") {
+    // In an event, the dash is a part of a value or an error.
+    let separator = separator.filter(|at| !has_keyword(&line[..*at]) || line[..*at].contains("jepsen"));
+    let start = behind_source(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2));
+    let mark = line.len() - line.trim_start_matches('\u{feff}').len();
+    let mut columns = Columns { line, at: start.unwrap_or(mark) };
+    if start.is_some() && columns.peek()[0].0.starts_with("jepsen.") {
         // Newer versions write the source after the dash: `jepsen worker 3 - jepsen.util 3 :ok :read 7`.
-        (process, process_at) = columns.next();
+        columns.next();
     }
+    (columns, start.is_some())
+}
+
+/// Reads the columns of an event.
+fn event(
+    columns: &mut Columns<'_>,
+    has_failed_cas_compared: bool,
+    visit: &mut Visit<'_>,
+) -> Result<(), Stop> {
+    let line = columns.line;
+    let (process, process_at) = columns.next();
+    let process = Process::parse(Cow::Borrowed(process));
     let (kind, kind_at) = columns.next();
-    let Some(kind) = kind.strip_prefix(':') else {
-        // Other lines of the log have a level and a source, too.
-        let is_event = || line[..process_at as usize].contains("jepsen.util") || is_kind(kind);
-        let is_other = process.is_empty() || (start != 0 && !(integer(process).is_some() && is_event()));
-        // The line may end before its process.
-        let can_be_cut = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
-        return if is_other { Ok(()) } else { Err(not_an_operation(process_at).cut_if(can_be_cut).into()) };
-    };
-    let process = match integer(process).map(u64::try_from) {
-        Some(Ok(process)) => Process::Number(process),
-        // `:nemesis`
-        _ if process.strip_prefix(':').is_some_and(|name| !is_kind(name)) => return Ok(()),
-        _ => return Err(not_an_operation(process_at).into()),
-    };
+    let kind = kind.strip_prefix(':').unwrap_or(kind);
     let mut kind = EventKind::parse(kind, kind_at).map_err(|mistake| columns.in_last_word(mistake))?;
     let (function, function_at) = columns.next();
-    let function = Function::parse(function.strip_prefix(':').unwrap_or(function), function_at)
-        .map_err(|mistake| columns.in_last_word(mistake))?;
+    let function = Function::parse(function.strip_prefix(':').unwrap_or(function), function_at);
     let mut notation = Notation::new(line, false, true);
     notation.at = columns.at;
     let has_value = notation.peek().is_ok();
     let value_at = notation.at;
     let mut value = None;
     if has_value {
-        value = Some(notation.value().map_err(|stop| on_one_line(stop, line))?);
+        value = Some(notation.value().map_err(|stop| on_one_line(stop, line)));
     }
+    let function = match (function, &value) {
+        (Err(_), Some(Ok(value))) if value.is_transaction() => Function::Transaction,
+        (function, _) => function.map_err(|mistake| columns.in_last_word(mistake))?,
+    };
+    let mut value = value.transpose()?;
     let has_error = notation.peek().is_ok();
     let is_failed_cas = (kind, function) == (EventKind::Fail, Function::CompareAndSet);
-    if is_failed_cas && !has_error && matches!(value, Some(Data::List(_))) {
+    if has_failed_cas_compared && is_failed_cas && !has_error && matches!(value, Some(Data::List(_))) {
         (kind, value) = (EventKind::Ok, Some(Data::Boolean(false)));
     }
     let places = Places {
@@ -93,7 +158,7 @@ fn has_keyword(text: &str) -> bool {
 }
 
 fn is_kind(name: &str) -> bool {
-    EventKind::parse(name, 0).is_ok()
+    EventKind::of_name(name).is_some()
 }
 
 fn not_an_operation(at: u32) -> Mistake {
@@ -101,6 +166,7 @@ fn not_an_operation(at: u32) -> Mistake {
     Mistake::new(at, "this line is not an operation", help)
 }
 
+#[derive(Clone, Copy)]
 struct Columns<'a> {
     line: &'a str,
     at: usize,
@@ -117,6 +183,11 @@ impl<'a> Columns<'a> {
         let at = self.at + start;
         self.at = at + length;
         (&self.line[at..self.at], at as u32)
+    }
+
+    /// The next three words, which stay the next ones.
+    fn peek(mut self) -> [(&'a str, u32); 3] {
+        [self.next(), self.next(), self.next()]
     }
 
     /// A mistake in the word that was read last. It comes from a cut only if the line ends with that word.

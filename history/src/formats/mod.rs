@@ -13,43 +13,58 @@
 mod parsed_value;
 mod event;
 mod mistake;
+mod options;
+mod role;
 mod time;
 mod find_byte;
 mod notation;
+mod record;
 mod document;
 mod jepsen_log;
 mod csv;
 mod usual_spelling;
+mod recognition;
+mod conventions;
+mod encoding;
 mod input;
 mod model_commands;
 mod operations_from_events;
 
+pub(crate) use conventions::Observed;
+pub use encoding::decode_text;
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
 pub use model_commands::Recorded;
-pub(crate) use operations_from_events::read_history_in_batches;
+pub(crate) use model_commands::{key_of, require_key};
 pub use operations_from_events::{History, read_history};
+pub(crate) use operations_from_events::{Interpreter, Static, read_history_in_batches};
+pub use options::ReadOptions;
 pub use parsed_value::Data;
+pub use role::Role;
 
+use conventions::{Conventions, Sample};
 use csv::TableReader;
 use document::DocumentReader;
 use event::Visit;
 use input::Input;
+use jepsen_log::LogReader;
 use memchr::memchr;
 use notation::Stop;
+use recognition::{Layout, recognise};
+use record::RecordReader;
 use std::io::Read;
 
 /// How the events of a history are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Maps in EDN, as Jepsen, Knossos and the tests of Porcupine write them. A failed operation did not take effect, and
-    /// a read that returned nil is one whose answer is not known.
+    /// Maps in EDN, as Jepsen, Knossos and the tests of Porcupine write them. A read of a register that returned nil is
+    /// one whose answer is not known.
     Edn,
     /// Maps in JSON, usually one per line. `seaworthy` writes its histories so.
     Json,
-    /// Lines of a log of Jepsen. A compare-and-set that failed found another value.
+    /// Lines of a log of Jepsen.
     JepsenLog,
-    /// A table with commas or semicolons.
+    /// A table with commas, semicolons, tabs or bars.
     Csv,
 }
 
@@ -68,21 +83,46 @@ impl Format {
 /// Reads the events of a file in one pass. It keeps at most a few megabytes of it in memory.
 pub struct Events<R> {
     input: Input<R>,
-    format: Format,
     reader: Reader,
+    conventions: Conventions,
     /// Whether nothing was read.
     is_at_start: bool,
     cut_off: Option<Box<FormatError>>,
 }
 
-/// The number of events that decide whether the times of a file have fractions.
-const TIME_UNIT_EVENTS: usize = 1_000;
+/// The number of events that decide what holds for all events of a file, such as the unit of their times.
+const SAMPLE_EVENTS: usize = 1_000;
 
 #[derive(Clone)]
-enum Reader {
+struct Reader {
+    syntax: Syntax,
+    records: RecordReader,
+    /// Whether [`usual_spelling`] applies.
+    has_usual_names: bool,
+}
+
+#[derive(Clone)]
+enum Syntax {
     Document(DocumentReader),
-    JepsenLog,
+    JepsenLog(LogReader),
     Table(TableReader),
+}
+
+/// [`Events`] without the type of its reader.
+pub(crate) trait EventSource {
+    /// See [`Events::read`]. Returns [`Events::cut_off`].
+    fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError>;
+    fn conventions(&self) -> &Conventions;
+}
+
+impl<R: Read> EventSource for Events<R> {
+    fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError> {
+        self.read(visit).map(|()| self.cut_off.clone())
+    }
+
+    fn conventions(&self) -> &Conventions {
+        &self.conventions
+    }
 }
 
 impl<R: Read> Events<R> {
@@ -91,26 +131,40 @@ impl<R: Read> Events<R> {
     /// # Errors
     /// If the file cannot be read, or its format is not recognised.
     pub fn new(reader: R, format: Option<Format>) -> Result<Self, ReadError> {
-        let input = Input::new(reader)?;
-        let format = match format.or_else(|| recognise(input.text())) {
-            Some(format) => format,
-            // An empty file has no operations in any format.
-            None if input.text().trim_ascii().is_empty() => Format::Csv,
-            None => return Err(ReadError::UnknownFormat),
-        };
-        let mut reader = match format {
-            Format::Edn => Reader::Document(DocumentReader::new(false)),
-            Format::Json => Reader::Document(DocumentReader::new(true)),
-            Format::JepsenLog => Reader::JepsenLog,
-            Format::Csv => Reader::Table(TableReader::new()),
-        };
-        reader.find_time_unit(input.text(), input.is_complete);
-        Ok(Self { input, format, reader, is_at_start: true, cut_off: None })
+        Self::with_options(reader, &ReadOptions { format, ..ReadOptions::default() })
+    }
+
+    /// Like [`new`](Self::new), with other conventions than the usual ones.
+    ///
+    /// # Errors
+    /// If the file cannot be read, or its format is not recognised.
+    pub fn with_options(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
+        let mut input = Input::new(reader)?;
+        let (reader, title) = Reader::new(input.text(), options)?;
+        input.skip(title);
+        let (reader, sample) = reader.prepared(input.chunk());
+        let conventions = Conventions::new(reader.records.format, options, sample);
+        Ok(Self { input, reader, conventions, is_at_start: true, cut_off: None })
     }
 
     /// The format of the file.
     pub fn format(&self) -> Format {
-        self.format
+        self.reader.records.format
+    }
+
+    /// What the events that were read have had.
+    pub(crate) fn observed(&self) -> Observed {
+        Observed {
+            has_spaces: matches!(&self.reader.syntax, Syntax::Table(table) if table.has_spaces),
+            has_latin_1: self.input.has_latin_1,
+            unknown_columns: self.reader.records.names.unknown(),
+            ..self.conventions.observed.clone()
+        }
+    }
+
+    /// Whether the times of the events order them, if they have some.
+    pub(crate) fn uses_times(&self) -> bool {
+        self.conventions.uses_times
     }
 
     /// The last event, if the file ends within it. It was left out. This happens if the program that wrote the file was
@@ -121,16 +175,13 @@ impl<R: Read> Events<R> {
 
     /// The first result of `find` for an event in the first megabyte of the file. The events remain to be read.
     pub fn find<T>(&self, mut find: impl FnMut(&Event<'_>) -> Option<T>) -> Option<T> {
-        let mut reader = self.reader.clone();
-        let mut rest = self.input.text();
+        let (mut reader, mut conventions) = (self.reader.clone(), self.conventions.clone());
         let mut found = None;
-        while found.is_none() {
-            let length = reader.next(rest, self.input.is_complete, &mut |event| {
-                found = find(event);
-                Ok(())
-            });
-            rest = &rest[length.ok()?..];
-        }
+        reader.read_chunk(self.input.chunk(), &mut conventions, &mut |event| {
+            found = find(event);
+            // Only a mistake stops the reader.
+            if found.is_some() { Err(Mistake::new(0, "", "")) } else { Ok(()) }
+        });
         found
     }
 
@@ -143,32 +194,36 @@ impl<R: Read> Events<R> {
         visit: &mut dyn FnMut(&mut Event<'_>) -> Result<(), Mistake>,
     ) -> Result<(), ReadError> {
         loop {
-            let stop = self.read_chunk(visit);
+            let (length, stop) = self.reader.read_chunk(self.input.chunk(), &mut self.conventions, visit);
+            self.is_at_start &= length == 0;
+            self.input.skip(length);
             let is_last = self.input.is_complete;
             let rest = self.input.rest().trim_ascii_start();
+            let is_in_last_field = |at| self.input.is_in_last_field(at, self.reader.separator());
             // A mistake comes from the end of the file only if it is in the last field.
-            let reaches_end = match (&stop, self.input.invalid()) {
-                (Stop::Mistake(mistake), _) => {
+            let reaches_end = match &stop {
+                Stop::Mistake(mistake) => {
                     // A map without its closing bracket is never complete, but a line without a newline can be.
-                    let can_be_cut = mistake.can_be_cut || matches!(self.reader, Reader::Document(_));
-                    can_be_cut && self.input.is_in_last_field(mistake.at as usize)
+                    let can_be_cut = mistake.can_be_cut || matches!(self.reader.syntax, Syntax::Document(_));
+                    can_be_cut && is_in_last_field(mistake.at as usize)
                 }
-                (Stop::Incomplete, invalid) => invalid.is_none_or(|at| self.input.is_in_last_field(at)),
+                Stop::Incomplete => true,
             };
-            let mistake = match (stop, self.input.invalid()) {
-                (Stop::Mistake(mistake), _) => *mistake,
-                (Stop::Incomplete, Some(at)) => {
-                    let help = "write other bytes as hexadecimal digits or in base64";
-                    Mistake::new(at as u32, "this is not valid UTF-8", help)
+            let start = (self.input.rest().len() - rest.len()) as u32;
+            let mistake = match stop {
+                Stop::Mistake(mistake) => *mistake,
+                Stop::Incomplete if is_last && rest.is_empty() => return Ok(()),
+                Stop::Incomplete if self.input.is_too_long() => {
+                    let help = "close its bracket or quote; of a large value, record only a hash";
+                    let mistake = Mistake::new(start, "this event is longer than the limit of 16 MiB", help);
+                    return Err(ReadError::Format(Box::new(self.input.error(mistake))));
                 }
-                (Stop::Incomplete, None) if is_last && rest.is_empty() => return Ok(()),
-                (Stop::Incomplete, None) if !is_last && !self.input.is_too_long() => {
+                Stop::Incomplete if !is_last => {
                     self.input.fill()?;
                     continue;
                 }
-                (Stop::Incomplete, None) => {
-                    let start = self.input.rest().len() - rest.len();
-                    Mistake::new(start as u32, "this event does not end", "close its bracket or quote")
+                Stop::Incomplete => {
+                    Mistake::new(start, "this event does not end", "close its bracket or quote")
                 }
             };
             let error = Box::new(self.input.error(mistake));
@@ -179,101 +234,100 @@ impl<R: Read> Events<R> {
             return Err(ReadError::Format(error));
         }
     }
-
-    /// Passes the events in memory to `visit`, up to one that is not complete or wrong.
-    fn read_chunk(&mut self, visit: &mut Visit<'_>) -> Stop {
-        let (text, ends) = (self.input.text(), self.input.is_complete);
-        let mut at = 0;
-        let stop = loop {
-            match self.reader.next(&text[at..], ends, visit) {
-                Ok(length) => at += length,
-                Err(stop) => break stop,
-            }
-        };
-        self.is_at_start &= at == 0;
-        self.input.skip(at);
-        stop
-    }
 }
 
 impl Reader {
+    /// The reader for a file that starts with this text, and the length of its title.
+    fn new(text: &str, options: &ReadOptions) -> Result<(Self, usize), ReadError> {
+        let found = recognise(text, &role::Names::new(&options.columns));
+        let layout = match (found, options.format) {
+            (Some(layout), format) if format.is_none_or(|format| format == layout.format) => layout,
+            (_, Some(format)) => Layout::of(format),
+            // An empty file has no operations in any format.
+            _ if text.trim_ascii().is_empty() => Layout::of(Format::Csv),
+            _ => return Err(ReadError::UnknownFormat),
+        };
+        let syntax = match layout.format {
+            Format::Edn | Format::Json => Syntax::Document(DocumentReader::default()),
+            Format::JepsenLog => Syntax::JepsenLog(LogReader::new(options.has_failed_cas_compared)),
+            Format::Csv => Syntax::Table(TableReader::new(layout.separator, options.keeps_spaces)),
+        };
+        let records = RecordReader::new(layout.format, options);
+        Ok((Self { syntax, records, has_usual_names: options.columns.is_empty() }, layout.title))
+    }
+
     /// Looks at the first events of a file. The very first one does not tell: many programs write `0` before `0.25`.
-    fn find_time_unit(&mut self, text: &str, ends: bool) {
-        let mut ahead = self.clone();
-        (0..TIME_UNIT_EVENTS)
-            .try_fold(0, |at, _| Some(at + ahead.next(&text[at..], ends, &mut |_| Ok(())).ok()?));
-        match (self, ahead) {
-            (Self::Document(reader), Self::Document(ahead)) => reader.times = ahead.times,
-            (Self::Table(reader), Self::Table(ahead)) => reader.times = ahead.times,
-            _ => {}
+    fn prepared(mut self, (text, ends): (&str, bool)) -> (Self, Sample) {
+        loop {
+            let (mut ahead, mut sample, mut at, mut events) = (self.clone(), Sample::default(), 0, 0);
+            while events < SAMPLE_EVENTS
+                && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
+                    sample.add(event);
+                    events += 1;
+                    Ok(())
+                })
+            {
+                at += length;
+            }
+            self.records.has_operations = ahead.records.has_operations;
+            self.has_usual_names &= ahead.records.has_operations != Some(true);
+            // The first fraction changes the unit, and then the times before it are others.
+            if std::mem::replace(&mut self.records.times, ahead.records.times) == ahead.records.times {
+                return (self, sample);
+            }
         }
     }
 
-    /// Reads up to one event, and returns the number of bytes that it has. Not every line has one.
-    #[inline(always)]
-    fn next(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
-        let mut event = Event::blank();
-        let Some(length) = self.read_usual(text, &mut event) else { return self.read_any(text, ends, visit) };
-        visit(&mut event)?;
-        Ok(length)
+    /// What is between the cells of a table, or else between other fields.
+    fn separator(&self) -> u8 {
+        if let Syntax::Table(table) = &self.syntax { table.cells.separator } else { b',' }
+    }
+
+    /// Passes the events of a text to `visit`, up to one that is not complete or wrong. Returns their length.
+    fn read_chunk(
+        &mut self,
+        (text, ends): (&str, bool),
+        conventions: &mut Conventions,
+        visit: &mut Visit<'_>,
+    ) -> (usize, Stop) {
+        let mut at = 0;
+        loop {
+            let mut event = Event::blank();
+            let length = match self.read_usual(&text[at..], &mut event) {
+                Some(length) => conventions.pass(&mut event, visit).map(|()| length).map_err(Stop::from),
+                None => self.read_any(&text[at..], ends, &mut |event| conventions.pass(event, visit)),
+            };
+            match length {
+                Ok(length) => at += length,
+                Err(stop) => return (at, stop),
+            }
+        }
     }
 
     /// Fills in a blank event and returns its length, if the text starts with one in its usual spelling.
     #[inline(always)]
     fn read_usual<'a>(&self, text: &'a str, event: &mut Event<'a>) -> Option<usize> {
-        match self {
-            Self::Document(reader) if reader.is_json => {
-                usual_spelling::map::<true>(text, reader.times, event)
+        let times = self.records.times;
+        match &self.syntax {
+            _ if !self.has_usual_names => None,
+            Syntax::Document(_) if self.records.format == Format::Json => {
+                usual_spelling::map::<true>(text, times, event)
             }
-            Self::Document(reader) => usual_spelling::map::<false>(text, reader.times, event),
-            Self::JepsenLog => usual_spelling::log_line(text, event),
-            Self::Table(reader) => usual_spelling::row(text, reader, event),
+            Syntax::Document(_) => usual_spelling::map::<false>(text, times, event),
+            Syntax::JepsenLog(log) if log.has_prefixes => usual_spelling::log_line(text, event),
+            Syntax::Table(table) if table.cells.separator == b',' => {
+                usual_spelling::row(text, table, times, event)
+            }
+            Syntax::JepsenLog(_) | Syntax::Table(_) => None,
         }
     }
 
-    /// Like [`next`](Self::next), for any spelling.
+    /// Reads up to one record in any spelling, and returns the number of bytes that it has. Not every line has one.
     fn read_any(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
-        if let Self::Document(reader) = self {
-            return reader.next(text, ends, visit);
+        match &mut self.syntax {
+            Syntax::Document(reader) => reader.next(&mut self.records, (text, ends), visit),
+            Syntax::Table(reader) => reader.next(&mut self.records, (text, ends), visit),
+            Syntax::JepsenLog(reader) => reader.next((text, ends), visit),
         }
-        let (line, length) = match memchr(b'\n', text.as_bytes()) {
-            Some(length) => (&text[..length], length + 1),
-            None if ends && !text.is_empty() => (text, text.len()),
-            None => return Err(Stop::Incomplete),
-        };
-        let line = line.strip_suffix('\r').unwrap_or(line);
-        match self {
-            Self::Table(reader) => reader.read(line, visit)?,
-            _ => jepsen_log::read(line, visit)?,
-        }
-        Ok(length)
     }
-}
-
-/// The format of a file that starts with this text.
-fn recognise(text: &str) -> Option<Format> {
-    let mut rest = text.trim_ascii_start();
-    while rest.starts_with(';') {
-        rest = rest[rest.find('\n')?..].trim_ascii_start();
-    }
-    if rest.starts_with(['{', '[', '(', '#']) {
-        let start = &rest[..rest.floor_char_boundary(4_096)];
-        if !start.contains("process") {
-            return None;
-        }
-        // JSON has quotes around the names of fields.
-        let map = rest.split_once('{').map(|(_, map)| map.trim_ascii_start());
-        let is_json = map.is_some_and(|map| map.starts_with('"'));
-        return Some(if is_json { Format::Json } else { Format::Edn });
-    }
-    if rest.lines().next().is_some_and(csv::is_header) {
-        return Some(Format::Csv);
-    }
-    // A log may begin with other lines.
-    let mut lines = rest.lines().take(1_000);
-    lines.find_map(|line| match line {
-        _ if line.contains(":invoke") => Some(Format::JepsenLog),
-        _ if line.contains(",invoke,") => Some(Format::Csv),
-        _ => None,
-    })
 }

@@ -4,9 +4,9 @@ use super::event::{Event, Function};
 use super::mistake::Mistake;
 use super::parsed_value::Data;
 use crate::models::{
-    Access, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, Lock, LockAnswer, LockCommand, Queue,
-    QueueAnswer, QueueCommand, Register, RegisterAnswer, RegisterCommand, Set, SetAnswer, SetCommand,
-    Transaction, TransactionAnswer, Transactions,
+    Access, Counter, CounterCommand, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, ListAccess, Lists,
+    ListsAnswer, Lock, LockAnswer, LockCommand, Queue, QueueAnswer, QueueCommand, Register, RegisterAnswer,
+    RegisterCommand, Set, SetAnswer, SetCommand, Transaction, TransactionAnswer, Transactions,
 };
 use crate::{Model, Value};
 
@@ -70,6 +70,11 @@ impl Recorded for Register {
                     Err(Mistake::new(event.places.value, "a compare-and-set has no such answer", help))
                 }
             },
+            (RegisterCommand::Write(value), Function::Write, Some(answer @ Data::Boolean(false)))
+                if !answer.is(value) =>
+            {
+                Err(refused_with_ok(event))
+            }
             (RegisterCommand::Write(_), Function::Write | Function::Delete, _)
             | (RegisterCommand::Append(_), Function::Append, _) => Ok(Some(RegisterAnswer::Ok)),
             _ => Err(other_command(event)),
@@ -90,6 +95,10 @@ impl Recorded for Lock {
     fn answer(command: &LockCommand, event: &Event<'_>) -> Result<Option<LockAnswer>, Mistake> {
         match (command, event.function) {
             (LockCommand::Acquire(_), Function::Acquire) | (LockCommand::Release(_), Function::Release) => {
+                if event.value.as_ref().is_some_and(may_mean_no) {
+                    let help = "write true if it succeeded, and false if it was refused";
+                    return Err(Mistake::new(event.places.value, "a lock has no such answer", help));
+                }
                 let is_refused = event.value == Some(Data::Boolean(false));
                 Ok(Some(if is_refused { LockAnswer::Refused } else { LockAnswer::Ok }))
             }
@@ -114,16 +123,18 @@ impl Recorded for Set {
     fn answer(command: &SetCommand, event: &Event<'_>) -> Result<Option<SetAnswer>, Mistake> {
         match (command, event.function, &event.value) {
             (SetCommand::Read, Function::Read, Some(Data::List(members))) => {
-                let members: Option<_> = members.iter().map(Data::to_value).collect();
-                let help = "write the members as numbers or texts";
-                let wrong = || Mistake::new(event.places.value, "a list cannot be the member of a set", help);
-                Ok(Some(SetAnswer::Values(members.ok_or_else(wrong)?)))
+                Ok(Some(SetAnswer::Values(members.iter().map(Data::to_any_value).collect())))
             }
             (SetCommand::Read, Function::Read, None)
-            | (SetCommand::Contains(_), Function::Contains, None) => Err(missing_answer(event)),
-            (SetCommand::Read, Function::Read, Some(Data::Nil)) => Ok(None),
+            | (SetCommand::Contains(_), Function::Contains, None | Some(Data::Nil)) => {
+                Err(missing_answer(event))
+            }
+            (SetCommand::Read, Function::Read, Some(Data::Nil)) => {
+                Ok((!event.is_nil_unknown).then(|| SetAnswer::Values([].into())))
+            }
             (SetCommand::Read, Function::Read, Some(_)) => {
-                Err(Mistake::new(event.places.value, "this is not a set", "write all members in a list"))
+                let help = "write all members in a list, or check a counter with `--model counter`";
+                Err(Mistake::new(event.places.value, "this is not a set", help))
             }
             (
                 SetCommand::Contains(_),
@@ -135,12 +146,11 @@ impl Recorded for Set {
             // Redis answers with 1 or 0. That cannot be told from a repeated member if the member is 1 or 0.
             (SetCommand::Add(member), Function::Add, Some(answer))
             | (SetCommand::Remove(member), Function::Remove, Some(answer))
-                if answer
-                    .to_value()
-                    .is_some_and(|answer| matches!(answer, Value::Integer(_)) && answer != *member) =>
+                if (matches!(answer.to_any_value(), Value::Integer(_)) || may_mean_no(answer))
+                    && !answer.is(member) =>
             {
                 let help = "write true or false for whether the set changed, or repeat the member";
-                Err(Mistake::new(event.places.value, "this number is not the member", help))
+                Err(Mistake::new(event.places.value, "this answer is not the member", help))
             }
             (SetCommand::Add(_), Function::Add, answer)
             | (SetCommand::Remove(_), Function::Remove, answer)
@@ -205,6 +215,11 @@ impl Recorded for Queue {
 
     fn answer(command: &QueueCommand, event: &Event<'_>) -> Result<Option<QueueAnswer>, Mistake> {
         match (command, event.function, &event.value) {
+            (QueueCommand::Enqueue(value), Function::Enqueue, Some(answer @ Data::Boolean(false)))
+                if !answer.is(value) =>
+            {
+                Err(refused_with_ok(event))
+            }
             (QueueCommand::Enqueue(_), Function::Enqueue, _) => Ok(Some(QueueAnswer::Ok)),
             (QueueCommand::Dequeue, Function::Dequeue, None) => Err(missing_answer(event)),
             (QueueCommand::Dequeue, Function::Dequeue, Some(Data::Nil)) => Ok(Some(QueueAnswer::Empty)),
@@ -223,49 +238,133 @@ impl Recorded for Transactions {
         if event.function != Function::Transaction {
             return Err(other_model(event, "transactions have the operation `txn`"));
         }
-        let access = |(function, key, value)| match function {
-            Function::Read => Access::Read(key),
-            _ => Access::Write(key, value),
+        let access = |(function, key, value): AccessParts| match function {
+            Function::Read => Ok(Access::Read(key.to_any_value())),
+            Function::Write => Ok(Access::Write(key.to_any_value(), value.to_any_value())),
+            _ => Err(mixed_transactions(event)),
         };
-        Ok(accesses(event)?.into_iter().map(access).collect())
+        accesses(event)?.into_iter().map(access).collect()
     }
 
     fn answer(command: &Transaction, event: &Event<'_>) -> Result<Option<TransactionAnswer>, Mistake> {
-        if event.value.is_none() {
-            let has_reads = command.iter().any(|access| matches!(access, Access::Read(_)));
-            return if has_reads { Err(missing_answer(event)) } else { Ok(None) };
-        }
-        let accesses = accesses(event)?;
-        if accesses.len() != command.len() {
-            let help = "repeat all of them, with the values that were read";
-            return Err(Mistake::new(event.places.value, "the transaction had other reads and writes", help));
-        }
-        let reads = accesses.into_iter().filter(|(function, ..)| *function == Function::Read);
-        Ok(Some(
-            reads
-                .map(|(.., value)| Some(value).filter(|value| !event.is_nil_unknown || *value != Value::Nil))
-                .collect(),
-        ))
+        let reads =
+            command.iter().map(|access| if let Access::Read(key) = access { Some(key) } else { None });
+        let answers = transaction_answers(&reads.collect::<Vec<_>>(), event)?;
+        Ok(answers.map(|answers| answers.into_iter().map(|answer| answer.map(Data::to_any_value)).collect()))
     }
 }
 
-/// The reads and writes of a transaction, such as `[[:r x 1] [:w y 2]]`: function, key and value.
-fn accesses(event: &Event<'_>) -> Result<Vec<(Function, Value, Value)>, Mistake> {
-    let access = |access: &Data<'_>| {
-        let Data::List(parts) = access else { return None };
-        let [Data::Text(function), key, value] = parts.as_slice() else { return None };
-        let function = Function::parse(function, 0).ok();
-        let function = function.filter(|function| matches!(function, Function::Read | Function::Write))?;
-        Some((function, key.to_value()?, value.to_value()?))
-    };
+impl Recorded for Lists {
+    const READS_LISTS: bool = true;
+
+    /// Outside of a transaction, an operation works on the one list of its key.
+    fn command(event: &Event<'_>) -> Result<Vec<ListAccess>, Mistake> {
+        let access = |(function, key, value): AccessParts| match function {
+            Function::Read => Ok(ListAccess::Read(key.to_any_value())),
+            Function::Append => Ok(ListAccess::Append(key.to_any_value(), value.to_any_value())),
+            _ => Err(mixed_transactions(event)),
+        };
+        match event.function {
+            Function::Transaction => accesses(event)?.into_iter().map(access).collect(),
+            Function::Read => Ok(vec![ListAccess::Read(Value::Nil)]),
+            Function::Append => Ok(vec![ListAccess::Append(Value::Nil, value(event)?)]),
+            _ => Err(other_model(event, "lists have `append`, `read`, and `txn` with these")),
+        }
+    }
+
+    fn answer(command: &Vec<ListAccess>, event: &Event<'_>) -> Result<Option<ListsAnswer>, Mistake> {
+        let reads: Vec<_> = command
+            .iter()
+            .map(|access| if let ListAccess::Read(key) = access { Some(key) } else { None })
+            .collect();
+        let answers = match (event.function, &reads[..]) {
+            (Function::Transaction, _) => transaction_answers(&reads, event)?,
+            (Function::Read, [Some(_)]) => {
+                Some(vec![known(event.value.as_ref().ok_or_else(|| missing_answer(event))?, event)])
+            }
+            (Function::Append, [None]) => None,
+            _ => return Err(other_command(event)),
+        };
+        let elements = |answer: Option<&Data<'_>>| match answer {
+            None => Ok(None),
+            Some(Data::Nil) => Ok(Some(Vec::new())),
+            Some(Data::List(elements)) => Ok(Some(elements.iter().map(Data::to_any_value).collect())),
+            Some(_) => {
+                Err(Mistake::new(event.places.value, "a read has not returned a list", "write it as [1 2]"))
+            }
+        };
+        answers.map(|answers| answers.into_iter().map(elements).collect()).transpose()
+    }
+}
+
+impl Recorded for Counter {
+    fn command(event: &Event<'_>) -> Result<CounterCommand, Mistake> {
+        match event.function {
+            Function::Add => Ok(CounterCommand::Add(number(event)?)),
+            Function::Read => Ok(CounterCommand::Read),
+            _ => Err(other_model(event, "a counter has `add` and `read`")),
+        }
+    }
+
+    fn answer(command: &CounterCommand, event: &Event<'_>) -> Result<Option<Option<i64>>, Mistake> {
+        match (command, event.function, &event.value) {
+            (CounterCommand::Add(added), Function::Add, Some(answer))
+                if !matches!(answer, Data::Nil | Data::Boolean(true)) && !answer.is(&(*added).into()) =>
+            {
+                let help = "repeat the number that was added, or write nothing";
+                Err(Mistake::new(event.places.value, "an addition has no such answer", help))
+            }
+            (CounterCommand::Add(_), Function::Add, _) => Ok(Some(None)),
+            (CounterCommand::Read, Function::Read, None) => Err(missing_answer(event)),
+            // A counter that does not exist has counted nothing.
+            (CounterCommand::Read, Function::Read, Some(Data::Nil)) => {
+                Ok((!event.is_nil_unknown).then_some(Some(0)))
+            }
+            (CounterCommand::Read, Function::Read, Some(_)) => Ok(Some(Some(number(event)?))),
+            _ => Err(other_command(event)),
+        }
+    }
+}
+
+/// The function, key and value of an access.
+type AccessParts<'a> = (Function, &'a Data<'a>, &'a Data<'a>);
+
+/// The accesses of a transaction, such as `[[:r x 1] [:w y 2]]`.
+fn accesses<'a>(event: &'a Event<'a>) -> Result<Vec<AccessParts<'a>>, Mistake> {
     let accesses = match &event.value {
-        Some(Data::List(accesses)) => accesses.iter().map(access).collect(),
+        Some(Data::List(accesses)) => accesses.iter().map(Data::to_access).collect(),
         _ => None,
     };
     accesses.ok_or_else(|| {
-        let help = "write a list of reads and writes, such as [[:r x nil] [:w y 2]]";
-        Mistake::new(event.places.value, "this is not a transaction", help)
+        let help = "write a list of reads and writes, such as [[:r x nil] [:w y 2]], or of reads and appends";
+        Mistake::new(event.places.value, "such a transaction is not supported", help)
     })
+}
+
+/// What the reads of a transaction returned. For each of its accesses, `reads` has the key if it is a read.
+fn transaction_answers<'a>(
+    reads: &[Option<&Value>],
+    event: &'a Event<'a>,
+) -> Result<Option<Vec<Option<&'a Data<'a>>>>, Mistake> {
+    if matches!(event.value, None | Some(Data::Nil)) {
+        return if reads.iter().any(Option::is_some) { Err(missing_answer(event)) } else { Ok(None) };
+    }
+    let accesses = accesses(event)?;
+    let is_same = |((function, key, _), read): (&AccessParts, &Option<&Value>)| match read {
+        Some(read) => *function == Function::Read && key.is(read),
+        None => *function != Function::Read,
+    };
+    if accesses.len() != reads.len() || !accesses.iter().zip(reads).all(is_same) {
+        let help = "repeat all of them, with the values that were read";
+        return Err(Mistake::new(event.places.value, "the transaction had other reads and writes", help));
+    }
+    let answers = accesses.into_iter().filter(|(function, ..)| *function == Function::Read);
+    Ok(Some(answers.map(|(.., answer)| known(answer, event)).collect()))
+}
+
+/// An answer, unless it stands for one that is not known.
+fn known<'a>(answer: &'a Data<'a>, event: &Event<'_>) -> Option<&'a Data<'a>> {
+    (!event.is_nil_unknown || *answer != Data::Nil).then_some(answer)
 }
 
 impl<M: Recorded> Recorded for Keyed<M> {
@@ -273,22 +372,44 @@ impl<M: Recorded> Recorded for Keyed<M> {
 
     #[inline(always)]
     fn command(event: &Event<'_>) -> Result<Self::Command, Mistake> {
-        let key = match &event.key {
-            None => Value::Nil,
-            Some(key) => key.to_value().ok_or_else(|| {
-                Mistake::new(event.places.key, "a list cannot be a key", "write a number or a text")
-            })?,
-        };
-        Ok(KeyedCommand { key, command: M::command(event)? })
+        Ok(KeyedCommand { key: key_of(event), command: M::command(event)? })
     }
 
     #[inline(always)]
     fn answer(command: &Self::Command, event: &Event<'_>) -> Result<Option<M::Answer>, Mistake> {
-        if event.key.as_ref().is_some_and(|key| !key.is(&command.key) && *key != Data::Nil) {
-            return Err(other_key(event));
-        }
+        require_key(&command.key, event)?;
         M::answer(&command.command, event)
     }
+}
+
+#[inline(always)]
+pub(crate) fn key_of(event: &Event<'_>) -> Value {
+    event.key.as_ref().map_or(Value::Nil, Data::to_any_value)
+}
+
+/// An operation ends with the key with which it started, or with none.
+#[inline(always)]
+pub(crate) fn require_key(started: &Value, event: &Event<'_>) -> Result<(), Mistake> {
+    let is_other = event.key.as_ref().is_some_and(|key| !key.is(started) && *key != Data::Nil);
+    if is_other { Err(other_key(event)) } else { Ok(()) }
+}
+
+/// Whether an answer other than `false` may say that an operation was refused.
+fn may_mean_no(answer: &Data<'_>) -> bool {
+    const WORDS: [&str; 12] =
+        ["0", "false", "f", "no", "n", "fail", "failed", "error", "refused", "denied", "busy", "timeout"];
+    match answer {
+        Data::Integer(number) => *number <= 0,
+        Data::Text(text) => WORDS.iter().any(|word| word.eq_ignore_ascii_case(text)),
+        _ => false,
+    }
+}
+
+fn number(event: &Event<'_>) -> Result<i64, Mistake> {
+    let Value::Integer(number) = value(event)? else {
+        return Err(Mistake::new(event.places.value, "this is not a whole number", "a counter has 64 bits"));
+    };
+    Ok(number)
 }
 
 /// The value of an event, which must be there.
@@ -301,9 +422,18 @@ fn value(event: &Event<'_>) -> Result<Value, Mistake> {
             "write it after the operation",
         ));
     };
-    value.to_value().ok_or_else(|| {
-        Mistake::new(event.places.value, "a list cannot be a value here", "write a number or a text")
-    })
+    Ok(value.to_any_value())
+}
+
+#[cold]
+fn refused_with_ok(event: &Event<'_>) -> Mistake {
+    let help = "end it with `fail` if it had no effect";
+    Mistake::new(event.places.value, "the operation ends with `ok`, but answers false", help)
+}
+
+fn mixed_transactions(event: &Event<'_>) -> Mistake {
+    let help = "the transactions of a history either write registers, or append to lists: see `--model`";
+    Mistake::new(event.places.value, "a mix of writes and appends is not supported", help)
 }
 
 /// A read without an answer fits every state, so a field with a wrong name would hide all violations.

@@ -43,10 +43,10 @@ pub(super) struct Notation<'a> {
 }
 
 /// Whether this byte ends a word.
-const ENDS_WORD: [bool; 256] = byte_set(b" \t\n\r,[](){}\"");
+const ENDS_WORD: [bool; 256] = byte_set(b" \t\n\r\x0c,;[](){}\"");
 
 /// Whether this byte is a space, or may begin a comment.
-const MAY_BE_SPACE: [bool; 256] = byte_set(b" \t\n\r,;#");
+const MAY_BE_SPACE: [bool; 256] = byte_set(b" \t\n\r\x0c,;#^");
 
 const fn byte_set(mut bytes: &[u8]) -> [bool; 256] {
     let mut set = [false; 256];
@@ -79,14 +79,17 @@ impl<'a> Notation<'a> {
         loop {
             match bytes.get(self.at) {
                 None => return Err(Stop::Incomplete),
-                Some(b' ' | b'\t' | b'\n' | b'\r' | b',') => self.at += 1,
+                Some(b' ' | b'\t' | b'\n' | b'\r' | b'\x0c' | b',') => self.at += 1,
                 Some(b';') if !self.is_json => match memchr(b'\n', &bytes[self.at..]) {
                     Some(length) => self.at += length,
                     None if self.ends => self.at = bytes.len(),
                     None => return Err(Stop::Incomplete),
                 },
-                Some(b'#') if !self.is_json && bytes.get(self.at + 1) == Some(&b'_') => {
-                    self.at += 2;
+                // A value that is discarded, or the metadata of the next one.
+                Some(byte @ (b'#' | b'^'))
+                    if !self.is_json && (*byte == b'^' || bytes.get(self.at + 1) == Some(&b'_')) =>
+                {
+                    self.at += if *byte == b'^' { 1 } else { 2 };
                     self.deeper()?;
                     self.value()?;
                     self.depth -= 1;
@@ -102,7 +105,7 @@ impl<'a> Notation<'a> {
         let mut byte = self.peek()?;
         while byte == b'#'
             && !self.is_json
-            && !matches!(self.text.as_bytes().get(self.at + 1), Some(b'{' | b'"'))
+            && !matches!(self.text.as_bytes().get(self.at + 1), Some(b'{' | b'"' | b'#' | b'\''))
         {
             self.at += 1;
             self.word()?;
@@ -123,7 +126,7 @@ impl<'a> Notation<'a> {
 
     /// Reads the next value if it is a number without sign or fraction, and not very large.
     #[inline(always)]
-    pub(super) fn number(&mut self) -> Option<i64> {
+    fn number(&mut self) -> Option<i64> {
         let rest = &self.text.as_bytes()[self.at..];
         let (number, length) = leading_number(rest)?;
         let ends = rest.get(length).map_or(self.ends, |byte| ENDS_WORD[usize::from(*byte)]);
@@ -147,11 +150,11 @@ impl<'a> Notation<'a> {
             b'[' => self.list(b']'),
             b'(' if !self.is_json => self.list(b')'),
             b'#' if !self.is_json && self.text.as_bytes().get(self.at + 1) == Some(&b'"') => self.regex(),
-            b'#' if !self.is_json => {
+            b'#' if !self.is_json && self.text.as_bytes().get(self.at + 1) == Some(&b'{') => {
                 self.at += 1;
-                self.list(b'}')
+                self.list(b'}').map(sorted)
             }
-            b'{' => self.map(),
+            b'{' => self.map().map(sorted),
             b']' | b')' | b'}' => {
                 Err(Mistake::new(self.at as u32, "a value is missing", "write nil if there is none").into())
             }
@@ -175,7 +178,8 @@ impl<'a> Notation<'a> {
         let word = self.plain_word()?;
         Ok(match word.strip_prefix(':') {
             Some(name) => Data::Text(Cow::Borrowed(name)),
-            None => Data::of_word(word),
+            None if self.is_json => Data::of_word(word),
+            None => of_edn_word(word),
         })
     }
 
@@ -185,7 +189,8 @@ impl<'a> Notation<'a> {
         let start = self.at;
         let word = self.word()?;
         let is_value = |word: &str| {
-            matches!(word.as_bytes()[0], b'0'..=b'9' | b'-') || matches!(word, "null" | "true" | "false")
+            matches!(word.as_bytes()[0], b'0'..=b'9' | b'-')
+                || matches!(word, "null" | "true" | "false" | "NaN" | "Infinity")
         };
         if self.is_json && !is_value(word) {
             return Err(
@@ -197,7 +202,7 @@ impl<'a> Notation<'a> {
 
     /// The text up to the next space or bracket.
     #[inline(always)]
-    pub(super) fn word(&mut self) -> Result<&'a str, Stop> {
+    fn word(&mut self) -> Result<&'a str, Stop> {
         let start = self.at;
         let rest = &self.text.as_bytes()[start..];
         // In EDN, `\` and the character after it are a character.
@@ -217,7 +222,8 @@ impl<'a> Notation<'a> {
     /// The name of a field, which is followed by its value.
     pub(super) fn name(&mut self) -> Result<Cow<'a, str>, Stop> {
         let help = match self.peek()? {
-            b'{' | b'[' | b'(' => Some("close the map before it with }"),
+            b'{' => Some("close the map before it with }"),
+            b'[' | b'(' | b'#' if !self.is_json => return self.value().map(|_| Cow::Borrowed("")),
             byte if self.is_json && byte != b'"' => Some("put names in double quotes"),
             _ => None,
         };
@@ -237,7 +243,7 @@ impl<'a> Notation<'a> {
 
     /// A name or a number, with or without quotes.
     #[inline(always)]
-    pub(super) fn symbol(&mut self) -> Result<Cow<'a, str>, Stop> {
+    fn symbol(&mut self) -> Result<Cow<'a, str>, Stop> {
         if self.peek()? == b'"' {
             return self.quoted();
         }
@@ -322,6 +328,24 @@ impl<'a> Notation<'a> {
         self.at = end + 1;
         Ok(text)
     }
+}
+
+/// A set or a map with its items in one order, so that equal ones are equal lists.
+fn sorted(mut collection: Data<'_>) -> Data<'_> {
+    if let Data::List(items) = &mut collection {
+        items.sort_by_cached_key(Data::to_any_value);
+    }
+    collection
+}
+
+/// A word of EDN, in which `+1`, `1N` and `1M` are the number 1.
+fn of_edn_word(word: &str) -> Data<'_> {
+    let digits = word.strip_suffix(['N', 'M']).unwrap_or(word);
+    let digits = if digits == "-0" { "0" } else { digits.strip_prefix('+').unwrap_or(digits) };
+    let magnitude = digits.strip_prefix('-').unwrap_or(digits);
+    let is_number = magnitude.starts_with(|first: char| first.is_ascii_digit())
+        && magnitude.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    Data::of_word(if is_number { digits } else { word })
 }
 
 /// The character that an escape sequence stands for, and its length without the backslash, which is at `at`.

@@ -3,12 +3,13 @@
 use super::event::{Event, EventKind, Function, Process};
 use super::mistake::{FormatError, Mistake, ReadError};
 use super::parsed_value::Data;
-use super::{Events, Recorded};
+use super::{EventSource, Events, Recorded};
 use crate::models::KeyedCommand;
 use crate::{Operation, Outcome, Recorder, Value};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 use std::io::Read;
+use std::marker::PhantomData;
 
 /// The operations of a file.
 #[derive(Clone, Debug)]
@@ -29,8 +30,11 @@ const FIRST_NAMED: u64 = 1 << 63;
 impl<C, A> History<C, A> {
     /// The number or name of a process, as it is written in the file. Characters that could control a terminal are replaced.
     pub fn process_name(&self, process: u64) -> String {
+        let is_hidden = |character: char| {
+            character.is_control() || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+        };
         let name = process.checked_sub(FIRST_NAMED).and_then(|index| self.names.get_index(index as usize));
-        name.map_or_else(|| process.to_string(), |name| name.replace(char::is_control, "\u{fffd}"))
+        name.map_or_else(|| process.to_string(), |name| name.replace(is_hidden, "\u{fffd}"))
     }
 }
 
@@ -56,15 +60,55 @@ impl<C, A> History<KeyedCommand<C>, A> {
 pub fn read_history<M: Recorded, R: Read>(
     events: &mut Events<R>,
 ) -> Result<History<M::Command, M::Answer>, ReadError> {
-    read_history_in_batches::<M, R>(events, usize::MAX, &mut |_| usize::MAX)
+    read_history_in_batches(&Static::<M>::new(), events, usize::MAX, &mut |_| usize::MAX)
+}
+
+/// Like [`Recorded`], for a model that is chosen while the program runs.
+pub(crate) trait Interpreter {
+    type Command;
+    type Answer;
+
+    fn reads_lists(&self) -> bool;
+    fn command_of(&self, event: &Event<'_>) -> Result<Self::Command, Mistake>;
+    fn answer_of(&self, command: &Self::Command, event: &Event<'_>) -> Result<Option<Self::Answer>, Mistake>;
+}
+
+/// The [`Interpreter`] of a model whose type says all.
+pub(crate) struct Static<M>(PhantomData<M>);
+
+impl<M> Static<M> {
+    pub(crate) fn new() -> Self {
+        Self(PhantomData)
+    }
+}
+
+impl<M: Recorded> Interpreter for Static<M> {
+    type Command = M::Command;
+    type Answer = M::Answer;
+
+    #[inline(always)]
+    fn reads_lists(&self) -> bool {
+        M::READS_LISTS
+    }
+
+    #[inline(always)]
+    fn command_of(&self, event: &Event<'_>) -> Result<M::Command, Mistake> {
+        M::command(event)
+    }
+
+    #[inline(always)]
+    fn answer_of(&self, command: &M::Command, event: &Event<'_>) -> Result<Option<M::Answer>, Mistake> {
+        M::answer(command, event)
+    }
 }
 
 /// Removes operations from a recorder that has too many, and returns the number that it may have next.
 type TakeBatch<'a, C, A> = dyn FnMut(&mut Recorder<C, A>) -> usize + 'a;
 
 /// Like [`read_history`], but calls `take` if there are more than `limit` operations. Returns those that it has left.
-pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
-    events: &mut Events<R>,
+pub(crate) fn read_history_in_batches<M: Interpreter>(
+    model: &M,
+    events: &mut dyn EventSource,
     mut limit: usize,
     take: &mut TakeBatch<M::Command, M::Answer>,
 ) -> Result<History<M::Command, M::Answer>, ReadError> {
@@ -72,7 +116,10 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
     let mut names: IndexSet<String, FxBuildHasher> = IndexSet::default();
     let mut has_times = None;
     let mut abandoned = 0;
-    events.read(&mut |event| {
+    let are_pairs_keys = events.conventions().are_pairs_keys;
+    // Knossos takes nil for an unknown answer in registers. In sets and transactions it says that there is nothing.
+    let is_nil_unknown = events.conventions().is_nil_unknown.or(model.reads_lists().then_some(false));
+    let cut_off = events.read_all(&mut |event| {
         if event.time.is_some() != *has_times.get_or_insert(event.time.is_some()) {
             let help = "write the time of all events, or of none: then the order of the lines counts";
             // Leaving out a line with an answer could hide a violation.
@@ -80,7 +127,10 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
             let mistake = Mistake::new(event.places.time, "only some events have a time", help);
             return Err(mistake.cut_if(event.time.is_none() && !has_answer));
         }
-        event.split_key(M::READS_LISTS);
+        if are_pairs_keys {
+            event.split_key(model.reads_lists());
+        }
+        event.is_nil_unknown = is_nil_unknown.unwrap_or(event.is_nil_unknown);
         let process = match &event.process {
             Process::Number(number) => *number,
             Process::Name(name) => match names.get_index_of(&**name) {
@@ -89,9 +139,9 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
             },
         };
         if event.kind != EventKind::Invoke {
-            return end::<M>(&mut recorder, process, event);
+            return end(model, &mut recorder, process, event);
         }
-        let command = M::command(event).map_err(|mistake| {
+        let command = model.command_of(event).map_err(|mistake| {
             let is_in_argument = event.value.is_none() || mistake.at == event.places.value;
             mistake.cut_if(is_in_argument)
         })?;
@@ -106,17 +156,13 @@ pub(crate) fn read_history_in_batches<M: Recorded, R: Read>(
         recorder.call_at(process, command, event.time).expect("the process has no open operation");
         Ok(())
     })?;
-    Ok(History {
-        operations: recorder.finish(),
-        abandoned,
-        cut_off: events.cut_off().cloned().map(Box::new),
-        names,
-    })
+    Ok(History { operations: recorder.finish(), abandoned, cut_off, names })
 }
 
 /// Ends the open operation of a process. After a mistake, the history is as before.
 #[inline(always)]
-fn end<M: Recorded>(
+fn end<M: Interpreter>(
+    model: &M,
     recorder: &mut Recorder<M::Command, M::Answer>,
     process: u64,
     event: &Event<'_>,
@@ -138,7 +184,7 @@ fn end<M: Recorded>(
         return Err(mistake.cut_if(lacks_digits));
     }
     let outcome = match event.kind {
-        EventKind::Ok => M::answer(&operation.command, event)?.map_or(Outcome::Done, Outcome::Ok),
+        EventKind::Ok => model.answer_of(&operation.command, event)?.map_or(Outcome::Done, Outcome::Ok),
         EventKind::Fail => Outcome::Failed,
         EventKind::Info | EventKind::Invoke => Outcome::Unknown,
     };
@@ -152,15 +198,16 @@ impl Event<'_> {
     #[inline]
     fn split_key(&mut self, reads_lists: bool) {
         let Some(Data::List(items)) = &mut self.value else { return };
-        let [_, value] = items.as_slice() else { return };
+        let [key, value] = items.as_slice() else { return };
         let is_list = matches!(value, Data::List(_));
         let has_key = match self.function {
             Function::Transaction | Function::Command | Function::HashGetAll => false,
             Function::CompareAndSet | Function::HashSet => is_list,
-            Function::Read if reads_lists => is_list || self.kind == EventKind::Invoke,
+            Function::Read if reads_lists => is_list || *value == Data::Nil || self.kind == EventKind::Invoke,
             _ => true,
         };
-        if !has_key || self.key.is_some() {
+        // The items of a map are lists.
+        if !has_key || self.key.is_some() || matches!(key, Data::List(_)) {
             return;
         }
         (self.value, self.key) = (items.pop(), items.pop());

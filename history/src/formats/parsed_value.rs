@@ -1,5 +1,6 @@
 //! Values as they are written in recorded histories.
 
+use super::event::Function;
 use crate::Value;
 use crate::parse_integer::integer;
 use std::borrow::Cow;
@@ -17,7 +18,7 @@ pub enum Data<'a> {
     Integer(i64),
     /// A text, a name such as `:held`, or any other number.
     Text(Cow<'a, str>),
-    /// A list or a set. A map is a list of pairs.
+    /// A list or a set. A map is a list of pairs. The items of sets and maps are sorted.
     List(Vec<Data<'a>>),
 }
 
@@ -35,13 +36,37 @@ impl Data<'_> {
         })
     }
 
-    /// Whether [`to_value`](Self::to_value) returns this value. It copies no text if they are equal.
+    /// The value for a model, also of a list.
+    #[inline(always)]
+    pub(crate) fn to_any_value(&self) -> Value {
+        match self {
+            Self::Integer(number) => Value::Integer(*number),
+            Self::List(items) => list_value(items),
+            _ => self.to_value().unwrap_or_default(),
+        }
+    }
+
+    /// The parts of an access of a transaction, such as `[:w x 1]`: function, key and value.
+    pub(crate) fn to_access(&self) -> Option<(Function, &Self, &Self)> {
+        let Self::List(parts) = self else { return None };
+        let [Self::Text(function), key, value] = parts.as_slice() else { return None };
+        let function = Function::parse(function.trim_start_matches(':'), 0).ok()?;
+        matches!(function, Function::Read | Function::Write | Function::Append)
+            .then_some((function, key, value))
+    }
+
+    /// Whether it is a list of such accesses.
+    pub(super) fn is_transaction(&self) -> bool {
+        matches!(self, Self::List(items) if !items.is_empty() && items.iter().all(|item| item.to_access().is_some()))
+    }
+
+    /// Whether [`to_any_value`](Self::to_any_value) returns this value. It copies no text if they are equal.
     #[inline(always)]
     pub(super) fn is(&self, value: &Value) -> bool {
         match (self, value) {
             (Self::Integer(number), Value::Integer(other)) => number == other,
             (Self::Text(text), Value::Text(other)) => text.as_bytes() == other.as_bytes(),
-            _ => self.to_value().as_ref() == Some(value),
+            _ => self.to_any_value() == *value,
         }
     }
 
@@ -60,7 +85,7 @@ impl Data<'_> {
     pub(super) fn to_pair(&self) -> Option<(Value, Value)> {
         let Self::List(items) = self else { return None };
         let [first, second] = items.as_slice() else { return None };
-        first.to_value().zip(second.to_value())
+        Some((first.to_any_value(), second.to_any_value()))
     }
 
     /// Reads a word that is not in quotes: `nil`, a number, or a text.
@@ -70,10 +95,15 @@ impl Data<'_> {
             return Data::Integer(number);
         }
         match word {
-            "nil" | "null" => Data::Nil,
+            "nil" | "Nil" | "NIL" | "null" | "Null" | "NULL" | "None" => Data::Nil,
             "true" | "True" | "TRUE" => Data::Boolean(true),
             "false" | "False" | "FALSE" => Data::Boolean(false),
             _ => Data::Text(Cow::Borrowed(word)),
         }
     }
+}
+
+#[cold]
+fn list_value(items: &[Data<'_>]) -> Value {
+    Value::list(items.iter().map(Data::to_any_value))
 }

@@ -5,7 +5,7 @@ use super::parsed_value::Data;
 
 /// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
 /// first events of a file decide.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct TimeUnit {
     /// The number of digits after the point that count; 0 if the times are whole numbers.
     fraction_digits: u8,
@@ -35,6 +35,13 @@ impl TimeUnit {
 
     /// The same for a time as it is written.
     pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
+        if text.contains(':') {
+            return nanoseconds_since_1970(text).ok_or_else(|| not_a_time(at));
+        }
+        // Some languages have a comma before the fraction.
+        if text.matches(',').count() == 1 && !text.contains('.') {
+            return self.read_text(&text.replace(',', "."), at);
+        }
         if text.contains(['e', 'E']) {
             let number: f64 = text.parse().map_err(|_| not_a_time(at))?;
             return self.read_text(&format!("{number:.9}"), at);
@@ -67,6 +74,55 @@ impl TimeUnit {
     }
 }
 
+/// Reads a date with a time as in RFC 3339: `2030-01-02T03:04:05.678+01:00`. Without an offset it counts as UTC.
+fn nanoseconds_since_1970(text: &str) -> Option<u64> {
+    fn numbers<const N: usize>(text: &str, separator: char) -> Option<[i64; N]> {
+        let number =
+            |part: &str| part.bytes().all(|byte| byte.is_ascii_digit()).then(|| part.parse::<u16>().ok())?;
+        text.split(separator)
+            .map(|part| number(part).map(i64::from))
+            .collect::<Option<Vec<_>>>()?
+            .try_into()
+            .ok()
+    }
+    let (date, time) = text.split_once(['T', 't', ' '])?;
+    let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-', ' ']).unwrap_or(time.len()));
+    let (time, fraction) = time.split_once(['.', ',']).unwrap_or((time, ""));
+    let ([year, month, day], [hour, minute, second]) = (numbers(date, '-')?, numbers(time, ':')?);
+    let offset = match zone.trim().replace(':', "").as_str() {
+        "" | "Z" | "z" | "UTC" => 0,
+        zone => {
+            let digits = zone.strip_prefix(['+', '-']).filter(|digits| matches!(digits.len(), 2 | 4))?;
+            let [digits] = numbers(&format!("{digits:0<4}"), ':')?;
+            (digits / 100 * 60 + digits % 100) * if zone.starts_with('-') { -60 } else { 60 }
+        }
+    };
+    let is_valid =
+        (1..=12).contains(&month) && (1..=31).contains(&day) && hour < 24 && minute < 60 && second <= 60;
+    if !is_valid || !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    // In years that start in March, the leap day is the last one.
+    let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
+    let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 719_469;
+    let seconds = u64::try_from(86_400 * days + 3_600 * hour + 60 * minute + second - offset).ok()?;
+    seconds.checked_mul(1_000_000_000)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?)
+}
+
 fn not_a_time(at: u32) -> Mistake {
-    Mistake::new(at, "this is not a time", "write a number, in any unit from one clock")
+    let help = "write a number in any unit, or a time such as 2030-01-02T03:04:05.678Z; `--order lines` ignores times";
+    Mistake::new(at, "this is not a time", help)
+}
+
+#[test]
+fn dates_count_from_1970() {
+    let seconds =
+        |text| nanoseconds_since_1970(text).map(|time| (time / 1_000_000_000, time % 1_000_000_000));
+    assert_eq!(seconds("1970-01-01T00:00:00Z"), Some((0, 0)));
+    assert_eq!(seconds("2000-02-29 23:59:59.25"), Some((951_868_799, 250_000_000)));
+    assert_eq!(seconds("2030-01-02T04:34:05.1234567891+01:30"), Some((1_893_553_445, 123_456_789)));
+    assert_eq!(seconds("2030-01-01t22:04:05-05"), Some((1_893_553_445, 0)));
+    for wrong in ["12:30:00", "01/02/2030 03:04:05", "2030-13-02T03:04:05Z", "2030-01-02T03:04:05 CET"] {
+        assert_eq!(seconds(wrong), None, "{wrong}");
+    }
 }

@@ -4,11 +4,12 @@
 //! function fills in an event and returns its length. For anything unusual or wrong it returns `None`, and the reader of the
 //! format starts again at the same place. So those readers define the formats, and report all mistakes.
 
-use super::csv::{Column, TableReader, pair};
+use super::csv::{TableReader, pair};
 use super::event::{Event, EventKind, Function, Process};
 use super::find_byte::find_any;
 use super::notation::Notation;
 use super::parsed_value::Data;
+use super::role::Role;
 use super::time::TimeUnit;
 use crate::parse_integer::leading_number;
 
@@ -39,9 +40,9 @@ pub(super) fn map<'a, const IS_JSON: bool>(
             (event.value, places.value) = (Some(cursor.value(IS_JSON)?), at);
         } else if let Some(at) = cursor.field("key", IS_JSON) {
             (event.key, places.key) = (Some(cursor.value(IS_JSON)?), at);
-        } else if IS_JSON && let Some(at) = cursor.field("time", IS_JSON) {
+        } else if let Some(at) = cursor.field("time", IS_JSON) {
             (event.time, places.time) = (Some(cursor.time(&mut times)?), at);
-        } else if cursor.field("time", IS_JSON).is_some() || cursor.field("index", IS_JSON).is_some() {
+        } else if cursor.field("index", IS_JSON).is_some() {
             cursor.number()?;
         } else {
             cursor.field("revision", IS_JSON)?;
@@ -74,32 +75,38 @@ pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize
     } else {
         event.value = Some(cursor.number_or("nil")?);
     }
-    // A compare-and-set that failed has a meaning of its own here.
+    // A compare-and-set that failed can have a meaning of its own here.
     cursor.line_end().filter(|_| event.kind != EventKind::Fail)
 }
 
 /// Reads a line of a table whose columns are in the usual order.
-pub(super) fn row<'a>(text: &'a str, table: &TableReader, event: &mut Event<'a>) -> Option<usize> {
-    let (mut cursor, mut times, places) = (Cursor::new(text), table.times, &mut event.places);
-    let mut columns = table.columns.strip_prefix(&[Column::Process, Column::Kind, Column::Function])?;
-    let mut has = |column| columns.strip_prefix(&[column]).map(|rest| columns = rest).is_some();
+pub(super) fn row<'a>(
+    text: &'a str,
+    table: &TableReader,
+    mut times: TimeUnit,
+    event: &mut Event<'a>,
+) -> Option<usize> {
+    let (mut cursor, places) = (Cursor::new(text), &mut event.places);
+    let mut columns =
+        table.columns.strip_prefix(&[Some(Role::Process), Some(Role::Kind), Some(Role::Function)])?;
+    let mut has = |column| columns.strip_prefix(&[Some(column)]).map(|rest| columns = rest).is_some();
     event.process = cursor.process()?;
     (places.kind, event.kind) = (cursor.comma()?, cursor.kind()?);
     (places.function, event.function) = (cursor.comma()?, cursor.function()?);
     (places.key, places.value, places.time) = (u32::MAX, u32::MAX, u32::MAX);
-    if has(Column::Key) {
-        (places.key, event.key) = (cursor.comma()?, cursor.cell()?);
+    if has(Role::Key) {
+        (places.key, event.key) = (cursor.comma()?, cursor.cell()?.filter(|key| *key != Data::Nil));
     }
-    if has(Column::Value) {
+    if has(Role::Value) {
         (places.value, event.value) = (cursor.comma()?, cursor.cell()?);
         if event.value.is_none() {
             event.value = Some(Data::Nil);
         }
     }
-    if has(Column::Time) {
+    if has(Role::Time) {
         (places.time, event.time) = (cursor.comma()?, Some(cursor.time(&mut times)?));
     }
-    if has(Column::Position) {
+    if has(Role::Position) {
         cursor.comma()?;
         event.position = cursor.number().map(|number| number as u64);
     }
@@ -235,7 +242,7 @@ impl<'a> Cursor<'a> {
         let cell = self.take_text(find_any(self.rest, *b",\r\n")?)?;
         match cell.as_bytes() {
             [] => Some(None),
-            [..=b' ' | b'"' | b'[', ..] | [.., ..=b' '] => None,
+            [..=b' ' | b'"' | b'[' | b'{' | b'#', ..] | [.., ..=b' '] => None,
             _ => Some(Some(Data::of_word(cell))),
         }
     }
@@ -251,8 +258,8 @@ mod tests {
         ("", "{:type :info :f :r :value nil :process 0 :revision 12}"),
         ("", r#"{"process":3,"type":"ok","f":"read","key":10,"value":null,"time":1700000000123456789}"#),
         ("", r#"{"time": 0.25, "process": 3, "type": "fail", "f": "hgetall", "value": "a\"b"}"#),
-        ("", "INFO  jepsen.util - 3\t:invoke\t:cas\t[1 2]"),
-        ("3 :invoke :read\n", "INFO  jepsen.util - 3\t:ok\t:read\tnil"),
+        ("INFO  jepsen.core - Run\n", "INFO  jepsen.util - 3\t:invoke\t:cas\t[1 2]"),
+        ("INFO  jepsen.util - 3 :invoke :read\n", "INFO  jepsen.util - 3\t:ok\t:read\tnil"),
         ("", "3,invoke,cas,1 2,1250"),
         ("process,type,f,key,value,time,revision\n", "3,ok,release,a,10,1.5,4"),
         ("process,type,f,key,value\n", "3,ok,delete,7,"),

@@ -8,10 +8,15 @@ mod hash;
 mod queue;
 mod queue_linearization;
 mod transactions;
+mod lists;
+mod list_linearization;
+mod counter;
 mod keyed;
 
+pub use counter::{Counter, CounterCommand};
 pub use hash::{Hash, HashAnswer, HashCommand};
 pub use keyed::{Keyed, KeyedCommand};
+pub use lists::{ListAccess, Lists, ListsAnswer};
 pub use lock::{Lock, LockAnswer, LockCommand};
 pub use queue::{Queue, QueueAnswer, QueueCommand};
 pub use register::{Register, RegisterAnswer, RegisterCommand};

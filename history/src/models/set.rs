@@ -47,10 +47,15 @@ impl Set {
     /// The model for this history. Each value is checked on its own, which is much faster, unless a
     /// [`SetCommand::Read`] or a [position](Operation::position) ties the values together.
     pub fn of(history: &[Operation<SetCommand, SetAnswer>]) -> Self {
-        let ties_values = |operation: &Operation<_, _>| {
-            operation.command == SetCommand::Read || operation.position.is_some()
-        };
-        Self { is_split: !history.iter().any(ties_values) }
+        if history.iter().any(|operation| operation.position.is_some()) {
+            return Self::default();
+        }
+        Self::split(history.iter().map(|operation| &operation.command))
+    }
+
+    /// The same for the commands of a history without positions.
+    pub(crate) fn split<'a>(mut commands: impl Iterator<Item = &'a SetCommand>) -> Self {
+        Self { is_split: commands.all(|command| *command != SetCommand::Read) }
     }
 }
 

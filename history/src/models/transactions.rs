@@ -39,17 +39,22 @@ impl Transactions {
         if history.iter().any(|operation| operation.position.is_some()) {
             return Self::new(initial);
         }
+        Self::new(initial).split(history.iter().map(|operation| &operation.command))
+    }
+
+    /// The same for the commands of a history without positions.
+    pub(crate) fn split<'a>(self, commands: impl Iterator<Item = &'a Transaction> + Clone) -> Self {
         let mut groups = BTreeMap::new();
-        for operation in history {
-            for access in &operation.command {
+        for command in commands.clone() {
+            for access in command {
                 let next = groups.len() as u64;
                 groups.entry(access.register().clone()).or_insert(next);
             }
         }
         // Union-find: joins the groups of all registers of a transaction.
         let mut parents: Vec<u64> = (0..groups.len() as u64).collect();
-        for operation in history {
-            let mut members = operation.command.iter().map(|access| groups[access.register()]);
+        for command in commands {
+            let mut members = command.iter().map(|access| groups[access.register()]);
             let Some(first) = members.next() else { continue };
             for member in members {
                 let (first, member) = (root(&mut parents, first), root(&mut parents, member));
@@ -59,7 +64,7 @@ impl Transactions {
         for group in groups.values_mut() {
             *group = root(&mut parents, *group);
         }
-        Self { initial, groups }
+        Self { groups, ..self }
     }
 }
 

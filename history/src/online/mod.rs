@@ -224,6 +224,11 @@ impl<M: Model> OnlineChecker<M> {
         self.operations
     }
 
+    /// The number of parts in memory.
+    pub(crate) fn parts(&self) -> usize {
+        self.slots.len()
+    }
+
     fn advance(&mut self, event: (u64, bool)) {
         assert!(
             self.now <= event,

@@ -1,7 +1,9 @@
 //! Checks a history that is too long for memory while it is read.
 
-use super::{Report, ReportedVerdict, counterexample, report};
-use crate::formats::{Events, ReadError, Recorded, read_history_in_batches};
+use super::{Detail, Report, ReportedVerdict, counterexample, report};
+use crate::formats::{
+    EventSource, Events, Interpreter, ReadError, Recorded, Static, read_history_in_batches,
+};
 use crate::{Budget, Model, OnlineChecker, OnlineViolation, OpenOperation, Operation, Outcome, Recorder};
 use std::io::Read;
 
@@ -16,22 +18,47 @@ pub fn check_while_reading<M: Recorded + Clone, R: Read>(
     budget: Budget,
     in_memory_max: usize,
 ) -> Result<Report, ReadError> {
+    let reading = Reading { budget, in_memory_max, kept_max: usize::MAX, detail: Detail::Counterexample };
+    check_in_batches(model, &Static::<M>::new(), events, reading)
+}
+
+/// What checking a file may use, and what it finds out.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Reading {
+    pub(super) budget: Budget,
+    /// See [`check_while_reading`].
+    pub(super) in_memory_max: usize,
+    /// If more operations would have to be in memory, the verdict is [`ReportedVerdict::NeedsWholeHistory`].
+    pub(super) kept_max: usize,
+    pub(super) detail: Detail,
+}
+
+/// A key of an [`OnlineChecker`] takes as much memory as this many operations.
+const OPERATIONS_PER_KEY: usize = 4;
+
+pub(super) fn check_in_batches<M: Model + Clone>(
+    model: &M,
+    interpreter: &impl Interpreter<Command = M::Command, Answer = M::Answer>,
+    events: &mut dyn EventSource,
+    Reading { budget, in_memory_max, kept_max, detail }: Reading,
+) -> Result<Report, ReadError> {
     let batch = (in_memory_max / 16).max(1);
     let mut feeder = Feeder {
         checker: OnlineChecker::new(model.clone(), budget).keeping(batch),
         batch,
+        kept_max,
         open: Vec::new(),
         passed_until: None,
         calls: 0,
         result: Ok(()),
     };
     let mut removed = 0;
-    let history = read_history_in_batches::<M, R>(events, in_memory_max, &mut |recorder| {
+    let history = read_history_in_batches(interpreter, events, in_memory_max, &mut |recorder| {
         removed += feeder.take_old_operations(recorder);
         recorder.operations().len() + batch.max(recorder.operations().len())
     })?;
     if feeder.passed_until.is_none() {
-        return Ok(report(model, &history, budget)?);
+        return Ok(report(model, &history, budget, detail)?);
     }
     feeder.pass(&history.operations, u64::MAX);
     let verdict = match feeder.result {
@@ -56,6 +83,8 @@ struct Feeder<M: Model> {
     checker: OnlineChecker<M>,
     /// The number of recent operations that wait for earlier events in later lines, and of operations between two checks.
     batch: usize,
+    /// See [`Reading::kept_max`].
+    kept_max: usize,
     /// For each operation in the recorder its handle, if the checker has its call.
     open: Vec<Option<OpenOperation>>,
     /// The time up to which events were passed on.
@@ -139,6 +168,12 @@ impl<M: Model> Feeder<M> {
             }
         }
         match self.checker.check() {
+            Ok(())
+                if self.kept_max
+                    < self.checker.operations().max(OPERATIONS_PER_KEY * self.checker.parts()) =>
+            {
+                Err(Stopped::Undecided)
+            }
             Ok(()) if self.checker.undecided() == 0 => Ok(()),
             Ok(()) => Err(Stopped::Undecided),
             Err(violation) => {

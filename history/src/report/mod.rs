@@ -1,11 +1,16 @@
 //! Checks a recorded history, and shows the result to people.
 
+mod file;
+mod dependence;
 mod standard_model;
+mod any_model;
 mod long_history;
 mod timeline;
 
+pub use dependence::Dependence;
+pub use file::{CheckCommands, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
 pub use long_history::check_while_reading;
-pub use standard_model::{CheckOptions, StandardModel, check_events};
+pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};
 pub use timeline::{shortened, timeline};
 
 use crate::formats::{Events, FormatError, History, ReadError, Recorded, read_history};
@@ -99,7 +104,15 @@ pub fn check_with<M: Recorded, R: Read>(
     events: &mut Events<R>,
     budget: Budget,
 ) -> Result<Report, ReadError> {
-    Ok(report(model, &read_history::<M, R>(events)?, budget)?)
+    Ok(report(model, &read_history::<M, R>(events)?, budget, Detail::Counterexample)?)
+}
+
+/// What is found out about a violation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Detail {
+    /// Only that there is one: its counterexample is empty.
+    Verdict,
+    Counterexample,
 }
 
 /// Checks a history.
@@ -107,6 +120,7 @@ fn report<M: Model>(
     model: &M,
     history: &History<M::Command, M::Answer>,
     budget: Budget,
+    detail: Detail,
 ) -> Result<Report, InvalidHistory> {
     let operations = &history.operations;
     let verdict = match check(model, operations, budget)? {
@@ -116,6 +130,16 @@ fn report<M: Model>(
             ReportedVerdict::Linearizable
         }
         Verdict::Undecided(undecided) => ReportedVerdict::Undecided(undecided.parts.len()),
+        Verdict::NotLinearizable(_) if detail == Detail::Verdict => {
+            let (reason, operations, orders) = Default::default();
+            ReportedVerdict::NotLinearizable(Counterexample {
+                reason,
+                started: 0,
+                operations,
+                wrong: None,
+                orders,
+            })
+        }
         Verdict::NotLinearizable(violation) => {
             let explanation = violation.explain(model, operations);
             let started =

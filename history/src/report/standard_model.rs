@@ -1,12 +1,16 @@
-//! Chooses a model for a file.
+//! Chooses a model for a file, and checks the file with it.
 
-use super::{Report, check_while_reading, check_with, report};
-use crate::formats::{Event, Events, Format, Function, ReadError, read_history};
-use crate::models::{Hash, Keyed, Lock, Queue, Register, Set, Transactions};
+use super::any_model::AnyModel;
+use super::long_history::{Reading, check_in_batches};
+use super::{Detail, Report, ReportedVerdict, report};
+use crate::formats::{
+    Data, Event, EventKind, EventSource, Events, Format, Function, ReadError, Static, read_history_in_batches,
+};
+use crate::models::{Counter, Hash, Keyed, Lists, Lock, Queue, Register, Set, Transactions};
 use crate::{Budget, Value};
 use std::io::Read;
 
-/// A model of this crate, for histories in files.
+/// A model of this crate, for histories in files. [`Workload`] has all of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StandardModel {
     /// [`Register`], also one per key.
@@ -21,6 +25,18 @@ pub enum StandardModel {
     Queue,
     /// [`Transactions`] on several registers.
     Transactions,
+}
+
+/// What the clients of a history do, and so the model with which it is checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Workload {
+    /// One of these models.
+    Standard(StandardModel),
+    /// [`Counter`].
+    Counter,
+    /// Transactions on [`Lists`].
+    ListAppend,
 }
 
 impl StandardModel {
@@ -55,15 +71,76 @@ impl StandardModel {
     }
 }
 
+impl Workload {
+    /// The name in lower case, as a user writes it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Standard(model) => model.name(),
+            Self::Counter => "counter",
+            Self::ListAppend => "list-append",
+        }
+    }
+
+    /// The workload with the operations and answers that a file starts with.
+    pub fn recognise<R: Read>(events: &Events<R>) -> Self {
+        let model = StandardModel::recognise(events);
+        let is_append = |event: &Event<'_>| {
+            (event.function != Function::Read).then_some(event.function == Function::Append)
+        };
+        // A key and a list with two elements look alike, but only the key is there at the start of a read.
+        let has_pairs =
+            || events.find(|event| (event.function == Function::Read).then(|| is_list(&event.value)));
+        let reads_list = || {
+            let has_pairs = has_pairs() == Some(true);
+            events
+                .find(|event| answer_of_read(event, has_pairs).map(|answer| matches!(answer, Data::List(_))))
+        };
+        match model {
+            StandardModel::Set if reads_list() == Some(false) => Self::Counter,
+            StandardModel::Transactions if events.find(first_change) == Some(Function::Append) => {
+                Self::ListAppend
+            }
+            StandardModel::Register if events.find(is_append) == Some(true) && reads_list() == Some(true) => {
+                Self::ListAppend
+            }
+            _ => Self::Standard(model),
+        }
+    }
+}
+
+fn is_list(value: &Option<Data<'_>>) -> bool {
+    matches!(value, Some(Data::List(_)))
+}
+
+/// What a read returned, unless that is nil. If the file `has_pairs`, the answer follows its key in a list.
+pub(super) fn answer_of_read<'a>(event: &'a Event<'a>, has_pairs: bool) -> Option<&'a Data<'a>> {
+    let answer = match event.value.as_ref()? {
+        _ if (event.kind, event.function) != (EventKind::Ok, Function::Read) => return None,
+        Data::List(items) if has_pairs && items.len() == 2 => &items[1],
+        answer => answer,
+    };
+    (*answer != Data::Nil).then_some(answer)
+}
+
+/// Whether a transaction writes or appends first.
+fn first_change(event: &Event<'_>) -> Option<Function> {
+    let Some(Data::List(accesses)) = &event.value else { return None };
+    accesses
+        .iter()
+        .filter_map(Data::to_access)
+        .map(|(function, ..)| function)
+        .find(|function| *function != Function::Read)
+}
+
 /// How [`check_events`] checks a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckOptions {
-    /// The value with which registers start. `None` stands for the one that the tests use from which a format comes: 0 in
-    /// EDN, the empty text in EDN with the field `:key`, and otherwise nil.
+    /// The value with which registers start. `None` stands for nil, or for the empty text if that is read in EDN with the
+    /// field `:key`, as in the tests of Porcupine.
     pub initial: Option<Value>,
     /// The work that a search may do.
     pub budget: Budget,
-    /// Histories of registers and locks with more operations are [checked while they are read](check_while_reading).
+    /// Histories of registers and locks with more operations are [checked while they are read](super::check_while_reading).
     pub in_memory_max: usize,
 }
 
@@ -74,7 +151,7 @@ impl Default for CheckOptions {
     }
 }
 
-/// Reads a history and checks it.
+/// Reads a history and checks it. [`check_file`](super::check_file) also says what the verdict depends on.
 ///
 /// # Errors
 /// If the file cannot be read, or an event is wrong.
@@ -84,26 +161,59 @@ pub fn check_events<R: Read>(
     options: CheckOptions,
 ) -> Result<Report, ReadError> {
     let CheckOptions { initial, budget, in_memory_max } = options;
-    let initial = initial.unwrap_or_else(|| match events.format() {
-        Format::Edn if events.find(|event| Some(event.key.is_some())) == Some(true) => "".into(),
-        Format::Edn => 0.into(),
-        _ => Value::Nil,
-    });
-    Ok(match model {
-        StandardModel::Register => {
-            check_while_reading(&Keyed(Register::new(initial)), events, budget, in_memory_max)?
+    let initial = initial.unwrap_or_else(|| usual_initial(events));
+    let reading = Reading { budget, in_memory_max, kept_max: usize::MAX, detail: Detail::Counterexample };
+    check_workload(events, Workload::Standard(model), initial, reading)
+}
+
+/// See [`CheckOptions::initial`].
+pub(super) fn usual_initial<R: Read>(events: &Events<R>) -> Value {
+    let reads_empty_text = |event: &Event<'_>| match (&event.key, answer_of_read(event, false)) {
+        (None, _) => Some(false),
+        (Some(_), Some(Data::Text(text))) if text.is_empty() => Some(true),
+        _ => None,
+    };
+    if events.format() == Format::Edn && events.find(reads_empty_text) == Some(true) {
+        "".into()
+    } else {
+        Value::Nil
+    }
+}
+
+/// It is not generic, so that the models are compiled only once, and in this crate.
+pub(super) fn check_workload(
+    events: &mut dyn EventSource,
+    workload: Workload,
+    initial: Value,
+    reading: Reading,
+) -> Result<Report, ReadError> {
+    let model = match workload {
+        Workload::Standard(StandardModel::Register) => {
+            let model = Keyed(Register::new(initial));
+            return check_in_batches(&model, &Static::<Keyed<Register>>::new(), events, reading);
         }
-        StandardModel::Lock => check_while_reading(&Keyed(Lock), events, budget, in_memory_max)?,
-        StandardModel::Hash => check_with(&Keyed(Hash), events, budget)?,
-        StandardModel::Queue => check_with(&Keyed(Queue), events, budget)?,
-        // These models are made for their history, which makes checking faster.
-        StandardModel::Set => match read_history::<Keyed<Set>, R>(events)?.without_keys() {
-            Ok(history) => report(&Set::of(&history.operations), &history, budget)?,
-            Err(history) => report(&Keyed(Set::default()), &history, budget)?,
-        },
-        StandardModel::Transactions => match read_history::<Keyed<Transactions>, R>(events)?.without_keys() {
-            Ok(history) => report(&Transactions::of(initial, &history.operations), &history, budget)?,
-            Err(history) => report(&Keyed(Transactions::new(initial)), &history, budget)?,
-        },
-    })
+        Workload::Standard(StandardModel::Lock) => {
+            let model = Keyed(AnyModel::Lock(Lock));
+            return check_in_batches(&model, &model, events, reading);
+        }
+        Workload::Standard(StandardModel::Set) => AnyModel::Set(Set::default()),
+        Workload::Standard(StandardModel::Hash) => AnyModel::Hash(Hash),
+        Workload::Standard(StandardModel::Queue) => AnyModel::Queue(Queue),
+        Workload::Standard(StandardModel::Transactions) => AnyModel::Transactions(Transactions::new(initial)),
+        Workload::ListAppend => AnyModel::Lists(Lists),
+        Workload::Counter => {
+            AnyModel::Counter(Counter::new(if let Value::Integer(sum) = initial { sum } else { 0 }))
+        }
+    };
+    let (model, mut removed) = (Keyed(model), 0);
+    // Too many operations are only counted.
+    let history = read_history_in_batches(&model, events, reading.kept_max, &mut |recorder| {
+        removed += recorder.remove_ended(u64::MAX - 1);
+        2 * recorder.operations().len() + (1 << 16)
+    })?;
+    if 0 < removed {
+        let report = Report::new(&history, ReportedVerdict::NeedsWholeHistory);
+        return Ok(Report { operations: removed + report.operations, ..report });
+    }
+    Ok(report(&Keyed(model.0.made_for(&history.operations)), &history, reading.budget, reading.detail)?)
 }

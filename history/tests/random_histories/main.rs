@@ -219,3 +219,51 @@ fn transactions() {
         },
     );
 }
+
+#[test]
+fn counters() {
+    agree(&Counter::default(), &|random, _, _| match random.below(2) {
+        0 => CounterCommand::Read,
+        _ => CounterCommand::Add(random.below(4) as i64 - 1),
+    });
+}
+
+#[test]
+fn transactions_on_lists() {
+    agree(&Lists, &|random, _, operation| {
+        let count = 1 + random.below(3);
+        let access = |number: usize| {
+            let list = Value::Integer(random.below(2) as i64);
+            match random.below(40) {
+                0..20 => ListAccess::Read(list),
+                // An element that repeats needs the search.
+                20 | 21 => ListAccess::Append(list, Value::Nil),
+                _ => ListAccess::Append(list, ((3 * operation + number) as i64).into()),
+            }
+        };
+        (0..count).map(access).collect()
+    });
+}
+
+/// Few operations are answered, so equal writes with an unknown outcome pile up.
+#[test]
+fn registers_with_many_unknown_writes() {
+    let model = Register::new(0.into());
+    for seed in 0..rounds() {
+        let mut random = Random(seed as u64);
+        let command = |random: &mut Random, _, _| register_command(random);
+        let mut history =
+            history(&model, &mut random, &Workload { processes: 2, operations: 9, command: &command });
+        for operation in &mut history {
+            operation.position = None;
+            if operation.command != RegisterCommand::Read && !random.one_in(4) {
+                operation.outcome = seaworthy_history::Outcome::Unknown;
+            }
+        }
+        assert_eq!(
+            is_linearizable(&model, &history),
+            brute_force::is_linearizable(&model, &history),
+            "seed {seed}"
+        );
+    }
+}

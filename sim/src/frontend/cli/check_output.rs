@@ -4,7 +4,9 @@ use super::check::Tally;
 use super::human_output::{counted, grouped};
 use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::engine::report::SCHEMA_VERSION;
-use seaworthy_history::report::{Counterexample, Report, ReportedVerdict, ShownOperation, timeline};
+use seaworthy_history::report::{
+    Counterexample, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
+};
 use serde::Serialize;
 use std::io;
 
@@ -17,9 +19,7 @@ const ROWS_MAX: usize = 12;
 /// A history with its result.
 pub(super) struct CheckedHistory {
     pub(super) file: String,
-    pub(super) format: &'static str,
-    pub(super) model: &'static str,
-    pub(super) report: Report,
+    pub(super) result: FileReport,
 }
 
 /// The verdict about a history, with its name in JSON.
@@ -29,30 +29,50 @@ pub(super) enum HistoryVerdict {
     Ok,
     Violation,
     Undecided,
-    /// There are no operations, so nothing was checked.
+    /// No operation was answered, so nothing was checked.
     Empty,
 }
 
 impl CheckedHistory {
     pub(super) fn verdict(&self) -> HistoryVerdict {
-        match self.report.verdict {
-            _ if self.report.operations == 0 => HistoryVerdict::Empty,
+        match self.result.report.verdict {
+            _ if self.result.answered == 0 => HistoryVerdict::Empty,
             ReportedVerdict::Linearizable => HistoryVerdict::Ok,
             ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
         }
     }
+
+    fn model(&self) -> &'static str {
+        self.result.workload.map_or("store", Workload::name)
+    }
+
+    /// What was assumed about the file and may matter.
+    fn assumptions(&self) -> Vec<String> {
+        let encoding =
+            self.result.has_latin_1.then(|| "the file is not UTF-8 and was read as Latin-1".to_owned());
+        encoding.into_iter().chain(self.result.dependences.iter().map(ToString::to_string)).collect()
+    }
 }
 
 /// Prints the verdict of a history. For a violation: which operations cannot be ordered, and why.
 pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
-    let CheckedHistory { file, model, report, .. } = history;
+    let (file, report) = (&history.file, &history.result.report);
+    let (model, property) = match history.result.workload {
+        Some(Workload::ListAppend) => {
+            ("list-append, judged as strictly serializable", "strictly serializable")
+        }
+        _ => (history.model(), "linearizable"),
+    };
     let operations = counted(report.operations as u64, "operation");
     warnings(output, history)?;
     match &report.verdict {
         _ if report.operations == 0 => {
             output.line(format_args!("{UNSURE}EMPTY{UNSURE:#} {file}: no operations"))
         }
+        _ if history.result.answered == 0 => output.line(format_args!(
+            "{UNSURE}EMPTY{UNSURE:#} {file}: {operations} without an answer, so nothing was checked"
+        )),
         ReportedVerdict::Linearizable => {
             output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}"))
         }
@@ -67,8 +87,9 @@ pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
         )),
         ReportedVerdict::NotLinearizable(counterexample) => {
             output.line(format_args!(
-                "{BAD}VIOLATION{BAD:#} {file}: not linearizable after {} of {operations} {FAINT}({model}){FAINT:#}",
-                grouped(counterexample.started as u64)
+                "{BAD}VIOLATION{BAD:#} {file}: not {property} after {} of {operations} {FAINT}({}){FAINT:#}",
+                grouped(counterexample.started as u64),
+                history.model()
             ))?;
             if is_quiet() { Ok(()) } else { violation(output, counterexample) }
         }
@@ -76,7 +97,11 @@ pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
 }
 
 /// Prints what was left out of the history or assumed about it.
-fn warnings(output: &mut Output, CheckedHistory { file, report, .. }: &CheckedHistory) -> io::Result<()> {
+fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    let (file, report) = (&history.file, &history.result.report);
+    for assumption in history.assumptions() {
+        output.line(format_args!("{UNSURE}warning:{UNSURE:#} {file}: {assumption}"))?;
+    }
     if let Some(cut_off) = &report.cut_off {
         let line = cut_off.line;
         output.line(format_args!(
@@ -109,12 +134,14 @@ fn violation(output: &mut Output, counterexample: &Counterexample) -> io::Result
     output.line("")
 }
 
-/// Breaks a text into lines of at most `width` characters, if its words are not longer.
+/// Breaks a text into lines of at most `width` characters, if its words are not longer. No further line starts
+/// with `::`, which GitHub Actions would run as a command.
 fn wrapped(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split(' ') {
         let line = lines.last_mut().expect("there is always a line");
-        if !line.is_empty() && width <= line.chars().count() + word.chars().count() {
+        let may_start_line = !word.trim_start().is_empty() && !word.trim_start().starts_with("::");
+        if may_start_line && !line.is_empty() && width <= line.chars().count() + word.chars().count() {
             lines.push(word.to_owned());
         } else {
             line.push_str(if line.is_empty() { "" } else { " " });
@@ -163,6 +190,10 @@ pub(super) struct HistoryRecord<'a> {
     model: &'static str,
     verdict: HistoryVerdict,
     operations: usize,
+    /// The number of those that ended with `ok`.
+    answered: usize,
+    /// The conventions on which the verdict depends, each as a sentence.
+    assumptions: Vec<String>,
     /// The number of operations that have no end although their process started another one.
     abandoned: usize,
     /// Whether the file ended within an event, which was left out.
@@ -190,7 +221,7 @@ struct OperationRecord {
 
 impl<'a> HistoryRecord<'a> {
     pub(super) fn new(history: &'a CheckedHistory) -> Self {
-        let CheckedHistory { file, format, model, report } = history;
+        let CheckedHistory { file, result: FileReport { format, report, answered, .. } } = history;
         let violation = match &report.verdict {
             ReportedVerdict::NotLinearizable(found) => Some(ViolationRecord {
                 reason: &found.reason,
@@ -202,10 +233,12 @@ impl<'a> HistoryRecord<'a> {
         Self {
             schema_version: SCHEMA_VERSION,
             file,
-            input: format,
-            model,
+            input: format.name(),
+            model: history.model(),
             verdict: history.verdict(),
             operations: report.operations,
+            answered: *answered,
+            assumptions: history.assumptions(),
             abandoned: report.abandoned,
             cut_off: report.cut_off.is_some(),
             violation,

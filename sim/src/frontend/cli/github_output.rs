@@ -1,6 +1,7 @@
 //! `--format github`: workflow commands, which GitHub Actions shows as annotations of files.
 
 use super::{Output, human_output};
+use crate::base::short_text::printable_character;
 use crate::search::sweep::{Failure, Summary};
 use std::io;
 
@@ -21,7 +22,8 @@ pub(super) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> 
 
 /// Escapes the text of a command, which ends with the line.
 fn data(text: &str) -> String {
-    text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
+    let escaped = text.replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A");
+    escaped.chars().map(printable_character).collect()
 }
 
 /// Escapes the value of a property of a command, which also ends with a comma or a colon.
@@ -39,6 +41,7 @@ mod tests {
     #[test]
     fn no_text_can_end_a_command_or_a_property_of_it() {
         assert_eq!(data("50%, a: b\r\n::error::"), "50%25, a: b%0D%0A::error::");
+        assert_eq!(data("\u{1b}[2J"), "\u{fffd}[2J");
         assert_eq!(property("50%, a: b\n"), "50%25%2C a%3A b%0A");
     }
 

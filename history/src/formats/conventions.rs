@@ -1,0 +1,196 @@
+//! Applies the conventions that all formats share, and notes which of them a file makes use of.
+
+use super::event::{Event, EventKind, Function, Visit};
+use super::mistake::Mistake;
+use super::parsed_value::Data;
+use super::{Format, ReadOptions};
+use crate::parse_integer::integer;
+use std::borrow::Cow;
+
+/// What the events so far have had.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Observed {
+    /// The number of operations that ended with `ok`.
+    pub(crate) answered: usize,
+    pub(crate) has_keys: bool,
+    /// Whether a read returned nil.
+    pub(crate) has_nil_reads: bool,
+    /// Whether a key or a value was a text of digits, or a whole number with `.0`.
+    pub(crate) has_digit_texts: bool,
+    /// Whether a key or a value in a table had spaces around it.
+    pub(crate) has_spaces: bool,
+    /// Whether some byte was not UTF-8.
+    pub(crate) has_latin_1: bool,
+    /// The time of the last event that had one.
+    pub(crate) last_time: Option<u64>,
+    /// Whether an event had the same time as the one before it.
+    pub(crate) has_equal_times: bool,
+    /// Whether an event had an earlier time than the one before it.
+    pub(crate) has_unsorted_times: bool,
+    /// The columns or fields that could hold a key or a time, and are ignored.
+    pub(crate) unknown_columns: Vec<String>,
+}
+
+/// What the first events of a file show about all of them.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Sample {
+    writes_lists: bool,
+    has_pairs: bool,
+    has_appends: bool,
+    /// Whether some operation starts with something else than a key and a value in a list.
+    has_other_than_pairs: bool,
+    locks_have_owners: bool,
+    lacks_times: bool,
+    last_time: Option<u64>,
+    has_unsorted_times: bool,
+}
+
+impl Sample {
+    pub(super) fn add(&mut self, event: &Event<'_>) {
+        self.has_appends |= event.function == Function::Append;
+        self.lacks_times |= event.time.is_none();
+        self.has_unsorted_times |= event.time < std::mem::replace(&mut self.last_time, event.time);
+        if event.kind != EventKind::Invoke {
+            return;
+        }
+        let items = if let Some(Data::List(items)) = &event.value { Some(&items[..]) } else { None };
+        let is_pair = event.key.is_none() && matches!(items, Some([key, _]) if !matches!(key, Data::List(_)));
+        match event.function {
+            Function::Write | Function::Enqueue | Function::Add | Function::Append => {
+                self.writes_lists |= items.is_some();
+                self.has_pairs |= is_pair;
+                self.has_other_than_pairs |= !is_pair;
+            }
+            Function::Read | Function::Dequeue => self.has_other_than_pairs |= !is_pair,
+            Function::Acquire | Function::Release => {
+                let owner = if let Some([_, owner]) = items { Some(owner) } else { event.value.as_ref() };
+                self.locks_have_owners |= owner.is_some_and(|owner| *owner != Data::Nil);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The conventions of one file.
+#[derive(Clone, Debug)]
+pub(crate) struct Conventions {
+    /// Whether a list of two is a key with its value, as tests that use `jepsen.independent` write them.
+    pub(crate) are_pairs_keys: bool,
+    /// See [`ReadOptions::is_nil_unknown`].
+    pub(crate) is_nil_unknown: Option<bool>,
+    pub(crate) uses_times: bool,
+    are_digits_text: bool,
+    /// Whether values are put together from texts. Then `1.0` is not the number 1.
+    has_appends: bool,
+    /// Whether the value of an operation on a lock names its owner.
+    locks_have_owners: bool,
+    pub(super) observed: Observed,
+}
+
+impl Conventions {
+    pub(super) fn new(format: Format, options: &ReadOptions, sample: Sample) -> Self {
+        let needs_times = sample.has_unsorted_times && !sample.lacks_times;
+        let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
+        Self {
+            are_pairs_keys,
+            is_nil_unknown: options.is_nil_unknown,
+            uses_times: options.uses_times.unwrap_or(format != Format::Edn || needs_times),
+            are_digits_text: options.are_digits_text,
+            has_appends: sample.has_appends,
+            locks_have_owners: sample.locks_have_owners,
+            observed: Observed { has_keys: are_pairs_keys && sample.has_pairs, ..Observed::default() },
+        }
+    }
+
+    /// Passes an event to `visit` as these conventions read it.
+    #[inline(always)]
+    pub(super) fn pass(&mut self, event: &mut Event<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        self.apply(event);
+        visit(event)?;
+        self.observed.answered += usize::from(event.kind == EventKind::Ok);
+        Ok(())
+    }
+
+    #[inline(always)]
+    fn apply(&mut self, event: &mut Event<'_>) {
+        if let Some(time) = event.time {
+            if let Some(last) = self.observed.last_time.replace(time)
+                && time <= last
+            {
+                self.observed.has_equal_times |= time == last;
+                self.observed.has_unsorted_times |= time < last;
+            }
+            if !self.uses_times {
+                event.time = None;
+            }
+        }
+        if let Some(key) = &mut event.key {
+            self.observed.has_keys = true;
+            self.apply_to_digits(key);
+        }
+        match &mut event.value {
+            None => {}
+            Some(Data::Nil) => self.observed.has_nil_reads |= is_answer_of_read(event),
+            Some(Data::Integer(_)) if !self.locks_have_owners => {}
+            Some(Data::List(items))
+                if matches!(items[..], [Data::Integer(_), Data::Integer(_)]) && !self.locks_have_owners => {}
+            Some(_) => self.apply_to_value(event),
+        }
+    }
+
+    fn apply_to_value(&mut self, event: &mut Event<'_>) {
+        let is_read = is_answer_of_read(event);
+        let Some(value) = &mut event.value else { return };
+        match event.function {
+            // What is appended is a text in any case.
+            Function::Append | Function::Command => return,
+            Function::Read | Function::Write if value.is_transaction() => {
+                event.function = Function::Transaction
+            }
+            Function::Acquire | Function::Release if self.locks_have_owners => {
+                let owner = match value {
+                    Data::List(items) if items.len() == 2 => &mut items[1],
+                    owner => owner,
+                };
+                if matches!(owner, Data::Integer(_)) {
+                    *owner = Data::Nil;
+                }
+                return;
+            }
+            _ => {}
+        }
+        self.apply_to_data(value, is_read);
+    }
+
+    fn apply_to_data(&mut self, data: &mut Data<'_>, is_read: bool) {
+        match data {
+            Data::Nil => self.observed.has_nil_reads |= is_read,
+            Data::Text(_) => self.apply_to_digits(data),
+            Data::List(items) => items.iter_mut().for_each(|item| self.apply_to_data(item, is_read)),
+            Data::Boolean(_) | Data::Integer(_) => {}
+        }
+    }
+
+    #[inline(always)]
+    fn apply_to_digits(&mut self, data: &mut Data<'_>) {
+        let Data::Text(text) = data else { return };
+        if !matches!(text.as_bytes(), [b'0'..=b'9' | b'-', ..]) {
+            return;
+        }
+        // Spreadsheets and data frames write whole numbers so.
+        let digits = text.strip_suffix(".0").filter(|_| !self.has_appends).unwrap_or(text);
+        let Some(number) = integer(digits) else { return };
+        self.observed.has_digit_texts = true;
+        // With quotes of its own, a text does not become a number.
+        *data = if self.are_digits_text {
+            Data::Text(Cow::Owned(format!("'{text}'")))
+        } else {
+            Data::Integer(number)
+        };
+    }
+}
+
+#[inline(always)]
+fn is_answer_of_read(event: &Event<'_>) -> bool {
+    event.kind == EventKind::Ok && matches!(event.function, Function::Read | Function::Transaction)
+}

@@ -1,0 +1,109 @@
+//! Finds the format of a file, and where its events start.
+
+use super::Format;
+use super::csv::{SEPARATORS, header};
+use super::event::EventKind;
+use super::jepsen_log::is_call;
+use super::notation::{Notation, Stop};
+use super::role::{Names, Role};
+
+/// The most lines of a title above a table or the first map. A log may have any number of other lines.
+const TITLE_LINES_MAX: usize = 20;
+
+/// How a file starts.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Layout {
+    pub(super) format: Format,
+    /// The length of the title, in bytes.
+    pub(super) title: usize,
+    /// What is between the cells of a table.
+    pub(super) separator: u8,
+}
+
+impl Layout {
+    pub(super) fn of(format: Format) -> Self {
+        Self { format, title: 0, separator: b',' }
+    }
+}
+
+/// The layout of a file that starts with this text.
+pub(super) fn recognise(text: &str, names: &Names) -> Option<Layout> {
+    let (mut at, mut title_lines) = (0, 0);
+    // The first line that may be a broken event. It is no part of a title, so that it is reported.
+    let mut suspect = None;
+    for line in text.split_inclusive('\n') {
+        let (start, line) = (at, line.trim_ascii());
+        at += text[start..].find('\n').map_or(text.len() - start, |length| length + 1);
+        let layout = |format, separator| Some(Layout { format, title: suspect.unwrap_or(start), separator });
+        let is_comment = line.is_empty() || line.starts_with(';') || line.starts_with("//");
+        if is_comment {
+            continue;
+        }
+        if is_call(line) {
+            return Some(Layout::of(Format::JepsenLog));
+        }
+        if title_lines <= TITLE_LINES_MAX {
+            if let Some(format) = document(line, &text[start..], names) {
+                return layout(format, b',');
+            }
+            if let Some((separator, _)) = header(line, names) {
+                return Some(Layout { format: Format::Csv, title: start, separator });
+            }
+            if let Some(separator) = separator_of_row(line, |kind| kind == EventKind::Invoke) {
+                return layout(Format::Csv, separator);
+            }
+        }
+        if !line.starts_with("# ") && (line.contains(":inv") || separator_of_row(line, |_| true).is_some()) {
+            suspect = suspect.or(Some(start));
+        }
+        // The maps inside another one are not the events of the file.
+        title_lines +=
+            if line.starts_with(['{', '(']) || line.starts_with("[{") { TITLE_LINES_MAX + 1 } else { 1 };
+    }
+    None
+}
+
+/// The separator, if the second cell of this line is such a type of an event.
+fn separator_of_row(line: &str, is_wanted: fn(EventKind) -> bool) -> Option<u8> {
+    SEPARATORS.into_iter().find(|separator| {
+        let mut cells = line.split(char::from(*separator)).skip(1);
+        let kind = cells.next().and_then(|cell| EventKind::of_name(cell.trim_matches([' ', '"'])));
+        kind.is_some_and(is_wanted) && cells.next().is_some()
+    })
+}
+
+/// JSON or EDN, if the first map of a text that starts with this line is an event or an operation.
+fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
+    if !line.starts_with(['{', '[', '(', '#']) {
+        return None;
+    }
+    let mut notation = Notation::new(text, false, false);
+    if matches!(notation.peek_behind_tag().ok()?, b'[' | b'(') {
+        notation.at += 1;
+    }
+    if notation.peek_behind_tag().ok()? != b'{' {
+        return None;
+    }
+    let map = &text[notation.at..];
+    // JSON has quotes around the names of fields.
+    let is_json = map[1..].trim_ascii_start().starts_with('"');
+    let mut roles = Vec::new();
+    let is_whole = roles_of_map(Notation::new(map, is_json, false), names, &mut roles).is_ok();
+    let has = |role| roles.iter().any(|(found, _)| *found == role);
+    let has_operation = [Role::Function, Role::Input, Role::Value].into_iter().any(has);
+    let is_event = roles.contains(&(Role::Process, 0))
+        || (has_operation && has(Role::Kind) && (has(Role::Process) || has(Role::Function)))
+        || (has_operation && has(Role::Start) && has(Role::End))
+        || (!is_whole && map[..map.floor_char_boundary(4_096)].contains("process"));
+    is_event.then_some(if is_json { Format::Json } else { Format::Edn })
+}
+
+fn roles_of_map(mut map: Notation<'_>, names: &Names, roles: &mut Vec<(Role, u8)>) -> Result<(), Stop> {
+    map.open()?;
+    while !map.closes(b'}')? {
+        roles.extend(names.role(&map.name()?));
+        map.peek()?;
+        map.value()?;
+    }
+    Ok(())
+}

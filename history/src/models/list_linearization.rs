@@ -1,0 +1,159 @@
+//! Decides transactions on lists without a search, if no element is appended to a list twice (compare Kingsbury & Alvaro
+//! 2020, "Elle: inferring isolation anomalies from experimental observations").
+//!
+//! The longest read of a list gives the order of the appends that it has seen, and all other appends come after them. Each
+//! read lies between two of these appends. Every order of the transactions must follow these dependencies and the times,
+//! and all orders that do give the same answers. So it suffices to try one of them.
+
+use super::{ListAccess, Lists, ListsAnswer};
+use crate::{Decision, Model, OperationView, Value};
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+type Transaction<'a> = OperationView<'a, Vec<ListAccess>, ListsAnswer>;
+
+/// The transaction that appends each element to each list.
+type Writers<'a> = FxHashMap<(&'a Value, &'a Value), u32>;
+
+/// The most dependencies. It bounds the memory.
+const DEPENDENCIES_MAX: usize = 1 << 25;
+
+/// What the transactions that took effect did with one list.
+#[derive(Default)]
+struct List<'a> {
+    longest: &'a [Value],
+    /// Each read with the number of elements that the list had before its transaction.
+    reads: Vec<(u32, usize)>,
+    appends: Vec<(u32, &'a Value)>,
+}
+
+/// `None` if an element is appended twice, or there are too many dependencies.
+pub(super) fn decide(transactions: &[Transaction<'_>]) -> Option<Decision> {
+    let mut writers = Writers::default();
+    for (number, transaction) in (0..).zip(transactions) {
+        for access in transaction.command {
+            if let ListAccess::Append(list, element) = access
+                && writers.insert((list, element), number).is_some()
+            {
+                return None;
+            }
+        }
+    }
+    let Some((has_effect, lists)) = with_effect(transactions, &writers) else {
+        return Some(Decision::NoOrder);
+    };
+    let successors = successors(transactions.len(), &lists, &writers)?;
+    let order = sorted(transactions, &has_effect, &successors).filter(|order| {
+        let mut state = Lists.initial();
+        order.iter().map(|number| &transactions[*number as usize]).all(|transaction| {
+            let given = Lists.apply(&mut state, transaction.command);
+            transaction.answer.is_none_or(|seen| Lists.fits(seen, &given))
+        })
+    });
+    Some(order.map_or(Decision::NoOrder, Decision::Order))
+}
+
+type ByName<'a> = IndexMap<&'a Value, List<'a>, FxBuildHasher>;
+
+/// Which transactions must take effect: the required ones, and those whose appends these have read. The others are of no
+/// use to an order. `None` if a read is impossible in every order.
+fn with_effect<'a>(
+    transactions: &[Transaction<'a>],
+    writers: &Writers<'a>,
+) -> Option<(Vec<bool>, ByName<'a>)> {
+    let mut has_effect: Vec<bool> = transactions.iter().map(|transaction| transaction.is_required).collect();
+    let mut open: Vec<u32> =
+        (0..transactions.len() as u32).filter(|number| has_effect[*number as usize]).collect();
+    let mut lists = ByName::default();
+    while let Some(number) = open.pop() {
+        let Transaction { command, answer, .. } = transactions[number as usize];
+        let mut answers = answer.into_iter().flatten();
+        for access in command {
+            let name = match access {
+                ListAccess::Read(name) => name,
+                ListAccess::Append(name, element) => {
+                    lists.entry(name).or_default().appends.push((number, element));
+                    continue;
+                }
+            };
+            let Some(Some(elements)) = answers.next() else { continue };
+            let list = lists.entry(name).or_default();
+            let own = list.appends.iter().rev().take_while(|(writer, _)| *writer == number).count();
+            list.reads.push((number, elements.len().checked_sub(own)?));
+            for element in elements.iter().skip(list.longest.len()) {
+                let writer = *writers.get(&(name, element))?;
+                if !std::mem::replace(&mut has_effect[writer as usize], true) {
+                    open.push(writer);
+                }
+            }
+            if !elements.iter().zip(list.longest).all(|(element, other)| element == other) {
+                return None;
+            }
+            if list.longest.len() < elements.len() {
+                list.longest = elements;
+            }
+        }
+    }
+    Some((has_effect, lists))
+}
+
+/// For each transaction those that must come after it; `None` if they are too many.
+fn successors(count: usize, lists: &ByName<'_>, writers: &Writers<'_>) -> Option<Vec<Vec<u32>>> {
+    let mut successors = vec![Vec::new(); count];
+    let mut dependencies = 0;
+    for (name, list) in lists {
+        let seen: Vec<u32> = list.longest.iter().map(|element| writers[&(*name, element)]).collect();
+        let elements: FxHashMap<&Value, ()> = list.longest.iter().map(|element| (element, ())).collect();
+        let unseen = list.appends.iter().filter(|(_, element)| !elements.contains_key(element));
+        let unseen: Vec<u32> = unseen.map(|(writer, _)| *writer).collect();
+        // The writers that can be next once the list has this length.
+        let next = |length: usize| seen.get(length..=length).unwrap_or(&unseen);
+        let mut add = |before: u32, after: &[u32]| {
+            successors[before as usize].extend(after.iter().filter(|after| **after != before));
+            dependencies += after.len();
+            (dependencies <= DEPENDENCIES_MAX).then_some(())
+        };
+        for (place, writer) in seen.iter().enumerate() {
+            add(*writer, next(place + 1))?;
+        }
+        for (reader, length) in &list.reads {
+            add(*reader, next(*length))?;
+            if let Some(last) = length.checked_sub(1) {
+                add(seen[last], &[*reader])?;
+            }
+        }
+    }
+    Some(successors)
+}
+
+/// An order of the transactions with an effect that follows their dependencies and times, if there is one.
+fn sorted(
+    transactions: &[Transaction<'_>],
+    has_effect: &[bool],
+    successors: &[Vec<u32>],
+) -> Option<Vec<u32>> {
+    let mut waits_for = vec![0_u32; transactions.len()];
+    successors.iter().flatten().for_each(|after| waits_for[*after as usize] += 1);
+    let mut by_end: Vec<usize> = (0..transactions.len()).filter(|number| has_effect[*number]).collect();
+    by_end.sort_unstable_by_key(|number| transactions[*number].end);
+    // They are numbered in the order of their calls.
+    let mut ready: BinaryHeap<_> =
+        by_end.iter().filter(|number| waits_for[**number] == 0).map(|number| Reverse(*number)).collect();
+    let (mut order, mut is_done) = (Vec::new(), vec![false; transactions.len()]);
+    for first_to_end in by_end {
+        while !is_done[first_to_end] {
+            let is_called =
+                |next: &Reverse<usize>| transactions[next.0].call <= transactions[first_to_end].end;
+            let Reverse(next) = ready.pop().filter(is_called)?;
+            is_done[next] = true;
+            order.push(next as u32);
+            for after in successors[next].iter().map(|after| *after as usize) {
+                waits_for[after] -= 1;
+                ready.extend((waits_for[after] == 0).then_some(Reverse(after)));
+            }
+        }
+    }
+    Some(order)
+}

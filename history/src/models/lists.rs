@@ -1,0 +1,107 @@
+//! Lists that transactions append to and read.
+
+use super::{apply_to_copy, list_linearization};
+use crate::{Decision, Effect, Model, OperationView, Value};
+use std::collections::BTreeMap;
+
+/// Many lists with names, which are empty at the start. A transaction appends to some and reads some at one moment, so a
+/// history is linearizable exactly if it is strictly serializable.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Lists;
+
+/// A part of a transaction on [`Lists`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum ListAccess {
+    /// Return the elements of this list.
+    Read(Value),
+    /// Add the second value to the end of the list that the first one names.
+    Append(Value, Value),
+}
+
+/// What a transaction on [`Lists`] returns: one item per access that reads, and `None` for those that the history does not
+/// contain.
+pub type ListsAnswer = Vec<Option<Vec<Value>>>;
+
+impl ListAccess {
+    fn list(&self) -> &Value {
+        match self {
+            Self::Read(list) | Self::Append(list, _) => list,
+        }
+    }
+
+    fn is_read(&self) -> bool {
+        matches!(self, Self::Read(_))
+    }
+}
+
+impl Model for Lists {
+    /// The lists that are not empty.
+    type State = BTreeMap<Value, Vec<Value>>;
+    type Command = Vec<ListAccess>;
+    type Answer = ListsAnswer;
+
+    fn initial(&self) -> Self::State {
+        BTreeMap::new()
+    }
+
+    fn step(&self, state: &Self::State, command: &Vec<ListAccess>) -> (ListsAnswer, Option<Self::State>) {
+        apply_to_copy(self, state, command)
+    }
+
+    fn apply(&self, state: &mut Self::State, command: &Vec<ListAccess>) -> ListsAnswer {
+        let mut answer = Vec::new();
+        for access in command {
+            match access {
+                ListAccess::Read(list) => answer.push(Some(state.get(list).cloned().unwrap_or_default())),
+                ListAccess::Append(list, element) => {
+                    state.entry(list.clone()).or_default().push(element.clone())
+                }
+            }
+        }
+        answer
+    }
+
+    fn fits(&self, seen: &ListsAnswer, given: &ListsAnswer) -> bool {
+        seen.len() == given.len()
+            && seen.iter().zip(given).all(|(seen, given)| seen.is_none() || seen == given)
+    }
+
+    fn effect(&self, command: &Vec<ListAccess>, answer: Option<&ListsAnswer>) -> Effect<Self::State> {
+        match answer {
+            _ if command.iter().all(ListAccess::is_read) => Effect::ReadAny,
+            None => Effect::Update,
+            Some(_) => Effect::Any,
+        }
+    }
+
+    fn commute(&self, left: &Vec<ListAccess>, right: &Vec<ListAccess>) -> bool {
+        let commute = |left: &ListAccess, right: &ListAccess| {
+            (left.is_read() && right.is_read()) || left.list() != right.list()
+        };
+        left.iter().all(|left| right.iter().all(|right| commute(left, right)))
+    }
+
+    fn decide<'a>(
+        &self,
+        start: &'a Self::State,
+        operations: impl Iterator<Item = OperationView<'a, Vec<ListAccess>, ListsAnswer>>,
+    ) -> Option<Decision> {
+        if start.is_empty() { list_linearization::decide(&operations.collect::<Vec<_>>()) } else { None }
+    }
+
+    fn describe(&self, command: &Vec<ListAccess>, answer: Option<&ListsAnswer>) -> String {
+        let mut reads = answer.into_iter().flatten();
+        let name = |list: &Value| if *list == Value::Nil { String::new() } else { format!(" {list}") };
+        let accesses = command.iter().map(|access| match access {
+            ListAccess::Append(list, element) => format!("append{} {element}", name(list)),
+            ListAccess::Read(list) => match reads.next() {
+                Some(Some(elements)) => {
+                    format!("read{} {}", name(list), Value::list(elements.iter().cloned()))
+                }
+                _ => format!("read{}", name(list)),
+            },
+        });
+        accesses.collect::<Vec<_>>().join(", ")
+    }
+}

@@ -1,0 +1,157 @@
+//! All standard models but the register as one type. The search, its explanation and the reading of a file are compiled
+//! once for all of them.
+
+use crate::formats::{Event, Interpreter, Mistake, Recorded, key_of, require_key};
+use crate::models::{Counter, Hash, Keyed, KeyedCommand, Lists, Lock, Queue, Set, Transactions};
+use crate::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView};
+
+/// The content of a variant that belongs to the model at hand.
+macro_rules! inner {
+    ($kind:ident::$model:ident, $value:expr) => {
+        match $value {
+            $kind::$model(inner) => inner,
+            _ => other_model(),
+        }
+    };
+}
+
+#[cold]
+fn other_model() -> ! {
+    unreachable!("the states, commands and answers of a history belong to one model")
+}
+
+macro_rules! any_model {
+    ($($model:ident),+) => {
+        #[derive(Clone, Debug)]
+        pub(super) enum AnyModel { $($model($model),)+ }
+
+        #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+        pub(super) enum State { $($model(<$model as Model>::State),)+ }
+
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub(super) enum Command { $($model(<$model as Model>::Command),)+ }
+
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub(super) enum Answer { $($model(<$model as Model>::Answer),)+ }
+
+        // A method that is not passed on makes checking slow, and no verdict shows that.
+        #[deny(clippy::missing_trait_methods)]
+        impl Model for AnyModel {
+            type State = State;
+            type Command = Command;
+            type Answer = Answer;
+
+            fn initial(&self) -> State {
+                match self { $(Self::$model(model) => State::$model(model.initial()),)+ }
+            }
+
+            fn step(&self, state: &State, command: &Command) -> (Answer, Option<State>) {
+                match self { $(Self::$model(model) => {
+                    let (answer, next) = model.step(inner!(State::$model, state), inner!(Command::$model, command));
+                    (Answer::$model(answer), next.map(State::$model))
+                })+ }
+            }
+
+            fn apply(&self, state: &mut State, command: &Command) -> Answer {
+                match self { $(Self::$model(model) => {
+                    Answer::$model(model.apply(inner!(State::$model, state), inner!(Command::$model, command)))
+                })+ }
+            }
+
+            fn fits(&self, seen: &Answer, given: &Answer) -> bool {
+                match self { $(Self::$model(model) => {
+                    model.fits(inner!(Answer::$model, seen), inner!(Answer::$model, given))
+                })+ }
+            }
+
+            fn key<'a>(&self, command: &'a Command) -> Key<'a> {
+                match self { $(Self::$model(model) => model.key(inner!(Command::$model, command)),)+ }
+            }
+
+            fn effect(&self, command: &Command, answer: Option<&Answer>) -> Effect<State> {
+                match self { $(Self::$model(model) => {
+                    let answer = answer.map(|answer| inner!(Answer::$model, answer));
+                    model.effect(inner!(Command::$model, command), answer).map(State::$model)
+                })+ }
+            }
+
+            fn may_lead(&self, from: &State, to: &State) -> bool {
+                match self { $(Self::$model(model) => {
+                    model.may_lead(inner!(State::$model, from), inner!(State::$model, to))
+                })+ }
+            }
+
+            fn commute(&self, left: &Command, right: &Command) -> bool {
+                match self { $(Self::$model(model) => {
+                    model.commute(inner!(Command::$model, left), inner!(Command::$model, right))
+                })+ }
+            }
+
+            fn field_effect<'a>(&self, command: &'a Command, answer: Option<&'a Answer>) -> Option<FieldEffect<'a>> {
+                match self { $(Self::$model(model) => {
+                    let answer = answer.map(|answer| inner!(Answer::$model, answer));
+                    model.field_effect(inner!(Command::$model, command), answer)
+                })+ }
+            }
+
+            fn decide<'a>(
+                &self,
+                start: &'a State,
+                operations: impl Iterator<Item = OperationView<'a, Command, Answer>>,
+            ) -> Option<Decision> {
+                match self { $(Self::$model(model) => {
+                    let views = operations.map(|OperationView { command, answer, call, end, is_required }| {
+                        let answer = answer.map(|answer| inner!(Answer::$model, answer));
+                        OperationView { command: inner!(Command::$model, command), answer, call, end, is_required }
+                    });
+                    model.decide(inner!(State::$model, start), views)
+                })+ }
+            }
+
+            fn describe(&self, command: &Command, answer: Option<&Answer>) -> String {
+                match self { $(Self::$model(model) => {
+                    let answer = answer.map(|answer| inner!(Answer::$model, answer));
+                    model.describe(inner!(Command::$model, command), answer)
+                })+ }
+            }
+        }
+
+        impl Interpreter for Keyed<AnyModel> {
+            type Command = KeyedCommand<Command>;
+            type Answer = Answer;
+
+            fn reads_lists(&self) -> bool {
+                match self.0 { $(AnyModel::$model(_) => $model::READS_LISTS,)+ }
+            }
+
+            fn command_of(&self, event: &Event<'_>) -> Result<KeyedCommand<Command>, Mistake> {
+                let command = match self.0 { $(AnyModel::$model(_) => Command::$model($model::command(event)?),)+ };
+                Ok(KeyedCommand { key: key_of(event), command })
+            }
+
+            fn answer_of(&self, command: &KeyedCommand<Command>, event: &Event<'_>) -> Result<Option<Answer>, Mistake> {
+                require_key(&command.key, event)?;
+                Ok(match &command.command {
+                    $(Command::$model(command) => $model::answer(command, event)?.map(Answer::$model),)+
+                })
+            }
+        }
+    };
+}
+
+any_model!(Lock, Set, Hash, Queue, Transactions, Lists, Counter);
+
+impl AnyModel {
+    /// The model for this history, which checks it faster: see [`Set::of`] and [`Transactions::of`].
+    pub(super) fn made_for(self, history: &[Operation<KeyedCommand<Command>, Answer>]) -> Self {
+        let commands = history.iter().map(|operation| &operation.command.command);
+        match self {
+            _ if history.iter().any(|operation| operation.position.is_some()) => self,
+            Self::Set(_) => Self::Set(Set::split(commands.map(|command| inner!(Command::Set, command)))),
+            Self::Transactions(model) => Self::Transactions(
+                model.split(commands.map(|command| inner!(Command::Transactions, command))),
+            ),
+            _ => self,
+        }
+    }
+}
