@@ -154,9 +154,9 @@ fn a_file_that_cannot_be_read_is_refused_with_a_reason() {
         ("E0002", folder.path().to_path_buf()),
         ("E0003", huge),
         ("E0003", PathBuf::from("/dev/zero")),
-        ("E0004", write("latin.json", b"{ \"name\": \"a\",\n  \"claim\": \"\xe9t\xe9\" }")),
+        ("E0004", write("packed.json", b"\x1f\x8b\x08\0\0")),
         ("E0005", write("empty.json", b"")),
-        ("E0006", write("mark.json", b"\xef\xbb\xbf{}")),
+        ("E0006", write("mark.json", b"{\xef\xbb\xbf}")),
     ];
     let mut answers = String::new();
     for (code, path) in cases {
@@ -170,4 +170,27 @@ fn a_file_that_cannot_be_read_is_refused_with_a_reason() {
         }
     }
     insta::assert_snapshot!(answers);
+}
+
+#[test]
+fn comments_trailing_commas_and_encodings_do_not_change_a_scenario() {
+    let plain = r#"{"name": "a", "claim": "Été // \"/* ,] ", "injected": []}"#;
+    let written =
+        "// [[ \"é\n{\"name\": /* , */ \"a\",\n\"claim\": \"Été // \\\"/* ,] \", \"injected\": [], // é\n}\n";
+    let utf_16 =
+        |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{written}").encode_utf16().flat_map(bytes).collect();
+    let files: [Vec<u8>; 6] = [
+        written.into(),
+        format!("\u{feff}{}", written.replace('\n', "\r\n")).into(),
+        written.replace('\n', "\r").into(),
+        written.chars().map(|character| character as u8).collect(),
+        utf_16(u16::to_le_bytes),
+        utf_16(u16::to_be_bytes),
+    ];
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("a.json");
+    for file in files {
+        std::fs::write(&path, file).unwrap();
+        assert_eq!(load(&path).unwrap(), parse("a.json", plain).unwrap());
+    }
 }

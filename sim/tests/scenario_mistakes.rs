@@ -69,7 +69,7 @@ fn texts_that_are_no_scenario_are_refused() {
         "null",
         "{}",
         "{",
-        "\u{feff}{}",
+        "{\u{feff}}",
         "{\"name\": \"a\",",
         &deep_lists,
         &deep_objects,
@@ -438,10 +438,10 @@ const SEMANTICS: &[(&str, &str)] = &[
 const JSON: &[(&str, &str)] = &[
     (
         "comment",
-        r#"  // five servers
+        r#"  # five servers
   "cluster": { "nodes": 5 }"#,
     ),
-    ("trailing comma", r#"  "injected": [],"#),
+    ("two commas", r#"  "injected": [],,"#),
     (
         "missing comma",
         r#"  "duration": "5s"

@@ -34,12 +34,13 @@ impl SyntaxError {
     }
 }
 
-/// The tree of a text that is strict JSON, and within the limits of size and depth.
+/// The tree of a text that is JSON, perhaps with comments and trailing commas, and within the limits of size and depth.
 pub(super) fn tree<'t>(name: &str, text: &'t str) -> Result<Value<'t>, Diagnostics> {
     if text.len() as u64 > MAX_BYTES {
         return Err(too_large(name, text.len() as u64));
     }
-    check_limits(text).and_then(|()| parse(text)).map_err(|error| error.into_diagnostics(name, text))
+    let tree = strict(text).and_then(|strict| check_limits(&strict).and_then(|()| parse(text, &strict)));
+    tree.map_err(|error| error.into_diagnostics(name, text))
 }
 
 /// The error for a text of `bytes` bytes.
@@ -48,15 +49,49 @@ pub(super) fn too_large(name: &str, bytes: u64) -> Diagnostics {
     Diagnostics::unread(name, "E0003", message, "a scenario has at most 4 MiB; is this a trace or a history?")
 }
 
+/// The text with spaces in place of its comments and trailing commas. All other bytes keep their places.
+fn strict(text: &str) -> Result<String, SyntaxError> {
+    let mut bytes = text.as_bytes().to_vec();
+    // The last byte that counts, and the place of that if it is a comma after an element.
+    let (mut at, mut last, mut comma) = (0, b'[', None);
+    while let Some(&byte) = bytes.get(at) {
+        let rest = &text.as_bytes()[at..];
+        let comment = match rest {
+            [b'/', b'/', ..] => {
+                rest.iter().position(|byte| matches!(byte, b'\n' | b'\r')).unwrap_or(rest.len())
+            }
+            [b'/', b'*', ..] => {
+                text[at + 2..].find("*/").map(|length| length + 4).ok_or_else(|| SyntaxError {
+                    length: 2,
+                    ..SyntaxError::new("E0102", at, "this comment does not end", "close it with `*/`")
+                })?
+            }
+            _ => 0,
+        };
+        bytes[at..at + comment].iter_mut().filter(|byte| **byte != b'\n').for_each(|byte| *byte = b' ');
+        if comment == 0 && !byte.is_ascii_whitespace() {
+            if let (Some(comma), b']' | b'}') = (comma, byte) {
+                bytes[comma] = b' ';
+            }
+            comma = (byte == b',' && !b"[{,:".contains(&last)).then_some(at);
+            last = byte;
+        }
+        at += if byte == b'"' { quoted_length(rest) } else { comment.max(1) };
+    }
+    Ok(String::from_utf8(bytes).expect("whole characters are replaced"))
+}
+
+/// The length of the text in quotes with which these bytes start. It ends with its line at the latest.
+fn quoted_length(bytes: &[u8]) -> usize {
+    let mut length = 1;
+    while bytes.get(length).is_some_and(|byte| !matches!(byte, b'"' | b'\n')) {
+        length += if bytes[length] == b'\\' { 2 } else { 1 };
+    }
+    length + 1
+}
+
 /// Refuses texts that the parsers would report badly, or not survive.
 fn check_limits(text: &str) -> Result<(), SyntaxError> {
-    if text.starts_with('\u{feff}') {
-        let help = "save the file as UTF-8 without a byte order mark";
-        return Err(SyntaxError {
-            length: 3,
-            ..SyntaxError::new("E0006", 0, "the file begins with a byte order mark", help)
-        });
-    }
     if text.trim().is_empty() {
         let help = "`seaworthy new FILE` writes a scenario to start from";
         return Err(SyntaxError::new("E0005", 0, "the file is empty", help));
@@ -82,12 +117,12 @@ fn check_limits(text: &str) -> Result<(), SyntaxError> {
     Ok(())
 }
 
-fn parse(text: &str) -> Result<Value<'_>, SyntaxError> {
-    serde_json::from_str::<IgnoredAny>(text).map_err(|error| explain(text, &error))?;
-    let strict = ParseOptions {
-        allow_comments: false,
+fn parse<'t>(text: &'t str, strict: &str) -> Result<Value<'t>, SyntaxError> {
+    serde_json::from_str::<IgnoredAny>(strict).map_err(|error| explain(strict, &error))?;
+    let options = ParseOptions {
+        allow_comments: true,
         allow_loose_object_property_names: false,
-        allow_trailing_commas: false,
+        allow_trailing_commas: true,
         allow_missing_commas: false,
         allow_single_quoted_strings: false,
         allow_hexadecimal_numbers: false,
@@ -97,7 +132,7 @@ fn parse(text: &str) -> Result<Value<'_>, SyntaxError> {
         allow_extended_string_escapes: false,
     };
     // The only valid JSON that this parser refuses is an unpaired surrogate escape.
-    let tree = parse_to_ast(text, &CollectOptions::default(), &strict).map_err(|error| {
+    let tree = parse_to_ast(text, &CollectOptions::default(), &options).map_err(|error| {
         let range = error.range();
         let message = "this escape is half of a surrogate pair";
         let help = "such escapes come in pairs, as in `\\ud83d\\ude00`";
@@ -131,14 +166,23 @@ fn explain(text: &str, error: &serde_json::Error) -> SyntaxError {
         };
         return SyntaxError::new("E0101", end, &format!("the file ends within {what}"), help);
     }
-    if after.starts_with("//") || after.starts_with("/*") || after.starts_with('#') {
-        let help = "remove the comment, or put the text into `claim`";
-        let length = after.lines().next().unwrap_or("").len();
-        return SyntaxError { length, ..SyntaxError::new("E0102", offset, "JSON has no comments", help) };
+    if after.starts_with('\u{feff}') {
+        let message = "a byte order mark stands within the file";
+        return SyntaxError {
+            length: 3,
+            ..SyntaxError::new("E0006", offset, message, "remove this invisible character")
+        };
     }
-    if matches!(next, Some(']' | '}')) && open.ends_with(',') {
-        let help = "remove the comma: JSON has none after the last element";
-        return SyntaxError::new("E0103", open.len() - 1, "a comma after the last element", help);
+    if after.starts_with('#') {
+        let help = "start a comment with `//`, or put it between `/*` and `*/`";
+        let length = after.lines().next().unwrap_or("").len();
+        return SyntaxError {
+            length,
+            ..SyntaxError::new("E0102", offset, "a comment does not start with `#`", help)
+        };
+    }
+    if next == Some(',') && open.ends_with(['[', '{', ',']) {
+        return SyntaxError::new("E0103", offset, "this comma follows no element", "remove the comma");
     }
     match message {
         "expected `,` or `}`" | "expected `,` or `]`"

@@ -2,7 +2,7 @@
 //!
 //! [`parse`] has four stages, and stops after the first that fails:
 //!
-//! 1. `syntax`: the text is strict JSON, and within the limits of size and depth.
+//! 1. `syntax`: the text is JSON, perhaps with comments and trailing commas, and within the limits of size and depth.
 //! 2. `structure`: the JSON tree matches the schema. Before, `normalize` replaces short forms and old names.
 //! 3. serde reads the text into a [`Scenario`].
 //! 4. `validation`: the values fit together.
@@ -71,7 +71,7 @@ pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnost
 /// Reads a scenario for the built-in system from a file.
 ///
 /// # Errors
-/// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or not UTF-8.
+/// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or no text.
 pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
     SystemDescription::default().load(path).map(|(scenario, _)| scenario)
 }
@@ -82,6 +82,7 @@ impl SystemDescription {
     /// # Errors
     /// As [`parse`].
     pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
+        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
@@ -141,9 +142,13 @@ impl SystemDescription {
         file.take(json_syntax::MAX_BYTES + 1)
             .read_to_end(&mut bytes)
             .map_err(|error| unreadable(name, &error))?;
-        match String::from_utf8(bytes) {
+        if bytes.len() as u64 > json_syntax::MAX_BYTES {
+            return Err(json_syntax::too_large(name, bytes.len() as u64));
+        }
+        match seaworthy_history::formats::decode_text(&bytes) {
+            Ok(text) if text.contains('\0') => Err(not_text(name, "the file is not a text".into())),
             Ok(text) => self.parse(name, &text),
-            Err(error) => Err(not_utf8(name, error.as_bytes(), error.utf8_error().valid_up_to())),
+            Err(error) => Err(not_text(name, error.to_string())),
         }
     }
 }
@@ -153,13 +158,8 @@ fn unreadable(name: &str, error: &std::io::Error) -> Diagnostics {
     Diagnostics::unread(name, "E0001", message, "check the path and the permissions")
 }
 
-fn not_utf8(name: &str, bytes: &[u8], offset: usize) -> Diagnostics {
-    let mut diagnostics = Diagnostics::new(name, &String::from_utf8_lossy(bytes));
-    let message = format!("the byte 0x{:02x} is not UTF-8", bytes[offset]);
-    let help = "save the file as UTF-8; is it a text file?".into();
-    let span = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
-    diagnostics.add(Problem { code: "E0004", message, path: String::new(), help }, span);
-    diagnostics
+fn not_text(name: &str, message: String) -> Diagnostics {
+    Diagnostics::unread(name, "E0004", message, "save the file as UTF-8; is it compressed?")
 }
 
 impl Scenario {
