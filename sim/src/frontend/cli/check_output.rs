@@ -55,8 +55,18 @@ impl CheckedHistory {
     }
 }
 
-/// Prints the verdict of a history. For a violation: which operations cannot be ordered, and why.
+/// Prints the verdict of a history, and the conventions on which it depends.
 pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    warnings(output, history)?;
+    verdict(output, history)?;
+    for assumption in history.assumptions() {
+        output.line(format_args!("{UNSURE}warning:{UNSURE:#} {}: {assumption}", history.file))?;
+    }
+    Ok(())
+}
+
+/// Prints the verdict. For a violation: which operations cannot be ordered, and why.
+fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     let (file, report) = (&history.file, &history.result.report);
     let (model, property) = match history.result.workload {
         Some(Workload::ListAppend) => {
@@ -65,7 +75,6 @@ pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
         _ => (history.model(), "linearizable"),
     };
     let operations = counted(report.operations as u64, "operation");
-    warnings(output, history)?;
     match &report.verdict {
         _ if report.operations == 0 => {
             output.line(format_args!("{UNSURE}EMPTY{UNSURE:#} {file}: no operations"))
@@ -99,9 +108,6 @@ pub(super) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
 /// Prints what was left out of the history or assumed about it.
 fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     let (file, report) = (&history.file, &history.result.report);
-    for assumption in history.assumptions() {
-        output.line(format_args!("{UNSURE}warning:{UNSURE:#} {file}: {assumption}"))?;
-    }
     if let Some(cut_off) = &report.cut_off {
         let line = cut_off.line;
         output.line(format_args!(
