@@ -1,13 +1,13 @@
 //! A run as a JSON object.
 
 use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict};
-use crate::systems::builtin::raft_replica::SYSTEM;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
 /// The version of the JSON that this crate writes. It increases when a field is removed or changes its meaning.
+/// Saved failures and results of shards are also read in every lower version.
 pub const SCHEMA_VERSION: u32 = 1;
 
 /// The version of the simulator. Only the same version repeats the run of a seed.
@@ -76,9 +76,24 @@ impl RunRecord {
     }
 }
 
-/// Files of earlier versions do not name the system.
+/// The system of a file that names none.
 fn own_system() -> String {
-    SYSTEM.to_owned()
+    "seaworthy-core".to_owned()
+}
+
+/// Accepts the `schema_version` of a stored file unless it is newer than this program. The error is a whole clause.
+pub(crate) fn check_schema_version(found: u64) -> Result<(), String> {
+    check_against(found, SCHEMA_VERSION.into())
+}
+
+fn check_against(found: u64, newest: u64) -> Result<(), String> {
+    match found {
+        0 => Err("schema_version is 0, which no version writes".to_owned()),
+        _ if found <= newest => Ok(()),
+        _ => Err(format!(
+            "schema_version is {found}, but seaworthy {VERSION} reads at most {newest}: use a newer version"
+        )),
+    }
 }
 
 /// A run's fingerprint: 16 hexadecimal digits.
@@ -110,5 +125,17 @@ impl Serialize for Fingerprint {
 impl<'de> Deserialize<'de> for Fingerprint {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_schema_version_up_to_the_newest_is_read() {
+        let read: Vec<u64> = (0..6).filter(|found| check_against(*found, 3).is_ok()).collect();
+        assert_eq!(read, [1, 2, 3]);
+        assert!(check_against(4, 3).unwrap_err().ends_with("reads at most 3: use a newer version"));
     }
 }

@@ -9,6 +9,7 @@ pub(crate) mod tests;
 use crate::base::fault::FaultKind;
 use crate::base::property::{Property, Violation};
 use crate::base::time::{Span, Time};
+pub(crate) use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};

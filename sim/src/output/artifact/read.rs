@@ -5,7 +5,7 @@ use super::{
 };
 use crate::base::property::Property;
 use crate::base::short_text::printable;
-use crate::engine::report::{SCHEMA_VERSION, VERSION};
+use crate::engine::report::{VERSION, check_schema_version};
 use crate::scenario::{Scenario, SystemDescription};
 use std::fs::File;
 use std::io::Read;
@@ -49,9 +49,7 @@ pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, Artifact
         reason: error.to_string(),
     };
     let Schema { schema_version } = serde_json::from_slice(&bytes).map_err(malformed)?;
-    if schema_version != SCHEMA_VERSION {
-        let reason =
-            format!("schema_version is {schema_version}; seaworthy {VERSION} reads {SCHEMA_VERSION}");
+    if let Err(reason) = check_schema_version(schema_version) {
         return Err(ArtifactError::Malformed { path, line: 1, reason });
     }
     let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
@@ -79,7 +77,7 @@ fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) 
 /// The field that is read first, since it determines the meaning of all others.
 #[derive(serde::Deserialize)]
 struct Schema {
-    schema_version: u32,
+    schema_version: u64,
 }
 
 fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
@@ -93,10 +91,15 @@ fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
 }
 
 impl Artifact {
+    /// Whether another version of the simulator saved it, in which the same seed may be a different run.
+    pub(crate) fn is_of_another_version(&self) -> bool {
+        self.result.version != VERSION
+    }
+
     /// A warning if another version made the run, so that a comparison may be misleading.
     pub fn warning(&self) -> Option<String> {
-        let version = &self.result.version;
-        (version != VERSION).then(|| {
+        let version = printable(&self.result.version, usize::MAX);
+        self.is_of_another_version().then(|| {
             format!(
                 "this run was saved by seaworthy {version}; in seaworthy {VERSION} the same seed may be a different run"
             )

@@ -2,7 +2,7 @@
 
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
-use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION};
+use crate::engine::report::{Fingerprint, check_schema_version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
@@ -40,12 +40,8 @@ impl ShardResult {
     /// # Errors
     /// If it is not that of a shard, or contradicts itself. The text is a sentence about "it".
     pub fn read(json: &Value) -> Result<Self, String> {
-        if json["schema_version"] != SCHEMA_VERSION {
-            return Err(format!(
-                "its schema_version is {}; seaworthy {VERSION} reads {SCHEMA_VERSION}",
-                json["schema_version"]
-            ));
-        }
+        let version = json["schema_version"].as_u64().ok_or("it is damaged: it has no schema_version")?;
+        check_schema_version(version).map_err(|reason| format!("its {reason}"))?;
         let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
         let mut summary = Summary::deserialize(json).map_err(damaged)?;
         let shard = summary.shard.ok_or("it is the result of a sweep without --shard")?;
