@@ -5,9 +5,9 @@ use super::output::{BAD, GOOD, UNSURE};
 use super::run::{print_trace, sources_to_run, write_page};
 use super::saved_failures::full_target;
 use super::{Error, Exit, Output, failure, fuzz_input, human_output, no_failure};
-use crate::engine::report::{RunRecord, RunReport, Verdict, property_name};
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
-use crate::output::artifact::{ReplayOutcome, compare, find_artifact, read};
+use crate::output::artifact::{Artifact, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted};
 use crate::search::sweep::{Source, catch_panic};
 use std::path::Path;
 
@@ -109,18 +109,19 @@ fn by_artifact(
     if let Some(difference) = &comparison.difference {
         human_output::difference(output, difference)?;
     }
-    output.line(replay_summary(&artifact.result.run, comparison.outcome, &report))?;
+    output.line(replay_summary(&artifact, comparison.outcome, &report))?;
     write_page(&arguments.trace, &artifact.scenario, &report, &recording)?;
     let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);
     Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
 }
 
 /// How the run compares with the saved one, as one line.
-fn replay_summary(saved: &RunRecord, outcome: ReplayOutcome, report: &RunReport) -> String {
+fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> String {
+    let saved = &artifact.result.run;
     let what = if saved.verdict == Verdict::Expectation { "missed expectation" } else { "violation" };
     let before = match (&saved.missed, &saved.violation) {
         (Some(missed), _) => missed.clone(),
-        (None, Some(violation)) => property_name(violation.property),
+        (None, Some(violation)) => violation.property.to_string(),
         (None, None) => "nothing".to_owned(),
     };
     match outcome {
@@ -136,6 +137,11 @@ fn replay_summary(saved: &RunRecord, outcome: ReplayOutcome, report: &RunReport)
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
         ReplayOutcome::Fixed => format!("{GOOD}fixed{GOOD:#}: no {what} any more; the saved one is {before}"),
+        ReplayOutcome::NotRepeated if artifact.is_of_another_version() => format!(
+            "{UNSURE}not repeated{UNSURE:#}: another version saved this failure, so the bug may still be there: sweep {} \
+             to look for {before}",
+            shell_quoted(&artifact.dir.join(SCENARIO).to_string_lossy())
+        ),
         ReplayOutcome::NotRepeated => format!(
             "{UNSURE}not this time{UNSURE:#}: {before} does not show in every run: sweep to see whether it is fixed"
         ),

@@ -24,9 +24,10 @@ pub enum ReplayOutcome {
     SameFailure,
     /// Another property is violated, or another expectation is missed.
     OtherFailure,
-    /// The run does not fail any more.
+    /// The run does not fail any more, and this version of the simulator saved it.
     Fixed,
-    /// The run does not fail this time, which proves little: the saved failure is that runs differ.
+    /// The run does not fail this time, which proves little: the saved failure is that runs differ, or another version
+    /// of the simulator saved it, in which the seed may have been a different run.
     NotRepeated,
     /// The run is the same, event for event, but nothing that is checked here fails: the saved failure is that of a
     /// property of the user's own test.
@@ -55,7 +56,10 @@ pub fn compare(
     report: &RunReport,
     trace: &[TraceLine],
 ) -> Result<Comparison, ArtifactError> {
-    let outcome = outcome(&artifact.result.run, report);
+    let outcome = match outcome(&artifact.result.run, report) {
+        ReplayOutcome::Fixed if artifact.is_of_another_version() => ReplayOutcome::NotRepeated,
+        outcome => outcome,
+    };
     let same_run = artifact.result.run.fingerprint.0 == report.fingerprint;
     let difference = match artifact.trace()? {
         Some(saved) if !same_run => first_difference(saved, trace)?,
