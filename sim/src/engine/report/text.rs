@@ -27,7 +27,7 @@ impl fmt::Display for FoundViolation {
     /// `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { property, at, step, detail, .. } = self;
-        write!(f, "{} at {} (step {step}): {detail}", property_name(*property), at.since_start())
+        write!(f, "{property} at {} (step {step}): {detail}", at.since_start())
     }
 }
 
@@ -41,7 +41,8 @@ pub fn run_identity(report: &RunReport) -> String {
     )
 }
 
-/// The name of a property in files and reports, as in `election_safety`. That of a custom property is quoted.
+/// The same as `property.to_string()`.
+#[doc(hidden)]
 pub fn property_name(property: Property) -> String {
     property.to_string()
 }

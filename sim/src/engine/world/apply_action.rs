@@ -1,5 +1,5 @@
-//! Applies actions of the timeline and of nemeses, and ends all faults. Actions on links are in `links`, those of
-//! operators in `membership_operator`.
+//! Applies actions of the timeline and of nemeses, and ends all faults. Actions on links are in `link_actions`, those
+//! of operators in `membership_operator`.
 
 use super::{Phase, Stop, World, base_sync};
 use crate::base::capabilities::Activation;

@@ -140,30 +140,63 @@ fn an_artifact_of_another_version_leads_to_a_warning_that_names_both() {
     assert!(error.contains("result.json, line 1: schema_version is 99"), "{error}");
 }
 
-/// Any file may be cut off at any place, or have a changed byte.
+/// A history has no end mark, so one that is cut between two lines is a shorter history.
 #[test]
-fn a_damaged_artifact_is_an_error_and_never_a_panic() {
+fn a_file_that_is_cut_off_is_an_error_that_names_it() {
     let (_out, dir) = written();
     for name in [RESULT, SCENARIO, TRACE, HISTORY] {
         let path = dir.join(name);
         let whole = fs::read(&path).unwrap();
-        for cut in (0..whole.len()).step_by(whole.len().div_ceil(40)) {
-            fs::write(&path, &whole[..cut]).unwrap();
-            let _ = read_all(&dir);
-            let mut flipped = whole.clone();
-            flipped[cut] ^= 0x41;
-            fs::write(&path, &flipped).unwrap();
-            let _ = read_all(&dir);
+        for cut in (0..whole.len() - 1).step_by(whole.len().div_ceil(40)) {
+            let kept = &whole[..cut];
+            fs::write(&path, kept).unwrap();
+            if name == HISTORY && kept.last().is_none_or(|last| *last == b'\n') {
+                let lines = kept.iter().filter(|byte| **byte == b'\n').count();
+                assert_eq!(read_all(&dir).unwrap().history.len(), lines);
+            } else {
+                let error = read_all(&dir).expect_err(&format!("{name} is cut at {cut}")).to_string();
+                assert!(error.contains(name), "{name} is cut at {cut}: {error}");
+            }
         }
         fs::write(&path, &whole).unwrap();
     }
-    read_all(&dir).expect("the files are restored");
 }
 
-fn read_all(dir: &Path) -> Result<(), ArtifactError> {
+/// Files of JSON have no checksum, so a changed letter in a text is another text. The highest bit makes a byte that is
+/// never valid there.
+#[test]
+fn a_file_with_a_damaged_byte_is_an_error_or_has_the_same_content() {
+    let (_out, dir) = written();
+    let content = read_all(&dir).unwrap();
+    for name in [RESULT, SCENARIO, TRACE, HISTORY] {
+        let path = dir.join(name);
+        let whole = fs::read(&path).unwrap();
+        for position in (0..whole.len()).step_by(whole.len().div_ceil(150)) {
+            let mut damaged = whole.clone();
+            damaged[position] ^= 0x80;
+            fs::write(&path, &damaged).unwrap();
+            match read_all(&dir) {
+                Ok(read) => assert_eq!(read, content, "{name} is damaged at {position}"),
+                Err(error) => assert!(error.to_string().contains(name), "{name} at {position}: {error}"),
+            }
+        }
+        fs::write(&path, &whole).unwrap();
+    }
+}
+
+/// Everything that the files of an artifact hold.
+#[derive(Debug, PartialEq)]
+struct Content {
+    scenario: Scenario,
+    result: ResultRecord,
+    trace: Vec<TraceRecord>,
+    history: Vec<HistoryRecord>,
+}
+
+fn read_all(dir: &Path) -> Result<Content, ArtifactError> {
     let artifact = read(dir, &Default::default())?;
-    trace_of(&artifact)?;
-    artifact.history()?.try_for_each(|record| record.map(drop))
+    let (trace, history) = (trace_of(&artifact)?, artifact.history()?.collect::<Result<_, _>>()?);
+    Ok(Content { scenario: artifact.scenario, result: artifact.result, trace, history })
 }
 
 #[test]
