@@ -20,6 +20,7 @@ mod client_operations;
 mod custom_properties;
 mod time_limits;
 mod verdict;
+mod expected_violation;
 mod observers;
 
 #[cfg(test)]
@@ -48,6 +49,7 @@ use crate::interface::custom_property::CustomCheckers;
 use crate::interface::replica::{Effects, Replica, deviations};
 use crate::scenario::model::Expectation;
 use crate::scenario::model::{Action, Scenario};
+use expected_violation::Beginning;
 use membership_operator::Operators;
 use observers::Observers;
 use operator_requests_after_faults::RecoveryCheck;
@@ -129,6 +131,8 @@ pub struct World<'a, R: Replica> {
     /// `None` if the system has no custom properties.
     custom: Option<CustomCheckers<R::Application>>,
     unchecked: Unchecked,
+    /// `None` if the scenario expects no violation.
+    beginning: Option<Beginning<R::Application>>,
     founders: Membership,
     /// Every configuration that a node has written, with its index. Empty unless the scenario asks for a surviving quorum.
     written_configurations: Vec<(LogIndex, Membership)>,
@@ -219,6 +223,7 @@ impl<'a, R: Replica> World<'a, R> {
             scenario,
             declaration,
             bugs,
+            beginning: Beginning::of(scenario, specification, random),
             random,
             options,
             queue: Queue::default(),
@@ -265,6 +270,9 @@ impl<'a, R: Replica> World<'a, R> {
     /// Limits what the checkers see.
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
+        if let Some(beginning) = &mut self.beginning {
+            beginning.visibility = visibility;
+        }
         self.observers.checkers =
             self.observers.checkers.map(|checkers| checkers.with_visibility(visibility));
         self

@@ -18,7 +18,19 @@ const SETTLED_EVERY: u64 = 32;
 
 impl<R: Replica> World<'_, R> {
     /// Runs to the end. A panic ends the run as a violation, so that it has a trace and can be shrunk.
+    ///
+    /// A run whose scenario expects a violation goes on past those of other properties, unless it was begun with
+    /// [`World::step`].
     pub fn run(mut self) -> (RunReport, Recording) {
+        let beginning = self.beginning.take().filter(|_| self.steps() == 0);
+        let (declaration, scenario, options) = (self.declaration, self.scenario, self.options);
+        let first = self.run_to_first_stop();
+        beginning
+            .and_then(|beginning| beginning.run_to_expected_violation::<R>(declaration, scenario, options, &first.0))
+            .unwrap_or(first)
+    }
+
+    pub(super) fn run_to_first_stop(mut self) -> (RunReport, Recording) {
         let stop = until_panic(|| {
             loop {
                 if let Err(stop) = self.step() {

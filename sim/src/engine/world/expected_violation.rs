@@ -1,0 +1,114 @@
+//! Looks for the violation that a scenario expects behind those that other checkers find first.
+//!
+//! A violation ends a run. If the scenario expects another one, the run is repeated with the same random numbers and
+//! without the checker that ended it. Checkers do not influence the events, so this is the same run, only longer. If the
+//! expected violation never comes, the result is that of the first run.
+
+use super::{Declaration, Options, World};
+use crate::base::property::Property;
+use crate::base::randomness::Randomness;
+use crate::checking::check::Visibility;
+use crate::engine::report::{RunReport, Verdict};
+use crate::engine::specification::Specification;
+use crate::engine::trace::Recording;
+use crate::interface::replica::Replica;
+use crate::scenario::model::{Expectation, Scenario};
+use seaworthy_core::Application;
+
+/// What a run is repeated from.
+pub(super) struct Beginning<A: Application> {
+    specification: Specification<A>,
+    random: Randomness,
+    pub(super) visibility: Visibility,
+}
+
+impl<A: Application> Beginning<A> {
+    /// `None` if the scenario expects no violation.
+    pub(super) fn of(scenario: &Scenario, specification: &Specification<A>, random: &Randomness) -> Option<Self> {
+        scenario.expect.iter().any(Expectation::is_violation).then(|| Self {
+            specification: specification.clone(),
+            random: random.clone(),
+            visibility: Visibility::All,
+        })
+    }
+
+    /// The run that goes on after the violation in `first`; `None` if it does not end with an expected violation.
+    pub(super) fn run_to_expected_violation<R: Replica<Application = A>>(
+        mut self,
+        declaration: Declaration<'_>,
+        scenario: &Scenario,
+        options: Options,
+        first: &RunReport,
+    ) -> Option<(RunReport, Recording)> {
+        let mut property = unexpected_violation(first)?;
+        while self.switch_off(property) {
+            let mut random = self.random.clone();
+            let world = World::<R>::with_declaration(declaration, &self.specification, scenario, &mut random, options);
+            let (report, recording) = world.with_visibility(self.visibility).run_to_first_stop();
+            if report.verdict == Verdict::Ok && report.violation.is_some() {
+                return Some((report, recording));
+            }
+            property = unexpected_violation(&report)?;
+        }
+        None
+    }
+
+    /// Keeps `property` from ending the next run. Returns false if that is not possible.
+    fn switch_off(&mut self, property: Property) -> bool {
+        let unchecked = &mut self.specification.unchecked;
+        match property {
+            // The other checkers of nodes rely on these two. Those of clients and of the user do not.
+            Property::Order | Property::StateMachineSafety => {
+                std::mem::replace(&mut self.visibility, Visibility::Clients) != Visibility::Clients
+            }
+            _ if property.can_be_switched_off() && !unchecked.contains(&property) => {
+                unchecked.push(property);
+                true
+            }
+            _ => false,
+        }
+    }
+}
+
+fn unexpected_violation(report: &RunReport) -> Option<Property> {
+    report.violated().filter(|_| report.verdict == Verdict::Violation)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::base::property::Property;
+    use crate::engine::report::{RunReport, Verdict};
+    use crate::run::{run, run_recorded};
+    use crate::scenario::model::{Expectation, Predicate, Scenario};
+    use crate::scenario::{bundled, parse};
+
+    /// A scenario with a bug, which expects nothing but a violation of `property`, if any.
+    fn expecting(name: &str, property: Option<Property>) -> Scenario {
+        let file = bundled().iter().find(|file| file.topic() == "injected" && file.stem() == name).unwrap();
+        let expect = property.map(|property| Expectation { at: None, that: Predicate::Violated(property) });
+        Scenario { expect: expect.into_iter().collect(), ..parse(file.path, file.text).unwrap() }
+    }
+
+    fn result(report: &RunReport) -> (Verdict, Option<Property>) {
+        (report.verdict, report.violated())
+    }
+
+    #[test]
+    fn an_expected_violation_counts_although_another_comes_first() {
+        let name = "stale-refusal-echoes-round";
+        let (first, shorter) = run_recorded(&expecting(name, None), 0);
+        assert_eq!(result(&first), (Verdict::Violation, Some(Property::LostDisks)));
+        let (report, longer) = run_recorded(&expecting(name, Some(Property::Linearizability)), 0);
+        assert_eq!(result(&report), (Verdict::Ok, Some(Property::Linearizability)));
+        assert!(longer.trace.starts_with(&shorter.trace), "it is the same run");
+    }
+
+    #[test]
+    fn the_first_violation_is_reported_if_the_expected_one_never_comes() {
+        for name in ["stale-refusal-echoes-round", "longer-log-wins-vote"] {
+            let report = run(&expecting(name, Some(Property::LeaseExclusivity)), 0);
+            assert_eq!(report.verdict, Verdict::Violation, "{name}");
+            assert_eq!(report, run(&expecting(name, None), 0), "{name}");
+        }
+    }
+}
