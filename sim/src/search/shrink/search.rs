@@ -128,7 +128,8 @@ impl<'a> Search<'a> {
     ) -> Result<Self, ShrinkError> {
         let panics = |panic| ShrinkError::Panics { seed, panic };
         let run = |scenario: &Scenario, seed| {
-            options.simulator.run_with(scenario, Randomness::seeded(seed), seed, WorldOptions::default())
+            let scenario = ending_at_first_violation(scenario);
+            options.simulator.run_with(&scenario, Randomness::seeded(seed), seed, WorldOptions::default())
         };
         let (first, recording) = catch_panic(|| run(scenario, seed)).map_err(panics)?;
         let missed = recording.missed.filter(|missed| !missed.is_violation()).map(Failure::Misses);
@@ -468,5 +469,15 @@ fn at_all(
 /// Runs a scenario without recording it.
 fn simulate(simulator: &Simulator, scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
     let options = WorldOptions { max_steps, ..WorldOptions::default() };
-    simulator.run_with(scenario, Randomness::seeded(seed), seed, options).0
+    simulator.run_with(&ending_at_first_violation(scenario), Randomness::seeded(seed), seed, options).0
+}
+
+/// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the
+/// reason that was shrunk. Without CheckQuorum, availability is checked only if its violation is expected.
+fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.cluster.check_quorum || !scenario.expects_violation_of(Property::Availability) {
+        scenario.expect.retain(|expectation| !expectation.is_violation());
+    }
+    scenario
 }
