@@ -13,6 +13,7 @@ pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, N
 pub use expectations::{Expectation, Liveness, Predicate};
 
 use super::scalar::Ppm;
+use super::validation::MAX_SPAN;
 use crate::base::capabilities::Feature;
 pub use crate::base::fault::Fault;
 use crate::base::property::Property;
@@ -332,6 +333,22 @@ impl Scenario {
         scenario.injected.clear();
         scenario.expect.retain(|expectation| !expectation.is_violation());
         scenario
+    }
+
+    /// The scenario that shows that an expected violation comes from the injected bugs.
+    ///
+    /// With the bugs, the run ends before the cluster has to recover. So its author had no reason to set a time for that,
+    /// and the default may be too short for even one election. A time that is set, or that the expected violation is
+    /// about, stays.
+    pub(crate) fn control(&self) -> Self {
+        const ELECTIONS: u64 = 10;
+        let mut control = self.without_bugs();
+        let (within, timeout) = (self.liveness.within, self.cluster.election_timeout_max);
+        let ends_early = control.expect.len() < self.expect.len() && !self.expects_violation_of(Property::Liveness);
+        if ends_early && within == Liveness::default().within && within < timeout {
+            control.liveness.within = Span(timeout.0.saturating_mul(ELECTIONS)).min(MAX_SPAN);
+        }
+        control
     }
 
     /// Whether clients use stale reads.

@@ -23,7 +23,7 @@ pub(super) const MAX_NAME: usize = 80;
 const MAX_CLAIM: usize = 2_000;
 
 /// The longest run, and the longest of all other durations.
-const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);
+pub(super) const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);
 
 /// The most rules: each message is compared with each rule.
 const MAX_RULES: usize = 1_000;
