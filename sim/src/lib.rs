@@ -1,7 +1,7 @@
 //! A deterministic simulator for replicated systems. It runs a cluster in virtual time, injects faults of the network,
 //! of disks, clocks and hosts, and checks every step.
 //!
-//! A run is a function of (binary, scenario, seed). A [`World`](world::World) contains the same
+//! A run is a function of (binary, scenario, seed). The simulated world contains the same
 //! [`Raft`] that a real server drives. It handles one event after the other and passes the
 //! resulting facts to the checkers. The first fact that violates a property ends the run. The binary `seaworthy` is a
 //! thin layer over this library.
@@ -29,14 +29,14 @@
 //! To run many seeds as a test, see [`cargo_test`].
 //!
 //! # How a run works
-//! An [`Event`](event::Event) reaches a host, and the replica on it takes a step. The effects of the step follow:
+//! An event reaches a host, and the replica on it takes a step. The effects of the step follow:
 //!
-//! - writes go to the [`Disk`](disk::Disk), which makes them durable in order, after some time;
-//! - messages wait until the write that they name is durable. Then the [`Network`](network::Network) delivers, delays,
+//! - writes go to the disk, which makes them durable in order, after some time;
+//! - messages wait until the write that they name is durable. Then the network delivers, delays,
 //!   drops or duplicates them;
-//! - replies go to the [clients](workload), whose operations form the [`history`].
+//! - replies go to the clients, whose operations form the [`history`].
 //!
-//! Everything that happens becomes [`Fact`](observation::Fact)s for the [checkers](check) and records of the [`trace`],
+//! Everything that happens becomes [`Fact`](observation::Fact)s for the checkers and records of the trace,
 //! whose hash is the fingerprint of the run.
 //!
 //! A run has two phases. In the first, which lasts as long as the scenario says, there are faults. Safety is checked, and
@@ -118,24 +118,38 @@ mod output;
 mod search;
 mod frontend;
 
+mod released;
+
 pub use base::{capabilities, fault, history, observation, property, randomness, time};
-pub use checking::{check, linearizability};
-pub use engine::{
-    cpu, disk, duration_sampler, event, event_queue, nemesis, network, node_clock, report, specification,
-    trace, workload, world,
-};
-pub use frontend::built_in_shortcuts::{injected_bug_search, run};
-#[cfg(feature = "fuzzing")]
-pub use frontend::fuzzing;
+pub use engine::{report, specification};
+pub use frontend::built_in_shortcuts::run;
 pub use frontend::{cargo_test, prelude, system};
 pub use interface::{custom_property, replica};
 #[cfg(feature = "link")]
 pub use output::link;
 pub use output::{artifact, explanation, viewer};
-pub use search::{protocol_coverage, shrink, swarm, sweep};
-pub use systems::builtin::{bug_catalogue, raft_replica};
+pub use search::{shrink, swarm, sweep};
+pub use systems::builtin::raft_replica;
 #[cfg(feature = "process")]
 pub use systems::process;
+
+// The inner parts. They stay public for the programs that use them, but a test of a system needs none.
+#[doc(hidden)]
+pub use engine::{cpu, duration_sampler, event, event_queue, node_clock, workload, world};
+#[doc(hidden)]
+pub use frontend::built_in_shortcuts::injected_bug_search;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub use released::internal_modules::fuzzing;
+#[doc(hidden)]
+pub use released::internal_modules::{check, disk, linearizability, nemesis, network, trace};
+#[doc(hidden)]
+#[allow(deprecated, reason = "their users are warned")]
+pub use released::removed_modules::{choice, clock, coverage, planted, queue, seaworthy, story, testing};
+#[doc(hidden)]
+pub use search::protocol_coverage;
+#[doc(hidden)]
+pub use systems::builtin::bug_catalogue;
 
 pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;

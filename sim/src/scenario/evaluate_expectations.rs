@@ -1,4 +1,5 @@
 //! Checks the expectations of a scenario, and explains those that do not hold.
+#![doc(hidden)]
 
 use super::model::Predicate;
 use crate::base::history::{ClientId, Completion};

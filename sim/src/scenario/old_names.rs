@@ -14,7 +14,7 @@ const fn renamed(holder: &'static str, old: &'static str, new: &'static str) -> 
     Renamed { holder, old, new }
 }
 
-/// Every old name. A line may go when no file uses the name any more.
+/// Every old name. No line may go: users have files with these names.
 pub(super) const RENAMED: [Renamed; 11] = [
     renamed("Scenario", "planted", "injected"),
     renamed("Workload", "loyal_readers", "sticky_readers"),

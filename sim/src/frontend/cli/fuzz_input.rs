@@ -28,8 +28,9 @@ pub(super) fn replay(
     if simulator.system().program.is_none() {
         return run(simulator, arguments, &read(path)?, output);
     }
-    let folder = path.parent().and_then(Path::file_name).unwrap_or_default();
-    let target = TARGETS.iter().find(|target| folder == target.name).ok_or_else(|| {
+    let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
+    let name = crate::released::fuzz_targets::current(&folder);
+    let target = TARGETS.iter().find(|target| name == target.name).ok_or_else(|| {
         let names: Vec<_> = TARGETS.iter().map(|target| target.name).collect();
         Error::Input(format!(
             "{} must be in a folder that has the name of a fuzz target: {}",

@@ -1,0 +1,131 @@
+//! Former names in documented modules. Each of those re-exports the module of its name here.
+
+pub(crate) mod observation {
+    pub use crate::observation::RequestKind as Asks;
+    pub use crate::property::Property;
+    #[deprecated = "use `CarriedEntries`"]
+    pub type Carried = crate::observation::CarriedEntries;
+    #[deprecated = "use `property::Violation`"]
+    pub type Violation = crate::property::Violation;
+}
+
+pub(crate) mod fault {
+    use crate::fault::{FAULT_KINDS, FaultKind};
+    use crate::scenario::Scenario;
+    use std::collections::BTreeSet;
+
+    #[deprecated = "use `FAULT_KINDS`"]
+    pub const KINDS: [FaultKind; FAULT_KINDS.len()] = *FAULT_KINDS.first_chunk().expect("it has this length");
+
+    #[deprecated = "use `Scenario::enabled_faults`"]
+    pub fn in_play(scenario: &Scenario) -> BTreeSet<FaultKind> {
+        scenario.enabled_faults()
+    }
+}
+
+pub(crate) mod scenario {
+    #[deprecated = "use `evaluate_expectations`"]
+    pub mod expectation {
+        pub use crate::scenario::evaluate_expectations::holds;
+        pub type Standing<'a> = crate::scenario::evaluate_expectations::RunState<'a>;
+    }
+}
+
+pub(crate) mod model {
+    #[deprecated = "use `TimelineEvent`"]
+    pub type Moment = crate::scenario::model::TimelineEvent;
+}
+
+pub(crate) mod swarm {
+    #[deprecated = "use `generate`"]
+    pub fn draw(seed: u64) -> crate::scenario::Scenario {
+        crate::swarm::generate(seed)
+    }
+}
+
+pub(crate) mod run {
+    use crate::randomness::Randomness;
+    use crate::replica::Replica;
+    use crate::run::Simulator;
+    use crate::scenario::Scenario;
+    use crate::specification::TestedApplication;
+    use crate::world::{Options, World};
+
+    pub use crate::report::{Cutoff, MessageCounts, OperationCounts, RunReport, Verdict};
+    pub use crate::trace::{Recording, TraceLine};
+    #[deprecated = "use `report::FoundViolation`"]
+    pub type Found = crate::report::FoundViolation;
+    #[deprecated = "use `trace::AppliedAction`"]
+    pub type Deed = crate::trace::AppliedAction;
+
+    #[deprecated = "use `Simulator::run_with`"]
+    pub fn run_with(
+        scenario: &Scenario,
+        random: Randomness,
+        seed: u64,
+        record: bool,
+    ) -> (RunReport, Recording) {
+        Simulator::default().run_with(scenario, random, seed, Options { record, ..Options::default() })
+    }
+
+    #[deprecated = "use `System::simulator`"]
+    pub fn run_replica<R: Replica<Application: TestedApplication>>(
+        scenario: &Scenario,
+        random: &mut Randomness,
+        record: bool,
+    ) -> (RunReport, Recording) {
+        World::<R>::new(scenario, random, Options { record, ..Options::default() }).run()
+    }
+}
+
+pub(crate) mod report {
+    use crate::time::{Span, Time};
+
+    pub use crate::report::run_identity as identity;
+    #[deprecated = "use `FoundViolation`"]
+    pub type ViolationRecord = crate::report::FoundViolation;
+
+    #[deprecated = "use `Time::since_start`"]
+    pub fn since_start(at: Time) -> Span {
+        at.since_start()
+    }
+}
+
+pub(crate) mod sweep {
+    use crate::scenario::{Bundled, SystemDescription, bundled};
+    use crate::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
+
+    pub use crate::sweep::{
+        FailureCause as Cause, catch_panic as caught, replay_command as replay_by_seed,
+        run_parallel_ordered as ordered, verify_command as verify_by_seed,
+    };
+    #[deprecated = "use `UndecidedRun`"]
+    pub type Undecided = crate::sweep::UndecidedRun;
+
+    #[deprecated = "use `run_seed`"]
+    pub fn attempt(source: &Source, seed: u64, verify_determinism: bool, runner: Runner<'_>) -> Outcome {
+        run_seed(source, seed, verify_determinism.then_some(runner), runner)
+    }
+
+    #[deprecated = "use `bundled_sources`"]
+    pub fn bundled_batches(seeds: Seeds) -> Result<Vec<Batch>, SourceError> {
+        let system = SystemDescription::default();
+        let batch =
+            |file: &Bundled| Ok(Batch { source: Source::bundled(file.path, &system)?, seeds: seeds.clone() });
+        bundled().iter().map(batch).collect()
+    }
+}
+
+pub(crate) mod artifact {
+    pub use crate::artifact::{
+        ReplayOutcome as Likeness, compare_traces as traces_part, find_artifact as is_artifact,
+        next_commands as commands, shell_quoted as quoted,
+    };
+    #[deprecated = "use `JsonLines`"]
+    pub type Lines<T> = crate::artifact::JsonLines<T>;
+}
+
+pub(crate) mod shrink {
+    #[deprecated = "use `ShrunkScenario`"]
+    pub type Shrunk = crate::shrink::ShrunkScenario;
+}
