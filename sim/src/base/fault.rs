@@ -25,6 +25,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use crate::released::items::fault::*;
+
 /// The properties of a fault, which are the columns of its table.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultProperties {
@@ -179,7 +182,7 @@ pub(crate) fn counts_by_name<'de, D: Deserializer<'de>>(
         Some(kind) => Ok((kind.name(), count)),
         None => Err(serde::de::Error::custom(format!("there is no fault {name:?}"))),
     };
-    BTreeMap::deserialize(deserializer)?.into_iter().map(known).collect()
+    crate::released::json_keys::read_faults(deserializer)?.into_iter().map(known).collect()
 }
 
 fault_kinds! {

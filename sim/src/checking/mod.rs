@@ -1,4 +1,4 @@
 //! The checkers, which judge the facts and the history of a run.
 
-pub mod check;
-pub mod linearizability;
+pub(crate) mod check;
+pub(crate) mod linearizability;

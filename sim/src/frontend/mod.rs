@@ -4,7 +4,7 @@ pub mod system;
 pub(crate) mod built_in_shortcuts;
 pub mod cargo_test;
 #[cfg(feature = "fuzzing")]
-pub mod fuzzing;
+pub(crate) mod fuzzing;
 #[cfg(feature = "cli")]
 pub(crate) mod cli;
 pub mod prelude;

@@ -47,6 +47,9 @@ pub use system_description::SystemDescription;
 pub use template::{name_for, schema_for, template, template_for_any_system};
 pub use validation::validate;
 
+#[doc(hidden)]
+pub use crate::released::items::scenario::*;
+
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;

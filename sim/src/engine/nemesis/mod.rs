@@ -8,7 +8,7 @@ mod campaign_against_leader;
 mod reconfigure;
 mod actions_of_one_fault;
 mod normal_settings;
-pub mod target;
+pub(crate) mod target;
 
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::{Span, Time};

@@ -68,7 +68,7 @@ pub struct ShownStep {
     pub node: Option<NodeId>,
     /// Whether it is one of the facts that contradict each other.
     pub is_fact: bool,
-    /// The step in the notation of the [trace](crate::trace).
+    /// The step in the notation of the trace.
     pub text: String,
     /// The message that arrived, as the system prints it. Only for the step that violates the property, and for
     /// messages that are repeated without progress.

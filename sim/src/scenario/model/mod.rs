@@ -12,6 +12,9 @@ pub use disk_crash_point::{CRASH_POINTS, CrashPoint};
 pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, Network};
 pub use expectations::{Expectation, Liveness, Predicate};
 
+#[doc(hidden)]
+pub use crate::released::items::model::*;
+
 use super::scalar::Ppm;
 use super::validation::MAX_SPAN;
 use crate::base::capabilities::Feature;
@@ -344,7 +347,8 @@ impl Scenario {
         const ELECTIONS: u64 = 10;
         let mut control = self.without_bugs();
         let (within, timeout) = (self.liveness.within, self.cluster.election_timeout_max);
-        let ends_early = control.expect.len() < self.expect.len() && !self.expects_violation_of(Property::Liveness);
+        let ends_early =
+            control.expect.len() < self.expect.len() && !self.expects_violation_of(Property::Liveness);
         if ends_early && within == Liveness::default().within && within < timeout {
             control.liveness.within = Span(timeout.0.saturating_mul(ELECTIONS)).min(MAX_SPAN);
         }

@@ -35,6 +35,9 @@ use crate::scenario::model::{Cluster, Cpus, Liveness, Workload};
 use crate::scenario::scalar::Ppm;
 pub use description::describe;
 
+#[doc(hidden)]
+pub use crate::released::items::swarm::*;
+
 /// A kind of random scenarios.
 #[derive(Clone, Copy)]
 pub struct RandomScenarios {
