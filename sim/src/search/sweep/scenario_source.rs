@@ -170,6 +170,10 @@ impl Source {
         if found.is_empty() {
             found = names().filter(|(name, _)| stem(name) == wanted).collect();
         }
+        if found.is_empty() {
+            let current = crate::released::scenario_names::current(wanted);
+            found = names().filter(|(name, _)| Some(*name) == current).collect();
+        }
         match found.as_slice() {
             [(name, entry)] => {
                 let file = Some(format!("scenarios/{}", entry.path));
