@@ -78,6 +78,8 @@ impl Randomness {
     }
 
     /// The draws of another run, as returned by [`Randomness::recorded_draws`]. When they run out, every draw is 0.
+    #[doc(hidden)]
+    #[deprecated = "repeat a run by its seed, or by its bytes"]
     pub fn from_draws(draws: Vec<u64>) -> Self {
         Self::from_source(Source::Recorded { draws, position: 0 })
     }
@@ -87,6 +89,8 @@ impl Randomness {
     }
 
     /// Records all draws from now on.
+    #[doc(hidden)]
+    #[deprecated = "repeat a run by its seed, or by its bytes"]
     #[must_use]
     pub fn recording(mut self) -> Self {
         self.record = Some(Vec::new());
@@ -94,6 +98,8 @@ impl Randomness {
     }
 
     /// The draws so far; `None` unless they are [recorded](Self::recording).
+    #[doc(hidden)]
+    #[deprecated = "repeat a run by its seed, or by its bytes"]
     pub fn recorded_draws(&self) -> Option<&[u64]> {
         self.record.as_deref()
     }
@@ -201,6 +207,7 @@ mod tests {
     }
 
     #[test]
+    #[allow(deprecated, reason = "they must keep working")]
     fn recorded_draws_are_repeated() {
         let mut first = Randomness::seeded(9).recording();
         let draws: Vec<u64> = (1..50).map(|bound| first.below(Stream::Swarm, bound)).collect();
@@ -209,6 +216,7 @@ mod tests {
     }
 
     #[test]
+    #[allow(deprecated, reason = "they must keep working")]
     fn every_source_draws_0_when_it_runs_out() {
         for mut random in [Randomness::from_bytes(&[]), Randomness::from_draws(Vec::new())] {
             assert_eq!(random.below(Stream::Swarm, 1 << 40), 0);

@@ -248,11 +248,11 @@ mod tests {
             },
         ];
         for distribution in all {
-            let mut zeros = Randomness::from_draws(Vec::new());
+            let mut zeros = Randomness::from_bytes(&[]);
             assert_eq!(Sampler::from(&distribution).draw(&mut zeros, Stream::Swarm), Span(7));
         }
         let wide = Distribution::LogNormal { median: Span(1_000), p99: Span(2_000) };
-        let mut zeros = Randomness::from_draws(Vec::new());
+        let mut zeros = Randomness::from_bytes(&[]);
         let shortest = Sampler::from(&wide).draw(&mut zeros, Stream::Swarm);
         assert!(draws(wide).iter().all(|draw| shortest.0 <= *draw));
     }

@@ -115,6 +115,7 @@ fn recording_a_run_does_not_change_it() {
 }
 
 #[test]
+#[allow(deprecated, reason = "they must keep working")]
 fn recorded_draws_replay_a_run_without_its_seed() {
     let scenario = many_faults();
     let mut random = Randomness::seeded(8).recording();
