@@ -2,6 +2,7 @@
 //! on its environment. `.ci/determinism` also compares build profiles, and runs more seeds.
 
 use seaworthy_sim::injected_bug_search;
+use seaworthy_sim::report::VERSION;
 use seaworthy_sim::run::{run, run_recorded};
 use seaworthy_sim::swarm;
 use seaworthy_sim::sweep::{Batch, Options, Outcome, Source, bundled_sources, sweep};
@@ -162,18 +163,56 @@ fn fingerprints_have_not_changed() {
          # does. The commit that updates this file must say what has changed. To update it:\n",
     );
     writeln!(current, "# {UPDATE}").expect("writing to a string cannot fail");
+    let mut digest = 0_u64;
     for name in GOLDEN {
         let fingerprint = run(&scenario(name), 0).fingerprint;
+        digest = digest.rotate_left(1) ^ fingerprint;
         writeln!(current, "{fingerprint:016x} {name}").expect("writing to a string cannot fail");
     }
-    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+    let versions_path = root().join("tests/golden/versions.txt");
+    let versions = std::fs::read_to_string(&versions_path).expect("the file can be read");
+    let with_current = with_version(&versions, VERSION, digest);
+    if let (Ok(versions), Some(_)) = (&with_current, std::env::var_os("UPDATE_GOLDEN")) {
         std::fs::write(&path, &current).expect("the file can be written");
+        std::fs::write(&versions_path, versions).expect("the file can be written");
+        return;
     }
+    let with_current = with_current.unwrap_or_else(|problem| panic!("{problem}, and then run:\n{UPDATE}\n"));
+    assert_eq!(versions, with_current, "the version is new. To record it:\n{UPDATE}\n");
     let committed = std::fs::read_to_string(&path).unwrap_or_default();
     for (committed, current) in committed.lines().zip(current.lines()) {
         assert_eq!(committed, current, "left: committed, right: now. To accept the change:\n{UPDATE}\n");
     }
     assert_eq!(committed, current, "the list of scenarios has changed. To update the file:\n{UPDATE}\n");
+}
+
+/// The text of `versions.txt` with a last line for `version`, whose fingerprints have this digest. A version has one set
+/// of fingerprints, so that `replay` can tell from it whether a seed is still the same run.
+fn with_version(versions: &str, version: &str, digest: u64) -> Result<String, String> {
+    let numbers = |version: &str| -> Vec<u64> {
+        version.split('.').map(|number| number.parse().expect("a version has only numbers")).collect()
+    };
+    let line = format!("{version} {digest:016x}");
+    let last = versions.lines().last().expect("a version is recorded");
+    let (last_version, _) = last.split_once(' ').expect("a line has a version and a digest");
+    if last == line {
+        Ok(versions.to_owned())
+    } else if numbers(last_version) < numbers(version) {
+        Ok(format!("{versions}{line}\n"))
+    } else {
+        Err(format!(
+            "the fingerprints are not those of {last_version}: raise the version in Cargo.toml above it"
+        ))
+    }
+}
+
+#[test]
+fn other_fingerprints_need_a_higher_version() {
+    let versions = "0.1.9 0000000000000001\n";
+    assert_eq!(with_version(versions, "0.1.9", 1).as_deref(), Ok(versions));
+    assert!(with_version(versions, "0.1.9", 2).is_err());
+    assert!(with_version(versions, "0.1.8", 2).is_err());
+    assert_eq!(with_version(versions, "0.1.10", 2), Ok(format!("{versions}0.1.10 0000000000000002\n")));
 }
 
 #[test]
