@@ -3,6 +3,9 @@
 mod habits;
 mod campaigns;
 mod error_codes;
+mod stored_files;
+mod former_names;
+mod former_programs;
 
 use seaworthy_sim::report::Verdict;
 use serde_json::Value;
