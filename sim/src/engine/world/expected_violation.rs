@@ -24,7 +24,11 @@ pub(super) struct Beginning<A: Application> {
 
 impl<A: Application> Beginning<A> {
     /// `None` if the scenario expects no violation.
-    pub(super) fn of(scenario: &Scenario, specification: &Specification<A>, random: &Randomness) -> Option<Self> {
+    pub(super) fn of(
+        scenario: &Scenario,
+        specification: &Specification<A>,
+        random: &Randomness,
+    ) -> Option<Self> {
         scenario.expect.iter().any(Expectation::is_violation).then(|| Self {
             specification: specification.clone(),
             random: random.clone(),
@@ -43,7 +47,13 @@ impl<A: Application> Beginning<A> {
         let mut property = unexpected_violation(first)?;
         while self.switch_off(property) {
             let mut random = self.random.clone();
-            let world = World::<R>::with_declaration(declaration, &self.specification, scenario, &mut random, options);
+            let world = World::<R>::with_declaration(
+                declaration,
+                &self.specification,
+                scenario,
+                &mut random,
+                options,
+            );
             let (report, recording) = world.with_visibility(self.visibility).run_to_first_stop();
             if report.verdict == Verdict::Ok && report.violation.is_some() {
                 return Some((report, recording));

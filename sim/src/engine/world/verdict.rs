@@ -26,7 +26,9 @@ impl<R: Replica> World<'_, R> {
         let (declaration, scenario, options) = (self.declaration, self.scenario, self.options);
         let first = self.run_to_first_stop();
         beginning
-            .and_then(|beginning| beginning.run_to_expected_violation::<R>(declaration, scenario, options, &first.0))
+            .and_then(|beginning| {
+                beginning.run_to_expected_violation::<R>(declaration, scenario, options, &first.0)
+            })
             .unwrap_or(first)
     }
 

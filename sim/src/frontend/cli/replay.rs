@@ -7,7 +7,9 @@ use super::saved_failures::full_target;
 use super::{Error, Exit, Output, failure, fuzz_input, human_output, no_failure};
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
-use crate::output::artifact::{Artifact, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted};
+use crate::output::artifact::{
+    Artifact, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted,
+};
 use crate::search::sweep::{Source, catch_panic};
 use std::path::Path;
 
