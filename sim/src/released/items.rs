@@ -46,13 +46,13 @@ pub(crate) mod swarm {
 pub(crate) mod run {
     use crate::randomness::Randomness;
     use crate::replica::Replica;
-    use crate::run::Simulator;
+    use crate::run::{Recording, RunReport, Simulator};
     use crate::scenario::Scenario;
     use crate::specification::TestedApplication;
     use crate::world::{Options, World};
 
-    pub use crate::report::{Cutoff, MessageCounts, OperationCounts, RunReport, Verdict};
-    pub use crate::trace::{Recording, TraceLine};
+    pub use crate::report::{Cutoff, MessageCounts, OperationCounts, Verdict};
+    pub use crate::trace::TraceLine;
     #[deprecated = "use `report::FoundViolation`"]
     pub type Found = crate::report::FoundViolation;
     #[deprecated = "use `trace::AppliedAction`"]

@@ -1,13 +1,17 @@
 //! Runs one scenario with one seed: [`Simulator`] for any system, and functions for the built-in one.
 
 use crate::base::randomness::Randomness;
-use crate::engine::report::RunReport;
 pub use crate::engine::run::*;
-use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::frontend::system::System;
 use crate::scenario::Scenario;
 use seaworthy_core::Raft;
+
+// A private import of these two would hide their former paths.
+#[doc(hidden)]
+pub use crate::engine::{report::RunReport, trace::Recording};
+#[doc(hidden)]
+pub use crate::released::items::run::*;
 
 impl Default for Simulator {
     #[cfg_attr(not(feature = "cli"), inline)]
