@@ -9,11 +9,18 @@ pub(crate) type Imports = BTreeMap<String, BTreeMap<String, String>>;
 /// Returns the text of a file, or `None` if there is no such file.
 pub(crate) type ReadSource<'a> = &'a dyn Fn(&Path) -> Option<String>;
 
+/// The module that leads former names to current ones. It imports from all others, and they offer its names.
+const FORMER_NAMES: &str = "released";
+
 /// What each module that the file `root` declares names after `prefix`, which is the path of `root`, such as `crate::`.
 /// Everything inside a module's folder belongs to it.
 pub(crate) fn named_by_modules(root: &Path, prefix: &str, read: ReadSource) -> Imports {
     let mut found = Imports::new();
     collect(root, &read(root).expect("the root exists"), (prefix, &[]), read, &mut found);
+    found.remove(FORMER_NAMES);
+    for imported in found.values_mut() {
+        imported.remove(FORMER_NAMES);
+    }
     found
 }
 

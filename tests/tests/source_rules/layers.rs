@@ -69,7 +69,9 @@ fn no_layer_below_the_frontend_assumes_our_raft() {
     let assumes =
         |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
     let found = sources(&["sim/src"]).into_iter().filter(|(_, text)| assumes(code(text)));
-    let found: Vec<String> =
-        found.map(|(path, _)| relative(&path)).filter(|path| !path.contains("/frontend/")).collect();
+    let found: Vec<String> = found
+        .map(|(path, _)| relative(&path))
+        .filter(|path| !path.contains("/frontend/") && !path.contains("/released/"))
+        .collect();
     assert_eq!(found, [&["sim/src/main.rs"][..], &allowed].concat());
 }
