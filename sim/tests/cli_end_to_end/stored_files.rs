@@ -128,7 +128,8 @@ fn every_record_of_a_saved_failure_is_read() {
             assert_contains(&serde_json::to_value(history).unwrap(), &stored, &place);
 
             let trace: Vec<TraceRecord> = saved.trace().unwrap().unwrap().map(Result::unwrap).collect();
-            assert_eq!(trace.last().unwrap().step, saved.result.run.steps, "{place}");
+            // The step that violates a property may have no line.
+            assert!(saved.result.run.steps - trace.last().unwrap().step <= 1, "{place}");
 
             let same = if name == "saved-failures" { "same violation" } else { "same missed expectation" };
             directory.run(&arguments).expect(1, same).expect(1, "was saved by seaworthy 0.1.0");
