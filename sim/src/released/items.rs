@@ -59,6 +59,7 @@ pub(crate) mod run {
     pub type Deed = crate::trace::AppliedAction;
 
     #[deprecated = "use `Simulator::run_with`"]
+    #[inline]
     pub fn run_with(
         scenario: &Scenario,
         random: Randomness,

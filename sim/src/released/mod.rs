@@ -2,6 +2,8 @@
 //!
 //! Nothing here has behaviour of its own: each name leads to the current one. Other modules refer to this one only to
 //! offer these names, and that is the one exception to the order of the layers.
+//!
+//! Functions that run the built-in system are `#[inline]`, so that its world is compiled only if a program calls them.
 #![allow(missing_docs, reason = "they are hidden, and documented under their current names")]
 
 pub(crate) mod scenario_names;

@@ -129,6 +129,7 @@ pub mod testing {
             Self { seeds, ..self }
         }
 
+        #[inline]
         #[track_caller]
         pub fn assert_holds(self) {
             let sweep = self.scenario.map_or_else(crate::Sweep::<Raft>::swarm, crate::Sweep::scenario);
