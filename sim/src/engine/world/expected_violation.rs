@@ -19,7 +19,8 @@ use seaworthy_core::Application;
 pub(super) struct Beginning<A: Application> {
     specification: Specification<A>,
     random: Randomness,
-    pub(super) visibility: Visibility,
+    /// `None` if the checkers see all that the system shows.
+    pub(super) visibility: Option<Visibility>,
 }
 
 impl<A: Application> Beginning<A> {
@@ -32,7 +33,7 @@ impl<A: Application> Beginning<A> {
         scenario.expect.iter().any(Expectation::is_violation).then(|| Self {
             specification: specification.clone(),
             random: random.clone(),
-            visibility: Visibility::All,
+            visibility: None,
         })
     }
 
@@ -47,14 +48,17 @@ impl<A: Application> Beginning<A> {
         let mut property = unexpected_violation(first)?;
         while self.switch_off(property) {
             let mut random = self.random.clone();
-            let world = World::<R>::with_declaration(
+            let mut world = World::<R>::with_declaration(
                 declaration,
                 &self.specification,
                 scenario,
                 &mut random,
                 options,
             );
-            let (report, recording) = world.with_visibility(self.visibility).run_to_first_stop();
+            if let Some(visibility) = self.visibility {
+                world = world.with_visibility(visibility);
+            }
+            let (report, recording) = world.run_to_first_stop();
             if report.verdict == Verdict::Ok && report.violation.is_some() {
                 return Some((report, recording));
             }
@@ -69,7 +73,7 @@ impl<A: Application> Beginning<A> {
         match property {
             // The other checkers of nodes rely on these two. Those of clients and of the user do not.
             Property::Order | Property::StateMachineSafety => {
-                std::mem::replace(&mut self.visibility, Visibility::Clients) != Visibility::Clients
+                self.visibility.replace(Visibility::Clients) != Some(Visibility::Clients)
             }
             _ if property.can_be_switched_off() && !unchecked.contains(&property) => {
                 unchecked.push(property);

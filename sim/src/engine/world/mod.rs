@@ -271,7 +271,7 @@ impl<'a, R: Replica> World<'a, R> {
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
         if let Some(beginning) = &mut self.beginning {
-            beginning.visibility = visibility;
+            beginning.visibility = Some(visibility);
         }
         self.observers.checkers =
             self.observers.checkers.map(|checkers| checkers.with_visibility(visibility));
