@@ -81,7 +81,7 @@ fn an_artifact_reads_back_as_it_was_written() {
 
 #[test]
 fn the_history_and_the_text_for_people_have_the_documented_format() {
-    let (out, dir) = written();
+    let (_out, dir) = written();
     let text = |name| fs::read_to_string(dir.join(name)).unwrap();
     insta::assert_snapshot!(text(HISTORY), @r#"
         {"process":1,"op":0,"type":"invoke","key":"x","command":"GET x","read":"stale","time":5}
@@ -89,7 +89,7 @@ fn the_history_and_the_text_for_people_have_the_documented_format() {
         {"process":1,"op":0,"type":"ok","key":"x","command":"GET x","read":"stale","answer":"(nil)","time":9}
         {"process":2,"op":1,"type":"info","key":"y","command":"DEL y","time":12}
     "#);
-    let repro = text(REPRO).replace(&*out.path().to_string_lossy(), "OUT");
+    let repro = text(REPRO).replace(&test_command(7).unwrap(), "THIS TEST");
     insta::assert_snapshot!(repro, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
         seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.1.1
@@ -99,10 +99,7 @@ fn the_history_and_the_text_for_people_have_the_documented_format() {
            0.011000s      11  n2@3 ⇨ leader
            0.012000s      12  n1@3 ⇨ leader
 
-        Replay:  seaworthy replay OUT/00c0ffee00000007
-        Shrink:  seaworthy shrink OUT/00c0ffee00000007
-        View:    seaworthy replay OUT/00c0ffee00000007 --html run.html
-        Keep:    seaworthy keep OUT/00c0ffee00000007
+        Replay:  THIS TEST
     "#);
 }
 
