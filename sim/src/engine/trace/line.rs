@@ -15,7 +15,7 @@ pub struct TraceLine {
     pub step: u64,
     /// The node at which it happened; `None` for events of clients and of the whole network.
     pub node: Option<NodeId>,
-    /// The event in the notation of [`trace`](super), as in `n1@3 ⇨ leader`.
+    /// The event in the notation of the trace, as in `n1@3 ⇨ leader`.
     pub text: String,
     /// The same as data. `None` for events of clients, which are in the history, for logged lines, and for lines
     /// that were read from a file.
