@@ -50,5 +50,6 @@ fn a_bug_is_injected_and_a_property_is_switched_off() {
     let sweep = "sweep message-orders --inject votes_twice --max-failures 1 --verify-determinism";
     seaworthy.expect(&mistakes(), sweep, 1, &["VIOLATION monotonicity"]);
     seaworthy.expect(&mistakes(), "replay", 1, &["same violation, same fingerprint"]);
+    seaworthy.expect(&mistakes(), "replay --without monotonicity", 2, &["which is switched off"]);
     seaworthy.expect(&mistakes(), &format!("{sweep} --without monotonicity"), 1, &["VIOLATION vote_once"]);
 }

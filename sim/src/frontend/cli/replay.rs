@@ -90,6 +90,11 @@ fn by_artifact(
     if let Some(warning) = artifact.warning() {
         anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
     }
+    // Without its checker, the failure would look fixed.
+    let violated = artifact.result.run.violation.as_ref().map(|violation| violation.property);
+    if let Some(property) = violated.filter(|property| simulator.system().unchecked.contains(property)) {
+        return Err(Error::Input(format!("this run violates {property}, which is switched off")));
+    }
     let seed = artifact.result.run.seed;
     let (report, recording) = match catch_panic(|| simulator.run_recorded(&artifact.scenario, seed)) {
         Ok(run) => run,
