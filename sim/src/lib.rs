@@ -55,26 +55,14 @@
 //! A Raft in another language needs no Rust: see the module `process`, with the feature of that name.
 //!
 //! # Modules
-//! In the order in which to read them. Modules do not import each other in a circle.
-//!
-//! | module | contains |
+//! | for | modules |
 //! |---|---|
-//! | [`randomness`], [`time`], `nearest_name`, `serialized_name` | random numbers in independent streams; virtual time; names in files |
-//! | [`fault`], [`scenario`], [`swarm`] | the tables of faults; scenarios from files; scenarios drawn from a seed |
-//! | [`event_queue`], [`event`], [`world`] | the event loop |
-//! | [`capabilities`], [`replica`], [`raft_replica`] | the trait of a system under test, and its implementation for `seaworthy-core` |
-//! | `host`, [`cpu`], [`node_clock`], [`disk`], [`network`], [`duration_sampler`] | the simulated environment of a replica |
-//! | [`workload`], [`history`] | clients and their operations |
-//! | [`nemesis`] | faults at random times |
-//! | [`observation`], [`property`], [`check`], [`linearizability`] | facts, the properties that must hold, and the checkers that judge them |
-//! | [`custom_property`], [`specification`], [`system`] | properties of a user; how an application is tested; both with a replica |
-//! | `process` | a Raft in any language, as a child process |
-//! | [`bug_catalogue`] | injected bugs, which test the checkers |
-//! | [`trace`], [`report`], [`run`], [`explanation`] | the events of a run, its result, and the causes of a violation |
-//! | [`sweep`], [`protocol_coverage`], [`artifact`], [`shrink`] | many runs, what they covered, recordings of failures, smaller scenarios |
-//! | [`injected_bug_search`] | how soon the checkers find injected bugs |
-//! | [`viewer`], `link`, [`cargo_test`] | a run as an interactive page, and as a link to the playground; sweeps in `cargo test` |
-//! | `fuzzing`, `cli` | fuzz targets; the command line |
+//! | the system under test | [`replica`], [`capabilities`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
+//! | what happens in a run | [`scenario`], [`fault`], [`swarm`], [`time`], [`randomness`] |
+//! | running | [`cargo_test`], [`run`], [`sweep`], [`shrink`] |
+//! | results | [`report`], [`property`], [`history`], [`explanation`], [`artifact`], [`viewer`], `link` |
+//!
+//! The event loop, the checkers and other inner parts are hidden here. `ARCHITECTURE.md` in the repository shows their layers.
 //!
 //! # Words
 //! | word | meaning |
@@ -87,7 +75,7 @@
 //! | timeline | the actions that a scenario schedules at fixed times |
 //! | nemesis | a source of faults at random times |
 //! | property, checker, violation | what must hold; the code that checks it; the evidence that it does not |
-//! | injected bug | a deliberate bug of `seaworthy-core`, used to test the checkers |
+//! | injected bug | a deliberate bug of a system, used to test the checkers |
 //! | converged | all members have applied the same entries |
 //!
 //! # Invariants

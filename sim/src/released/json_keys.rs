@@ -1,6 +1,9 @@
-//! The former key of a fault in JSON. It is written beside the current one, and read in its place.
+//! Former keys in JSON. Each is written beside the current one.
 
 use crate::base::fault::FaultKind;
+use crate::checking::check::Visibility;
+use crate::search::injected_bug_search::detection_study::{BugStudy, VisibilityResult};
+use crate::search::injected_bug_search::results::BugResult;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeMap;
 
@@ -28,4 +31,35 @@ pub(crate) fn read_faults<'de, D: Deserializer<'de>>(
         counts.entry(CURRENT.to_owned()).or_insert(count);
     }
     Ok(counts)
+}
+
+/// Writes each bug with `ground`, which is `searched_in`.
+pub(crate) fn with_ground<S: Serializer>(bugs: &[BugResult], serializer: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Bug<'a> {
+        #[serde(flatten)]
+        bug: &'a BugResult,
+        ground: &'a str,
+    }
+    serializer.collect_seq(bugs.iter().map(|bug| Bug { bug, ground: &bug.searched_in }))
+}
+
+/// Writes each bug with `sights`, which is `results` with `sight` for `visibility`.
+pub(crate) fn with_sights<S: Serializer>(bugs: &[BugStudy], serializer: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Sight<'a> {
+        #[serde(flatten)]
+        result: &'a VisibilityResult,
+        sight: Visibility,
+    }
+    #[derive(Serialize)]
+    struct Bug<'a> {
+        #[serde(flatten)]
+        bug: &'a BugStudy,
+        sights: Vec<Sight<'a>>,
+    }
+    serializer.collect_seq(bugs.iter().map(|bug| {
+        let sights = bug.results.iter().map(|result| Sight { result, sight: result.visibility }).collect();
+        Bug { bug, sights }
+    }))
 }

@@ -28,10 +28,12 @@ pub struct SystemDescription {
     /// Properties that the user has switched off, besides those that the capabilities name.
     pub(crate) unchecked: Vec<Property>,
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
+    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) type_in_tests: Option<String>,
     /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
     pub(crate) program: Option<&'static str>,
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
+    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) saves_found_bugs: bool,
 }
 

@@ -54,7 +54,7 @@ pub struct Study {
     /// The same seeds without an injected bug.
     pub control: ControlRuns,
     /// Each bug, in the order of the catalogue.
-    #[serde(serialize_with = "super::old_keys::with_sights")]
+    #[serde(serialize_with = "crate::released::json_keys::with_sights")]
     pub bugs: Vec<BugStudy>,
 }
 

@@ -3,7 +3,6 @@
 pub mod results;
 pub mod shrunk_sizes;
 pub mod detection_study;
-mod old_keys;
 
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;

@@ -27,7 +27,7 @@ pub struct BugsReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shrunk: Option<ShrinkSummary>,
     /// Each bug, in the order of the catalogue.
-    #[serde(serialize_with = "super::old_keys::with_ground")]
+    #[serde(serialize_with = "crate::released::json_keys::with_ground")]
     pub bugs: Vec<BugResult>,
 }
 
