@@ -96,3 +96,15 @@ fn a_program_lists_the_properties_of_its_own_system() {
     let list = run(".", PRIMARY_BACKUP, "list --quiet", 0);
     assert!(list.contains("linearizability") && !list.contains("election_safety"), "{list}");
 }
+
+#[test]
+fn viewstamped_replication_passes_and_its_mistakes_in_view_changes_are_found() {
+    let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_viewstamped"));
+    run(&folder, program, "sweep --seeds 2 --swarm-seeds 40", 0);
+    let mistakes = "truncates_before_state_transfer longest_log_wins view_change_not_durable";
+    let report = run(&folder, program, &format!("bugs {mistakes} --searches 1"), 0);
+    assert!(
+        report.contains("drops its uncommitted entries") && report.contains("3 of 3 bugs found"),
+        "{report}"
+    );
+}
