@@ -4,8 +4,6 @@
 //! It implements the contract of effects exactly: each node has one queue of writes, a message leaves once the write
 //! that it names is durable, and a crash leaves a prefix of the queue. The [`SafetyChecker`] checks every step.
 
-#![allow(dead_code, unused_imports, reason = "each of the test crates that share this uses a part of it")]
-
 mod safety_checker;
 pub(crate) mod node_with_scripted_peers;
 pub(crate) mod trace;

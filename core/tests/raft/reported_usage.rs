@@ -1,9 +1,7 @@
 //! The resource usage that a node reports. The simulator's checker of bounded resources depends on it.
 
-mod cluster;
-
-use cluster::Options;
-use cluster::node_with_scripted_peers::{NodeUnderTest, accepted, append};
+use crate::cluster::Options;
+use crate::cluster::node_with_scripted_peers::{NodeUnderTest, accepted, append};
 use seaworthy_core::config::Usage;
 use seaworthy_core::input::{Input, ReadMode};
 use seaworthy_core::types::{NodeId, Token};
@@ -13,7 +11,7 @@ const ENTRY: usize = 24;
 
 /// The leader of term 1 of three nodes, whose no-op entry is on all disks.
 fn leader() -> NodeUnderTest {
-    let mut leader = NodeUnderTest::new(&Options::paper(3), cluster::disk(3, 0, &[]));
+    let mut leader = NodeUnderTest::new(&Options::paper(3), crate::cluster::disk(3, 0, &[]));
     leader.lead();
     leader.receive(2, 1, accepted(1));
     leader.receive(3, 1, accepted(1));

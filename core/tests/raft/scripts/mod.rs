@@ -4,13 +4,10 @@
 //! lines: one to three commands, `---`, and their output, which is compared exactly. `runner.rs` lists the commands,
 //! and `cluster/trace.rs` defines the output.
 //!
-//! `UPDATE_SCRIPTS=1 cargo test -p seaworthy-core --test scripts` writes the actual output into the scripts. Read the
+//! `UPDATE_SCRIPTS=1 cargo test -p seaworthy-core --test raft scripts` writes the actual output into the scripts. Read the
 //! changes: a script states what Raft demands, not what the code happens to do.
 
-#[path = "scripts/arguments.rs"]
 mod arguments;
-mod cluster;
-#[path = "scripts/runner.rs"]
 mod runner;
 
 use std::fs;
@@ -47,7 +44,7 @@ fn every_script_has_a_claim_and_the_expected_output() {
             wrong.push(format!("{name}:{}", first_difference(&script, &actual)));
         }
     }
-    let hint = "UPDATE_SCRIPTS=1 cargo test -p seaworthy-core --test scripts, then read the change";
+    let hint = "UPDATE_SCRIPTS=1 cargo test -p seaworthy-core --test raft scripts, then read the change";
     assert!(wrong.is_empty(), "{}\nto accept the actual output: {hint}", wrong.join("\n"));
 }
 

@@ -1,10 +1,8 @@
 //! A single node under arbitrary messages: it never panics, keeps its invariants, and ignores impossible terms and
 //! snapshots.
 
-mod cluster;
-
-use cluster::node_with_scripted_peers::{NodeUnderTest, append};
-use cluster::{Options, disk, entry};
+use crate::cluster::node_with_scripted_peers::{NodeUnderTest, append};
+use crate::cluster::{Options, disk, entry};
 use proptest::prelude::*;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{self, HardState, Record};

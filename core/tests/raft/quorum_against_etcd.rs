@@ -1,7 +1,5 @@
 //! The quorum arithmetic, compared with the data-driven tests of etcd's raft.
 
-mod etcd_test_data;
-
 use seaworthy_core::quorum::{JointMajority, Majority, VoteResult};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
@@ -30,7 +28,7 @@ fn parse_arguments(place: &str, mut text: &str) -> BTreeMap<String, Vec<String>>
 }
 
 impl Case {
-    fn of(case: &etcd_test_data::Case) -> Self {
+    fn of(case: &crate::etcd_test_data::Case) -> Self {
         let place = case.place.clone();
         let [line] = &case.input[..] else { panic!("{place}: dashes follow a command") };
         let (command, arguments) = line.split_once(' ').unwrap_or((line, ""));
@@ -146,7 +144,7 @@ fn picture(known: &BTreeMap<NodeId, Option<u64>>) -> String {
 #[test]
 fn quorums_agree_with_etcd() {
     let files = ["majority_commit.txt", "joint_commit.txt", "majority_vote.txt", "joint_vote.txt"];
-    let files = etcd_test_data::cases("quorum", &files);
+    let files = crate::etcd_test_data::cases("quorum", &files);
     for case in files.iter().flatten() {
         assert_eq!(Case::of(case).run(), case.expected, "{}", case.place);
     }

@@ -3,9 +3,7 @@
 //! Configurations and error messages must be identical. In the lines with etcd's progress of each node, `match` and
 //! `next` are ignored: they belong to a leader, and a configuration has none.
 
-mod etcd_test_data;
-
-use etcd_test_data::Case;
+use crate::etcd_test_data::Case;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::types::NodeId;
 
@@ -82,7 +80,7 @@ fn tracked(membership: &Membership) -> String {
 /// All cases agree. The cases of a file build on each other, starting from an empty configuration.
 #[test]
 fn changes_agree_with_etcd() {
-    let files = etcd_test_data::cases(
+    let files = crate::etcd_test_data::cases(
         "confchange",
         &[
             "joint_autoleave.txt",

@@ -1,11 +1,9 @@
 //! Random walks: a cluster under message loss, duplication, reordering, slow disks and crashes. The safety properties must
 //! hold after each step (Raft Figure 3).
 
-mod cluster;
-#[path = "random_walks/random_walk.rs"]
 mod random_walk;
 
-use cluster::Tally;
+use crate::cluster::Tally;
 use random_walk::Walk;
 use seaworthy_core::injected_bug::{Bug, Bugs, InjectedBugs, NoBugs};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -30,7 +28,7 @@ fn random_walks_break_no_property_of_figure_3() {
     let mut tally = Tally::new();
     for number in 0..WALKS {
         let (count, rare) = walk(number, NoBugs).unwrap_or_else(|| {
-            panic!("to reproduce: SEAWORTHY_WALK={number} cargo test -p seaworthy-core --test random_walks figure_3")
+            panic!("to reproduce: SEAWORTHY_WALK={number} cargo test -p seaworthy-core --test raft figure_3")
         });
         committed += count;
         rare.into_iter().for_each(|(rare, count)| *tally.entry(rare).or_default() += count);

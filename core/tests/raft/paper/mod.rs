@@ -7,24 +7,13 @@
 //! entry at the start of its term (Raft §8), and followers learn the commit index with the next message that they
 //! receive.
 
-#[path = "paper/candidates.rs"]
 mod candidates;
-mod cluster;
-#[path = "paper/followers.rs"]
 mod followers;
-#[path = "paper/leadership_transfer.rs"]
 mod leadership_transfer;
-#[path = "paper/leaders.rs"]
 mod leaders;
-#[path = "paper/membership.rs"]
 mod membership;
-#[path = "paper/reads.rs"]
 mod reads;
-#[path = "paper/safety.rs"]
 mod safety;
-#[path = "paper/snapshots.rs"]
 mod snapshots;
-#[path = "paper/state.rs"]
 mod state;
-#[path = "paper/terms.rs"]
 mod terms;

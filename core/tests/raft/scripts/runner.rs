@@ -24,7 +24,7 @@
 //! Messages are selected by `1->2`, `from=1`, `to=2`, `kind=AppendEntries` and `nth=2`, all of which must hold; without
 //! any of these all messages are selected. `quiet` before a command hides its messages and writes.
 
-use crate::arguments::{Arguments, node, runs};
+use super::arguments::{Arguments, node, runs};
 use crate::cluster::trace::{self, Detail, TokenKind};
 use crate::cluster::{Cluster, Options, Packet, log};
 use seaworthy_core::durable_state::DurableState;
