@@ -20,9 +20,12 @@ fn the_follower_panics_or_keeps_a_conflicting_entry_and_a_hole_after_a_crash() {
                 async move { follower.install_full_snapshot(vote, snapshot(2, 4)).await },
             );
         wait(10).await;
-        if cfg!(debug_assertions) {
-            assert_eq!(install.await.unwrap(), Err(Fatal::Panicked));
+        // A profile can keep the library's assertions although it removes those of this test.
+        if install.is_finished() && install.await.unwrap() == Err(Fatal::Panicked) {
             return;
+        }
+        if cfg!(debug_assertions) {
+            panic!("the library's assertion did not fail");
         }
 
         // The node crashes after the snapshot is durable, and before the purge.
