@@ -94,13 +94,11 @@ impl SystemDescription {
             return Err(diagnostics);
         }
         let text = normalize::to_text(&tree);
-        let mut deserializer = serde_json::Deserializer::from_str(&text);
-        let scenario: Scenario = match serde_path_to_error::deserialize(&mut deserializer) {
+        let scenario: Scenario = match serde_json::from_str(&text) {
             Ok(scenario) => scenario,
             Err(error) => {
-                let path = error.path().to_string();
-                let span = json_path::locate(&tree, &path);
-                let message = error.inner().to_string();
+                let (path, span) = (String::new(), json_path::opening(&tree));
+                let message = error.to_string();
                 let message = message.split(" at line ").next().unwrap_or(&message).into();
                 let help = "this should have been found earlier: please report it with the file".into();
                 diagnostics.add(Problem { code: "E0111", message, path, help }, span);
