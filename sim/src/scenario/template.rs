@@ -4,7 +4,6 @@ use super::validation::MAX_NAME;
 use std::path::Path;
 
 const TEMPLATE: &str = r#"{
-  "$schema": "SCHEMA",
   "name": "NAME",
   "claim": "A leader that loses all its links is replaced, and no data is lost.",
   "duration": "8s",
@@ -22,21 +21,19 @@ const TEMPLATE: &str = r#"{
 }
 "#;
 
-/// The address of the schema, for editors.
-const SCHEMA: &str = concat!(env!("CARGO_PKG_REPOSITORY"), "/raw/main/scenarios/scenario.schema.json");
-
-/// The value of `$schema` for a scenario file: the schema in the folder above, if there is one, or else its address.
+/// The value of `$schema` for a scenario file: the schema in the folder above, if there is one, or else the path of a
+/// schema beside the file.
 pub fn schema_for(file: &Path) -> String {
     const ABOVE: &str = "../scenario.schema.json";
     let is_above = file.parent().is_some_and(|folder| folder.join(ABOVE).is_file());
-    if is_above { ABOVE } else { SCHEMA }.to_owned()
+    if is_above { ABOVE } else { "scenario.schema.json" }.to_owned()
 }
 
 /// A small, valid scenario as a starting point: the leader is isolated, another node becomes leader, and all nodes
 /// converge. The scenario is called `name`, changed to a valid name if necessary: lower case, dashes, no folder, no
 /// extension.
 pub fn template(name: &str) -> String {
-    TEMPLATE.replace("SCHEMA", SCHEMA).replace("NAME", &name_for(name))
+    TEMPLATE.replace("NAME", &name_for(name))
 }
 
 /// The same for a system that need not elect another leader.

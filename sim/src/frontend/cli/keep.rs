@@ -91,7 +91,7 @@ fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
         let target = path.map_or_else(|| folder.join(&name).with_extension("json"), Path::to_owned);
         match File::create_new(&target) {
             Ok(mut file) => {
-                let schema = Some(schema_for(&target));
+                let schema = Some(schema_for(&target)).filter(|schema| folder.join(schema).is_file());
                 let name = name_for(&target.to_string_lossy());
                 let text = Scenario { schema, name, ..scenario }.to_short_json();
                 return match file.write_all(text.as_bytes()) {
