@@ -10,8 +10,7 @@ RUN CARGO_PROFILE_RELEASE_DEBUG=false cargo install --locked --path sim --root /
 
 # Not an empty image: --system needs a shell, and images for other languages can be built on this one.
 FROM docker.io/library/debian:bookworm-slim
-LABEL org.opencontainers.image.source="https://github.com/seaworthy-raft/seaworthy" \
-      org.opencontainers.image.licenses="MIT"
+LABEL org.opencontainers.image.licenses="MIT"
 COPY --from=build /installed/bin/seaworthy /usr/local/bin/
 COPY LICENSE /usr/share/doc/seaworthy/
 RUN install --directory --mode 1777 /work
