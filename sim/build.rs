@@ -1,4 +1,5 @@
-//! Writes the list of the bundled scenarios, whose texts are compiled into the library.
+//! Writes the list of the bundled scenarios, whose texts are compiled into the library, and finds out where cargo got
+//! these sources, for `seaworthy new --system`.
 //!
 //! A package holds only the files below its crate. So `included/` has a symbolic link to each file from elsewhere that is
 //! compiled in, and `cargo package` replaces the links by copies.
@@ -11,6 +12,7 @@ fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     let root = manifest.join("included/scenarios");
     println!("cargo::rerun-if-changed=build.rs");
+    println!("cargo::rustc-env=SEAWORTHY_ORIGIN={}", origin(&manifest));
     let mut files = Vec::new();
     if root.is_dir() {
         // A folder's own time changes when a file comes or goes; cargo looks at all that lies below.
@@ -34,6 +36,37 @@ fn main() -> io::Result<()> {
     list.push_str("]\n");
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
     fs::write(out.join("bundled.rs"), list)
+}
+
+/// How another crate depends on these sources, in the TOML of a dependency.
+fn origin(manifest: &Path) -> String {
+    let version = || format!("version = {:?}", env!("CARGO_PKG_VERSION"));
+    if manifest.join("Cargo.toml.orig").exists() {
+        return version();
+    }
+    // Cargo marks the checkouts in its cache, which it deletes when they are old.
+    match manifest.parent().filter(|checkout| checkout.join(".cargo-ok").exists()) {
+        Some(checkout) => git_origin(checkout).unwrap_or_else(version),
+        None => format!("path = {manifest:?}"),
+    }
+}
+
+/// The address and revision of `git/checkouts/NAME/REVISION` in cargo's cache. It is a clone of `git/db/NAME`, into which
+/// cargo has fetched from that address.
+fn git_origin(checkout: &Path) -> Option<String> {
+    let read = |path: PathBuf| fs::read_to_string(path).ok();
+    let head = read(checkout.join(".git/HEAD"))?;
+    let revision = match head.trim().strip_prefix("ref: ") {
+        Some(branch) => read(checkout.join(".git").join(branch))?,
+        None => head,
+    };
+    let checkouts = checkout.parent()?;
+    let database = checkouts.parent()?.with_file_name("db").join(checkouts.file_name()?);
+    // Each line ends with a tab and "ADDRESS" or "branch 'NAME' of ADDRESS". Git leaves out user and password.
+    let fetched = read(database.join("FETCH_HEAD"))?;
+    let source = fetched.lines().next()?.rsplit('\t').next()?;
+    let address = source.split_once("' of ").map_or(source, |(_, address)| address);
+    Some(format!("git = {address:?}, rev = {:?}", revision.trim()))
 }
 
 /// Every scenario below `folder`, by its path from the root with forward slashes.

@@ -38,15 +38,9 @@ pub(super) fn create(folder: &Path, output: &mut Output) -> Result<Exit, Error> 
 
 fn manifest(name: &str) -> String {
     // The sources from which this program was built are the ones that fit its template.
-    const SOURCES: &str = env!("CARGO_MANIFEST_DIR");
-    let is_published_package = Path::new(SOURCES).join("Cargo.toml.orig").exists();
-    let source = if is_published_package {
-        format!("version = {:?}", env!("CARGO_PKG_VERSION"))
-    } else if Path::new(SOURCES).is_dir() {
-        format!("path = {SOURCES:?}")
-    } else {
-        format!("git = {:?}", env!("CARGO_PKG_REPOSITORY"))
-    };
+    const ORIGIN: &str = env!("SEAWORTHY_ORIGIN");
+    let is_gone = ORIGIN.starts_with("path") && !Path::new(env!("CARGO_MANIFEST_DIR")).is_dir();
+    let source = if is_gone { concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"") } else { ORIGIN };
     format!(
         r#"[package]
 name = "{name}"
@@ -56,10 +50,18 @@ edition = "2024"
 [dependencies]
 seaworthy-sim = {{ {source} }}
 
-# Simulations are about ten times as fast with optimizations.
+# Simulations are about ten times as fast with optimizations. The other settings shorten the first build.
 [profile.dev]
 opt-level = 1
+lto = "off"
 debug = "line-tables-only"
+
+[profile.dev.package]
+"*" = {{ debug = false, incremental = false, codegen-units = 1 }}
+seaworthy-core.debug-assertions = false
+seaworthy-history.debug-assertions = false
+seaworthy-sim.debug-assertions = false
+zstd-sys.opt-level = 0
 
 # Remove this to make the crate a member of the workspace around it.
 [workspace]
