@@ -31,7 +31,8 @@ fn blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// The text after the name of the program, if it begins with a call of it.
 fn after_prompt(text: &str) -> Option<&str> {
-    let prompts = ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run -- "];
+    let prompts =
+        ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run --profile quick -- ", "$ cargo run -- "];
     prompts.iter().find_map(|prompt| text.strip_prefix(prompt))
 }
 
@@ -100,13 +101,12 @@ fn shows(output: &str, shown: &str) -> bool {
 }
 
 #[test]
-fn the_bugs_in_the_readme_can_be_injected() {
-    let readme = fs::read_to_string(root().join("README.md")).expect("the document exists");
+fn the_bugs_in_the_measurements_can_be_injected() {
+    let page = fs::read_to_string(root().join("docs/measurements.md")).expect("the document exists");
     // | bug | reported for | `NAME` | runs until found |
-    let names =
-        readme.lines().filter_map(|row| row.split(" | ").nth(2)?.strip_prefix('`')?.strip_suffix('`'));
+    let names = page.lines().filter_map(|row| row.split(" | ").nth(2)?.strip_prefix('`')?.strip_suffix('`'));
     let names: Vec<&str> = names.filter(|name| *name != "NAME").collect();
-    assert!(5 < names.len(), "the README has a table of bugs");
+    assert!(5 < names.len(), "the page has a table of bugs");
     for name in names {
         assert!(seaworthy_sim::bug_catalogue::find(name).is_some(), "there is no injected bug {name}");
     }
