@@ -139,10 +139,8 @@ const FAILED: usize = 2;
 pub(super) fn table(summary: &Summary) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Dynamic);
-    // Terminals of containers and serial lines report 0 columns.
-    if matches!(table.width(), None | Some(0)) {
-        table.set_width(80);
-    }
+    // Terminals of containers and serial lines report 0 columns, which counts as no size.
+    table.set_width(terminal_size::terminal_size_of(std::io::stdout()).map_or(80, |(width, _)| width.0));
     let undecided = summary.tally.cutoffs > 0;
     let mut header = vec!["scenario", "runs", "failed", "steps", "time", "elections", "faults"];
     if undecided {
