@@ -57,7 +57,7 @@ lto = "off"
 debug = "line-tables-only"
 
 [profile.dev.package]
-"*" = {{ debug = false, incremental = false, codegen-units = 1 }}
+"*" = {{ debug = false, incremental = false, codegen-units = 4 }}
 seaworthy-core.debug-assertions = false
 seaworthy-history.debug-assertions = false
 seaworthy-sim.debug-assertions = false
