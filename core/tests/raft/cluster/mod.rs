@@ -11,7 +11,7 @@ mod setup;
 mod server;
 
 pub(crate) use server::Server;
-pub(crate) use setup::{Options, disk, entry, founding, log, state};
+pub(crate) use setup::{Options, disk, entry, log, state};
 
 use safety_checker::SafetyChecker;
 use seaworthy_core::Node;
