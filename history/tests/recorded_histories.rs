@@ -1,22 +1,14 @@
 //! The checker gives the known verdicts for histories that were recorded from real systems.
 //!
 //! The histories are test data of Porcupine and Knossos and not part of this repository. The tests look for them in
-//! `shared/data/histories` next to the folder of the repository. Without that folder they pass and check nothing.
+//! `shared/data/histories` next to the folder of the repository. Without that folder they are skipped.
+
+mod skip;
 
 use seaworthy_history::formats::Events;
 use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
-
-/// The folder of recorded histories; `None` if it does not exist.
-fn histories() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/histories");
-    if !folder.is_dir() {
-        println!("no recorded histories at {}: nothing is checked", folder.display());
-        return None;
-    }
-    Some(folder)
-}
+use std::path::PathBuf;
 
 /// Asserts that these histories have the right verdicts, with the model that is recognised.
 fn assert_verdicts(model: StandardModel, files: &[(PathBuf, bool)]) {
@@ -45,24 +37,27 @@ fn assert_verdicts(model: StandardModel, files: &[(PathBuf, bool)]) {
 
 /// The histories of Porcupine in this folder. `VERDICTS.csv` has the path and the verdict of each.
 fn porcupine(part: &str) -> Vec<(PathBuf, bool)> {
-    let Some(folder) = histories().map(|folder| folder.join("porcupine")) else { return Vec::new() };
+    let Some(folder) = skip::shared_data("histories/porcupine") else { return Vec::new() };
     let verdicts = fs::read_to_string(folder.join("VERDICTS.csv")).expect("the verdicts are there");
     let lines = verdicts.lines().filter(|line| line.starts_with(part));
     let verdict = |line: &str| {
         let (file, is_linearizable) = line.split_once(',').expect("a file and its verdict");
         (folder.join(file), is_linearizable == "true")
     };
-    lines.map(verdict).collect()
+    let files: Vec<_> = lines.map(verdict).collect();
+    assert!(!files.is_empty(), "VERDICTS.csv has no history in {part}");
+    files
 }
 
 /// The histories of Knossos in these folders.
 fn knossos(folders: &[(&str, bool)]) -> Vec<(PathBuf, bool)> {
-    let Some(root) = histories().map(|folder| folder.join("knossos")) else { return Vec::new() };
+    let Some(root) = skip::shared_data("histories/knossos") else { return Vec::new() };
     let mut files = Vec::new();
     for (folder, is_linearizable) in folders {
         let entries = fs::read_dir(root.join(folder)).expect("the folder is there");
         files.extend(entries.map(|entry| (entry.expect("a readable folder").path(), *is_linearizable)));
     }
+    assert!(!files.is_empty(), "there is no history in {folders:?}");
     files
 }
 

@@ -3,6 +3,8 @@
 
 #![cfg(target_os = "linux")]
 
+mod skip;
+
 use seaworthy_server::torture::{check_disk_faults_possible, check_kernel_network_possible};
 use std::collections::BTreeSet;
 use std::fs;
@@ -110,11 +112,11 @@ fn torture_and_bench_leave_nothing_behind_after_any_signal() {
     let mut torture = "torture --rounds 10000 --faults freeze-leader,isolate-leader".to_owned();
     match check_disk_faults_possible() {
         Ok(()) => torture += ",cut-power",
-        Err(error) => eprintln!("skipped: the cleanup of disks needs root and loop devices: {error}"),
+        Err(error) => skip::needs(&format!("root and loop devices for the cleanup of disks: {error}")),
     }
     match check_kernel_network_possible() {
         Ok(()) => torture += " --network kernel",
-        Err(error) => eprintln!("skipped: the cleanup of networks needs root and the program `ip`: {error}"),
+        Err(error) => skip::needs(&format!("root and `ip` for the cleanup of networks: {error}")),
     }
     let bench = "bench --rounds 100 --duration 100 --clients 1";
     let signals = [("-HUP", Some(129)), ("-INT", Some(130)), ("-TERM", Some(143)), ("-KILL", None)];

@@ -3,6 +3,8 @@
 //! Control experiments show that the test finds bugs: a server that does not write to its disk, one without pre-vote,
 //! and stale reads.
 
+mod skip;
+
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::Record;
@@ -127,12 +129,10 @@ async fn reads_from_followers_are_linearizable() {
     assert_eq!(report.verdict, Verdict::Linearizable);
 }
 
-/// Prints why it is skipped on machines without support.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn power_and_disk_faults_lose_no_acknowledged_write() {
     if let Err(error) = check_disk_faults_possible() {
-        eprintln!("skipped: faults of power and disks need root and loop devices: {error}");
-        return;
+        return skip::needs(&format!("root and loop devices: {error}"));
     }
     let plan = plan(Fault::DISKS);
     let report = torture(&plan, correct_server, |_, _, _| {}).await.expect("the cluster recovers each time");
@@ -153,10 +153,10 @@ async fn overloaded_servers_refuse_requests_limit_their_memory_and_lose_no_write
     );
 }
 
-/// A plan with a kernel network, which drops packets. Prints why and returns `None` on machines without support.
+/// A plan with a kernel network, which drops packets. `None` on machines without support.
 fn plan_with_lost_packets(faults: impl Into<Vec<Fault>>) -> Option<Plan> {
     if let Err(error) = check_kernel_network_possible() {
-        eprintln!("skipped: a kernel network needs root and the program `ip`: {error}");
+        skip::needs(&format!("root and the program `ip`: {error}"));
         return None;
     }
     Some(Plan { network_kind: NetworkKind::Kernel, ..plan(faults) })

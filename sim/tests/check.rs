@@ -1,5 +1,7 @@
 //! `seaworthy check` judges recorded histories.
 
+mod skip;
+
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -293,11 +295,7 @@ fn a_compressed_history_is_read_from_standard_input_and_reported_as_json() {
 /// The verdicts of Porcupine and Knossos, whose histories may lie in `shared/data/histories` next to this repository.
 #[test]
 fn recorded_histories_have_the_known_verdicts() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/histories");
-    if !folder.is_dir() {
-        println!("no recorded histories at {}: nothing is checked", folder.display());
-        return;
-    }
+    let Some(folder) = skip::shared_data("histories") else { return };
     let check = |arguments: &[&str]| {
         seaworthy(&folder, &["check", "--format", "json"]).args(arguments).output().unwrap()
     };
@@ -373,10 +371,7 @@ fn python() -> Option<&'static str> {
 /// is not.
 #[test]
 fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
-    let Some(python) = python() else {
-        println!("redis-server or the Python module redis is not installed: the example is not run");
-        return;
-    };
+    let Some(python) = python() else { return skip::needs("redis-server and the Python module redis") };
     let page = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/check.md")).unwrap();
     let (program, _) = page.split_once("```python\n").unwrap().1.split_once("```").unwrap();
     let folder = tempfile::tempdir().unwrap();

@@ -41,7 +41,7 @@ fn each_wrong_example_gets_its_code_and_each_right_one_no_message() {
         let text = directory.run(&format!("explain {code}")).stdout;
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
         if text.contains("python3") && !has_python {
-            eprintln!("skipped: the examples of {code} need Python 3.10");
+            crate::skip::needs(&format!("Python 3.10 for the examples of {code}"));
             continue;
         }
         let (wrong, right) = text.split_once("Wrong:").unwrap().1.split_once("Right:").unwrap();

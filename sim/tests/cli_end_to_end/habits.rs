@@ -17,7 +17,7 @@ fn a_terminal_without_a_width_counts_as_80_columns() {
     let directory = TestDirectory::new();
     directory.shell("COLUMNS=0 seaworthy run --help").expect(0, "Run each scenario once");
     if !directory.shell("script --version").stdout.contains("util-linux") {
-        return eprintln!("skipped: this test needs `script` of util-linux");
+        return skip::needs("`script` of util-linux");
     }
     let line = "script -qec 'stty cols 0 rows 0; seaworthy sweep calm.json --seeds 1' /dev/null";
     directory.shell(line).expect(0, "scenario  runs failed");

@@ -1,5 +1,7 @@
 //! Tests of the command line with real runs.
 
+#[path = "../skip/mod.rs"]
+mod skip;
 mod habits;
 mod campaigns;
 mod error_codes;

@@ -3,6 +3,8 @@
 #![cfg(unix)]
 
 mod same_commands;
+#[path = "../skip/mod.rs"]
+mod skip;
 
 use std::process::Command;
 use std::sync::LazyLock;
@@ -29,7 +31,7 @@ impl Seaworthy {
 
     fn with_python() -> Option<Self> {
         if PYTHON.is_empty() {
-            eprintln!("skipped: this test needs Python 3.10");
+            skip::needs("Python 3.10");
             return None;
         }
         Some(Self::new())

@@ -1,6 +1,7 @@
 //! The data-driven tests of etcd's raft, unmodified, in `shared/data/etcd-raft` beside the checkout.
 
-use std::path::Path;
+#[path = "../../skip/mod.rs"]
+mod skip;
 
 /// One case: the lines of its input and, after a line of dashes, the expected output.
 pub(crate) struct Case {
@@ -10,16 +11,12 @@ pub(crate) struct Case {
     pub(crate) expected: String,
 }
 
-/// The cases of each of these files. If the folder is missing, prints a note and returns none.
+/// The cases of each of these files. Without `shared/data`, there are none.
 ///
 /// # Panics
 /// If a file does not consist of such cases.
 pub(crate) fn cases(folder: &str, names: &[&str]) -> Vec<Vec<Case>> {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/etcd-raft").join(folder);
-    if !directory.is_dir() {
-        println!("{} is missing: nothing to compare with", directory.display());
-        return vec![];
-    }
+    let Some(directory) = skip::shared_data(&format!("etcd-raft/{folder}")) else { return vec![] };
     let read = |name: &&str| {
         let text =
             std::fs::read_to_string(directory.join(name)).unwrap_or_else(|why| panic!("{name}: {why}"));
