@@ -1,6 +1,7 @@
 """The rows and columns of the crash test, and how each system is built and run."""
 
 import json
+import os
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -10,6 +11,8 @@ ROOT = Path(__file__).resolve().parents[2]
 
 # The exit code with which a script says that its tools are not installed.
 TOOLS_MISSING = 77
+# Set by .ci/run: whatever would be skipped is an error.
+FAIL_ON_SKIP = "FAIL_ON_SKIP" in os.environ
 
 # The argument of `seaworthy sweep` for each column, with its heading and its number of seeds.
 COLUMNS = {
@@ -41,12 +44,17 @@ class System:
             return True
         result = subprocess.run([path])
         if result.returncode == TOOLS_MISSING:
-            self.report(f"SKIPPED {self.folder}/{name}: its tools are missing")
+            self.skip(f"{self.folder}/{name}: its tools are missing")
         elif result.returncode != 0:
             self.report(f"FAILED {self.folder}/{name}: exit code {result.returncode}")
-            if not may_fail:
+            if FAIL_ON_SKIP or not may_fail:
                 sys.exit(1)
         return result.returncode == 0
+
+    def skip(self, what):
+        self.report(f"SKIPPED {what}")
+        if FAIL_ON_SKIP:
+            sys.exit("FAIL_ON_SKIP is set")
 
     def report(self, line):
         # One write, so that the lines of two systems do not mix.
