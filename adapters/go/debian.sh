@@ -42,6 +42,8 @@ enter_gopath() {
     fi
     export GOROOT=$packages/usr/lib/go-1.24 GOPATH=$repository/target/go:$packages/usr/share/gocode
     export PATH=$GOROOT/bin:$PATH GO111MODULE=off CGO_ENABLED=0 GOFLAGS=-buildvcs=false GOEXPERIMENT=synctest
+    # Settings for another Go on this machine must not apply, nor make this one fetch another version.
+    export GOENV=off GOTOOLCHAIN=local
     mkdir -p "$repository/target/go/src"
     ln -sfn "$repository/adapters" "$repository/target/go/src/seaworthy"
     cd "$repository/target/go/src/seaworthy/$system"
