@@ -49,3 +49,17 @@ jobs:
         env:
           PROPTEST_CASES: "200000"
         run: cargo test --locked -p seaworthy-core -p seaworthy-sim
+
+  # .ci/run compares the profile `quick` with a debug build. This is the profile of installed programs.
+  determinism:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup default 1.95
+      - run: cargo build --locked && cargo build --locked --release
+      - run: .ci/determinism target/release/seaworthy target/debug/seaworthy

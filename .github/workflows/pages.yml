@@ -27,9 +27,9 @@ jobs:
         with:
           init-shell: none
       - run: rustup target add wasm32-unknown-unknown
-      - run: cargo build --release
+      - run: cargo build --profile quick
       - run: playground/build
-      - run: playground/test target/release/seaworthy
+      - run: playground/test target/quick/seaworthy
       - run: docs/build
       - run: cp -R target/book target/site/book
       - uses: actions/upload-pages-artifact@v3

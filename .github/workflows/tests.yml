@@ -25,18 +25,13 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The checks of compatibility and of new files read the last release.
+          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      # Playwright needs Node.js 20 or later, and Debian 12 has 18.
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 22
       - name: Install tools
         run: |
           git config --global --add safe.directory "$PWD"
-          apt-get update -q
-          apt-get install -qy iproute2 jq
           rustup component add clippy rustfmt
-          rustup toolchain install nightly --profile minimal
       - run: .ci/run

@@ -1,0 +1,34 @@
+# shellcheck shell=bash
+# Installs the tools that .ci/run lacks. It sources this file, which may change PATH. Scripts that need a tool of their own,
+# such as those of the adapters, install it themselves.
+
+# The Debian package of each program.
+declare -A package_of=(
+    [git]=git [jq]=jq [python3]=python3 [c++]=g++ [strings]=binutils [valgrind]=valgrind
+    # For the tests of the command line.
+    [redis-server]=redis-server [script]=bsdutils [kill]=procps
+    # For the disks and networks of real servers.
+    [mkfs.ext4]=e2fsprogs [xfs_io]=xfsprogs [mount]=mount [unshare]=util-linux [ip]=iproute2
+)
+missing=()
+for program in "${!package_of[@]}"; do
+    type -P "$program" >/dev/null || missing+=("${package_of[$program]}")
+done
+command -v google-chrome >/dev/null || command -v chromium >/dev/null || missing+=(chromium)
+{ /usr/bin/python3 -c 'import redis' || python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
+python3 -c 'import pip' 2>/dev/null || missing+=(python3-pip)
+if ((${#missing[@]} > 0)); then
+    apt-get update -q
+    DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=600 install -qy --no-install-recommends "${missing[@]}"
+fi
+
+# Playwright needs Node.js 20 or later, and Debian 12 has 18.
+if ! command -v npm >/dev/null || ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'; then
+    prefix=${XDG_CACHE_HOME:-$HOME/.cache}/seaworthy/nodejs-22
+    [[ -x $prefix/bin/npm ]] ||
+        micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge nodejs=22
+    PATH=$prefix/bin:$PATH
+fi
+
+cargo fetch --locked
+rustc --version
