@@ -28,7 +28,7 @@ jobs:
         run: |
           seeds=100000000
           first=$((GITHUB_RUN_NUMBER * seeds))
-          .ci/nightly swarm message-orders transitions --for 1h --seeds "$first..$((first + seeds))"
+          .ci/nightly swarm message-orders transitions staged storms --for 1h --seeds "$first..$((first + seeds))"
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
@@ -63,3 +63,18 @@ jobs:
       - run: rustup default 1.95
       - run: cargo build --locked && cargo build --locked --release
       - run: .ci/determinism target/release/seaworthy target/debug/seaworthy
+
+  # How many defects of other libraries and how many injected bugs the default search finds.
+  search:
+    runs-on: ubuntu-24.04
+    container: docker.io/library/rust:1.95-bookworm
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: adapters/crash-test/run --install --check
+      - run: adapters/crash-test/rediscover.py
+      - run: target/release/seaworthy bugs
