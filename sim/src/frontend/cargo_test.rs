@@ -346,9 +346,14 @@ mod tests {
         insta::assert_snapshot!(shown, @r#"
             VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
             seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.1
+
+            Shrunk to 1 node, 0 faults, 0 operations, 0 events:
+            election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
               Property: At most one leader is ever elected in a term (Raft §5.2).
                0.011000s      11  n2@3 ⇨ leader
                0.012000s      12  n1@3 ⇨ leader
+            View:    OUT/00c0ffee00000005/shrunk.html
+            Keep:    copy OUT/00c0ffee00000005/shrunk.json, and test it with Sweep::file
             Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::a_failure_names_the_property_the_seed_and_the_command
             Replay:  seaworthy replay OUT/00c0ffee00000005
         "#);

@@ -54,7 +54,14 @@ pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, Artifact
     }
     let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
     check_program(dir, &result, system)?;
-    let (scenario, _) = system.load(&dir.join(SCENARIO))?;
+    let path = dir.join(SCENARIO);
+    let (scenario, _) = system.load(&path)?;
+    // It was written in UTF-8, so a byte that would be Latin-1 in a user's file is damage here.
+    if let Err(error) = String::from_utf8(std::fs::read(&path).map_err(at(&path))?) {
+        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
+        let line = 1 + valid.iter().filter(|byte| **byte == b'\n').count() as u64;
+        return Err(ArtifactError::Malformed { path, line, reason: "a byte is not UTF-8".to_owned() });
+    }
     Ok(Artifact { dir: dir.to_owned(), scenario, result })
 }
 

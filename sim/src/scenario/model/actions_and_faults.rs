@@ -192,6 +192,23 @@ pub struct Rule {
     pub verdict: Verdict,
 }
 
+impl Rule {
+    /// Whether this rule matches every message that `later` matches, so that `later` never decides.
+    pub(crate) fn covers(&self, later: &Self) -> bool {
+        fn wider<T: PartialEq>(earlier: &Option<T>, later: &Option<T>) -> bool {
+            earlier.is_none() || earlier == later
+        }
+        self.nth.is_none()
+            && wider(&self.from, &later.from)
+            && wider(&self.to, &later.to)
+            && wider(&self.kind, &later.kind)
+            && wider(&self.term, &later.term)
+            && wider(&self.with_entries, &later.with_entries)
+            && self.after.unwrap_or_default() <= later.after.unwrap_or_default()
+            && self.before.is_none_or(|end| later.before.is_some_and(|before| before <= end))
+    }
+}
+
 /// What happens to a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]

@@ -110,7 +110,7 @@ impl Validator<'_> {
         for (position, rule) in rules.iter().enumerate().take(MAX_RULES) {
             let path = root.index(position);
             self.rule(&path, rule);
-            if let Some(earlier) = rules[..position].iter().position(|earlier| covers(earlier, rule)) {
+            if let Some(earlier) = rules[..position].iter().position(|earlier| earlier.covers(rule)) {
                 let message =
                     format!("this rule never applies: `rules[{earlier}]` matches all of its messages");
                 let help = "the first rule that matches decides: put the more specific one first";
@@ -160,19 +160,4 @@ impl Validator<'_> {
             Verdict::Deliver | Verdict::Drop => {}
         }
     }
-}
-
-/// Whether `earlier` matches every message that `later` matches, so that `later` never decides.
-fn covers(earlier: &Rule, later: &Rule) -> bool {
-    fn wider<T: PartialEq>(earlier: &Option<T>, later: &Option<T>) -> bool {
-        earlier.is_none() || earlier == later
-    }
-    earlier.nth.is_none()
-        && wider(&earlier.from, &later.from)
-        && wider(&earlier.to, &later.to)
-        && wider(&earlier.kind, &later.kind)
-        && wider(&earlier.term, &later.term)
-        && wider(&earlier.with_entries, &later.with_entries)
-        && earlier.after.unwrap_or_default() <= later.after.unwrap_or_default()
-        && earlier.before.is_none_or(|end| later.before.is_some_and(|before| before <= end))
 }

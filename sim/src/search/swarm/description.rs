@@ -55,10 +55,17 @@ pub fn describe(scenario: &Scenario) -> String {
     add(scheduled(|event| matches!(event.action, Action::Isolate(_))), "isolated at the start");
     add(scheduled(hangs), "disks that hang");
     add(scheduled(cuts), "a lasting partial partition");
+    let mut rules: Vec<String> = Vec::new();
     for rule in &scenario.rules {
         let kind = rule.kind.as_ref().map_or_else(|| "messages".to_owned(), ToString::to_string);
-        let fault = if matches!(rule.verdict, Verdict::Duplicate(_)) { "duplicated" } else { "delayed" };
-        add(true, &format!("{fault} {kind}"));
+        let fault = match rule.verdict {
+            Verdict::Duplicate(_) => "duplicated",
+            Verdict::Drop => "dropped",
+            Verdict::Delay(_) | Verdict::Deliver => "delayed",
+        };
+        let feature = format!("{fault} {kind}");
+        add(!rules.contains(&feature), &feature);
+        rules.push(feature);
     }
     if let Some(workload) = &scenario.workload {
         let Workload { clients, keys, sticky_readers, sticky_writers, .. } = workload;

@@ -125,7 +125,15 @@ impl<'a> Schedule<'a> {
     pub(super) fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
         self.release(|| true);
         self.events.sort_by_key(|event| event.at);
-        (self.events, self.rules, self.now)
+        // The first rule that matches decides. So held messages reach a node that gets no others.
+        self.rules.sort_by_key(|rule| rule.verdict == Verdict::Drop);
+        let mut rules: Vec<Rule> = Vec::new();
+        for rule in self.rules {
+            if !rules.iter().any(|earlier| earlier.covers(&rule)) {
+                rules.push(rule);
+            }
+        }
+        (self.events, rules, self.now)
     }
 
     fn add(&mut self, at: Span, action: Action) {
