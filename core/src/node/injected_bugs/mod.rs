@@ -88,8 +88,10 @@ impl<B: Bugs> Node<B> {
             Input::Message(message) => self.message_with_bugs(now, message, &mut step),
             input => self.input_with_bugs(now, input, &mut step),
         };
-        if let Continue(input) = rest {
-            self.react(now, input, &mut step);
+        match rest {
+            Continue(input) => self.react(now, input, &mut step),
+            // What `react` does after every input.
+            Break(()) => self.election_timer.measure_writes(now, &self.queue),
         }
         self.distort_votes(now, &before, &mut step);
         self.distort_replication(now, &before, &mut step);
