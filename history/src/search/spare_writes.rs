@@ -1,6 +1,6 @@
 //! Keeps all but the first of equal writes with an unknown outcome out of the list of a search.
 //!
-//! Such a write stays possible for ever. If values repeat, thousands of them pile up, and each step would look at all. An
+//! Such a write stays possible until the end. If values repeat, thousands of them pile up, and each step would look at all. An
 //! order can use equal ones in the order of their calls, so the next one is needed only when the first has taken effect.
 
 use super::{Link, Search};

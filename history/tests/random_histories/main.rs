@@ -2,6 +2,7 @@
 //!
 //! `HISTORIES=1000000 cargo test --release -p seaworthy-history --test random_histories` checks that many per model.
 
+mod erased;
 mod explanation;
 mod generator;
 mod metamorphic;
@@ -11,6 +12,7 @@ mod thousands_of_operations;
 mod without_shortcuts;
 mod wrong_effects;
 
+use erased::{Erased, Opaque, typed};
 use generator::{History, Workload, history};
 use random::Random;
 use seaworthy_history::models::*;
@@ -38,15 +40,27 @@ fn is_linearizable<M: Model>(model: &M, history: &History<M>) -> bool {
 }
 
 /// Compares the verdicts for random histories with those of the simple checker.
-fn agree<M: Model + Clone>(model: &M, command: &dyn Fn(&mut Random, usize, usize) -> M::Command) {
+fn agree<M: Model + Clone + 'static>(model: &M, command: &dyn Fn(&mut Random, usize, usize) -> M::Command) {
     agree_if_split(model, |_| model.clone(), command);
 }
 
 /// Like [`agree`] for a model that is split in another way for each history.
-fn agree_if_split<M: Model + Clone>(
+fn agree_if_split<M: Model + Clone + 'static>(
     whole: &M,
     split: impl Fn(&History<M>) -> M,
     command: &dyn Fn(&mut Random, usize, usize) -> M::Command,
+) {
+    agree_on_erased(
+        &Erased::new(whole.clone()),
+        &|history| Erased::new(split(&typed::<M>(history))),
+        &|random, process, operation| Opaque::new(command(random, process, operation)),
+    );
+}
+
+fn agree_on_erased(
+    whole: &Erased,
+    split: &dyn Fn(&History<Erased>) -> Erased,
+    command: &dyn Fn(&mut Random, usize, usize) -> Opaque,
 ) {
     let rounds = rounds();
     let mut refused = 0;
@@ -61,7 +75,7 @@ fn agree_if_split<M: Model + Clone>(
         assert_eq!(is_linearizable(&model, &history), expected, "seed {seed}: {history:#?}");
         online::check_online(&model, &history, expected);
         if seed.is_multiple_of(20) {
-            without_shortcuts::check_longer_history(whole, &split, &mut random, command);
+            without_shortcuts::check_longer_history(whole, split, &mut random, command);
         }
         refused += usize::from(!expected);
         if !expected && refused.is_multiple_of(4) {

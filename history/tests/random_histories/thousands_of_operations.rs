@@ -1,5 +1,6 @@
 //! Histories of the size that real tests record are decided within a small budget, and explained by a few operations.
 
+use crate::erased::{Erased, Opaque};
 use crate::generator::History;
 use crate::random::Random;
 use crate::{hash_command, member_command};
@@ -38,9 +39,23 @@ fn record<M: Model>(
     recorder.finish()
 }
 
-fn assert_decided<M: Model>(model: &M, processes: usize, command: impl Fn(&mut Random, Value) -> M::Command) {
+fn assert_decided<M: Model + Clone + 'static>(
+    model: &M,
+    processes: usize,
+    command: impl Fn(&mut Random, Value) -> M::Command,
+) {
+    assert_erased_is_decided(&Erased::new(model.clone()), processes, &|random, unique| {
+        Opaque::new(command(random, unique))
+    });
+}
+
+fn assert_erased_is_decided(
+    model: &Erased,
+    processes: usize,
+    command: &dyn Fn(&mut Random, Value) -> Opaque,
+) {
     for loses_writes in [false, true] {
-        let history = record(model, processes, loses_writes, &command);
+        let history = record(model, processes, loses_writes, command);
         match check(model, &history, Budget { steps: 20_000_000 }).unwrap() {
             Verdict::Linearizable(order) if !loses_writes => order.verify(model, &history).unwrap(),
             Verdict::NotLinearizable(violation) if loses_writes => {

@@ -1,7 +1,6 @@
 //! The comparison with brute force finds a checker that leaves out too much.
 //!
-//! What the search may leave out follows from [`Model::effect`]. These models are wrong about it, each in a way in which an
-//! earlier version of the search was wrong.
+//! What the search may leave out follows from [`Model::effect`]. These models are wrong about it, each in one way.
 
 use crate::generator::{Workload, history};
 use crate::random::Random;
