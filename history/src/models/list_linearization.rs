@@ -1,5 +1,5 @@
-//! Decides transactions on lists without a search, if no element is appended to a list twice (compare Kingsbury & Alvaro
-//! 2020, "Elle: inferring isolation anomalies from experimental observations").
+//! Decides transactions on lists without a search, if no element that is read is appended to its list twice (compare
+//! Kingsbury & Alvaro 2020, "Elle: inferring isolation anomalies from experimental observations").
 //!
 //! The longest read of a list gives the order of the appends that it has seen, and all other appends come after them. Each
 //! read lies between two of these appends. Every order of the transactions must follow these dependencies and the times,
@@ -8,7 +8,7 @@
 use super::{ListAccess, Lists, ListsAnswer};
 use crate::{Decision, Model, OperationView, Value};
 use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
@@ -29,17 +29,22 @@ struct List<'a> {
     appends: Vec<(u32, &'a Value)>,
 }
 
-/// `None` if an element is appended twice, or there are too many dependencies.
+/// `None` if an element that is read is appended twice, or there are too many dependencies.
 pub(super) fn decide(transactions: &[Transaction<'_>]) -> Option<Decision> {
-    let mut writers = Writers::default();
+    let (mut writers, mut repeated) = (Writers::default(), FxHashSet::default());
     for (number, transaction) in (0..).zip(transactions) {
         for access in transaction.command {
             if let ListAccess::Append(list, element) = access
                 && writers.insert((list, element), number).is_some()
             {
-                return None;
+                repeated.insert((list, element));
             }
         }
+    }
+    if !repeated.is_empty()
+        && transactions.iter().flat_map(read_elements).any(|read| repeated.contains(&read))
+    {
+        return None;
     }
     let Some((has_effect, lists)) = with_effect(transactions, &writers) else {
         return Some(Decision::NoOrder);
@@ -53,6 +58,18 @@ pub(super) fn decide(transactions: &[Transaction<'_>]) -> Option<Decision> {
         })
     });
     Some(order.map_or(Decision::NoOrder, Decision::Order))
+}
+
+/// Each element that a transaction has read, after the name of its list.
+fn read_elements<'a>(
+    transaction: &Transaction<'a>,
+) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a> {
+    let names = transaction.command.iter().filter_map(|access| match access {
+        ListAccess::Read(name) => Some(name),
+        ListAccess::Append(..) => None,
+    });
+    let reads = names.zip(transaction.answer.into_iter().flatten());
+    reads.flat_map(|(name, elements)| elements.iter().flatten().map(move |element| (name, element)))
 }
 
 type ByName<'a> = IndexMap<&'a Value, List<'a>, FxBuildHasher>;
