@@ -204,7 +204,8 @@ impl<R: Replica> World<'_, R> {
             Action::Resume(_) => self.resume(node),
             Action::Campaign(_) if up => {
                 self.queue.schedule(now, Event::Campaign { node });
-                self.count_fault_if(FaultKind::Campaign, true);
+                // For other systems it is counted when it has had an effect.
+                self.count_fault_if(FaultKind::Campaign, R::CAPABILITIES.shows_raft_state());
             }
             Action::JumpClock { by, .. } => {
                 host.clock.jump(*by);

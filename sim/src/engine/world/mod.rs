@@ -7,6 +7,7 @@
 mod setup;
 mod apply_action;
 mod background_work;
+mod campaign;
 mod client_messages;
 mod disk;
 mod environment_report;

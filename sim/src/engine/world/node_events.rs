@@ -98,10 +98,7 @@ impl<R: Replica> World<'_, R> {
                 if ends { self.synced(node) } else { Ok(()) }
             }
             Event::WorkFinished { incarnation, id, .. } => self.finish_background_work(node, incarnation, id),
-            Event::Campaign { node: at } => {
-                self.observers.note(Record::Campaign { node: at });
-                self.step_replica(node, Input::Campaign)
-            }
+            Event::Campaign { .. } => self.campaign(node),
             _ => unreachable!("the caller passes only events at a node"),
         }
     }

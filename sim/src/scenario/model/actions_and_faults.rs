@@ -84,7 +84,8 @@ pub enum Action {
     Pause(Target),
     /// Resumes a node that was paused.
     Resume(Target),
-    /// Makes the election timeout of a node elapse at once.
+    /// Makes the election timeout of a node elapse at once. If a system without Raft state ignores this, the node's clock
+    /// jumps forward until its timer expires, unless the system does not support `clock_jump` or the scenario has leases.
     Campaign(Target),
     /// Sets the clock of a node forward.
     JumpClock {
