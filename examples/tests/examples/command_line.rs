@@ -108,3 +108,29 @@ fn viewstamped_replication_passes_and_its_mistakes_in_view_changes_are_found() {
         "{report}"
     );
 }
+
+#[test]
+fn chain_replication_passes_a_sweep() {
+    let folder = tempfile::tempdir().unwrap();
+    run(&folder, env!("CARGO_BIN_EXE_chain_replication"), "sweep --seeds 2 --swarm-seeds 20", 0);
+}
+
+#[test]
+fn each_mistake_of_a_protocol_has_a_scenario_that_fails_only_with_it() {
+    for (protocol, program) in [
+        ("viewstamped", env!("CARGO_BIN_EXE_viewstamped")),
+        ("chain_replication", env!("CARGO_BIN_EXE_chain_replication")),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let names = run(&folder, program, "list bugs --quiet", 0);
+        assert_eq!(names.lines().count(), 5, "{names}");
+        for name in names.lines() {
+            let scenario = format!("scenarios/{protocol}/{}.json", name.replace('_', "-"));
+            fs::copy(scenario, folder.path().join("a.json")).unwrap();
+            run(&folder, program, "sweep a.json --seeds 5", 0);
+            assert!(
+                run(&folder, program, &format!("run a.json --inject {name}"), 1).starts_with("VIOLATION")
+            );
+        }
+    }
+}
