@@ -1,6 +1,7 @@
 //! The files of a replica, written through its [`StorageFormat`], and their faults.
 
 use super::crash_point::Points;
+use super::damage::Damage;
 use super::file_system::{CrashLosses, Draw, FileSystem};
 use crate::base::fault::FaultKind;
 use crate::interface::replica::{Replica, StorageFormat};
@@ -142,11 +143,11 @@ impl<R: Replica> FaultyStorage<R> {
         self.files.crash(torn_sectors, draw)
     }
 
-    /// Damages durable data while the node is down. Returns the damaged file, if there was one to damage.
-    pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<File> {
-        let file = self.files.corrupt(draw);
-        self.corrupted |= file.is_some();
-        file
+    /// Damages durable data while the node is down. Returns `None` if there is none to damage.
+    pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<Damage> {
+        let damage = self.files.corrupt(draw);
+        self.corrupted |= damage.is_some();
+        damage
     }
 
     pub(super) fn recover(&mut self) -> Result<R::DurableState, StartFailure> {

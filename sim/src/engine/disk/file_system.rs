@@ -4,6 +4,7 @@
 //! It keeps the bytes as written, and for each file what the disk lacks: the bytes after the durable length, and the
 //! old bytes of sectors that were overwritten since the last sync. So a sync copies nothing.
 
+use super::damage::{Damage, DamageKind};
 use seaworthy_core::journal::{DiskOperation, File, PaddedBytes};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -166,9 +167,9 @@ impl FileSystem {
 
     /// Flips one durable bit, zeroes one durable sector, cuts the end of a file or deletes it, where recovery can tell
     /// the damage from an interrupted write. For bits and sectors that excludes the last synced write, because nothing
-    /// follows it; a file's first write is included, because its header covers it. Returns the damaged file; `None` if
+    /// follows it; a file's first write is included, because its header covers it. Returns the damage; `None` if
     /// there are no such bytes.
-    pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<File> {
+    pub(super) fn corrupt(&mut self, draw: Draw<'_>) -> Option<Damage> {
         let detectable =
             |inode: &Inode| if inode.last_synced == 0 { inode.durable } else { inode.last_synced };
         let has_data = |file: &File| matches!(file, File::Segment(_) | File::Snapshot { .. });
@@ -180,20 +181,31 @@ impl FileSystem {
         let (file, number, length) = *damageable.get(draw(damageable.len().max(1) as u64) as usize)?;
         let at = draw(length as u64) as usize;
         let inode = self.inodes.get_mut(&number).expect("every name belongs to a file");
-        match draw(4) {
-            0 => inode.contiguous()[at] ^= 1 << draw(8),
+        let kind = match draw(4) {
+            0 => {
+                let bit = draw(8);
+                inode.contiguous()[at] ^= 1 << bit;
+                DamageKind::Flipped { byte: at, bit }
+            }
             1 => {
                 let start = at / self.sector_size * self.sector_size;
-                inode.contiguous()[start..length.min(start + self.sector_size)].fill(0);
+                let end = length.min(start + self.sector_size);
+                inode.contiguous()[start..end].fill(0);
+                DamageKind::Zeroed { start, end }
             }
-            2 => inode.cut(draw(inode.durable as u64) as usize),
+            2 => {
+                let (from, to) = (inode.durable, draw(inode.durable as u64) as usize);
+                inode.cut(to);
+                DamageKind::Cut { from, to }
+            }
             _ => {
                 // The name may not be durable yet, if the process was killed.
                 self.carry_out(DiskOperation::Delete(file));
                 self.carry_out(DiskOperation::SyncDirectory);
+                DamageKind::Deleted
             }
-        }
-        Some(file)
+        };
+        Some(Damage { file, kind })
     }
 
     /// The names and contents of all files, as a process reads them.

@@ -43,6 +43,7 @@
 //! A disk of whole records loses less: a crash keeps a prefix of the pending writes.
 
 mod file_system;
+mod damage;
 mod crash_point;
 mod faulty_storage;
 
@@ -53,6 +54,7 @@ use crate::base::randomness::{Randomness, Stream};
 use crate::engine::duration_sampler::Sampler;
 use crate::interface::replica::Replica;
 use crate::scenario::model::{CrashPoint, Disks};
+use damage::Damage;
 use faulty_storage::FaultyStorage;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig};
@@ -319,9 +321,12 @@ impl<R: Replica> Disk<R> {
 
     /// Damages durable data while the node is down. Returns false if there is none to damage.
     pub fn corrupt(&mut self, random: &mut Randomness, stream: Stream) -> bool {
-        self.storage
-            .as_mut()
-            .is_some_and(|storage| storage.corrupt(&mut |bound| random.below(stream, bound)).is_some())
+        self.damage(random, stream).is_some()
+    }
+
+    /// As [`Disk::corrupt`], but says what was damaged.
+    pub(crate) fn damage(&mut self, random: &mut Randomness, stream: Stream) -> Option<Damage> {
+        self.storage.as_mut()?.corrupt(&mut |bound| random.below(stream, bound))
     }
 
     /// Makes the next sync fail. Returns false if it was to fail already, or if the disk stores whole records.

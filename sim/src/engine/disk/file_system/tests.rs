@@ -140,7 +140,10 @@ fn a_file_without_a_name_is_removed() {
 fn a_file_that_corruption_deletes_stays_deleted_even_if_its_name_was_not_durable() {
     let mut files = durable(b"1234");
     files.carry_out(DiskOperation::Rename { from: SEGMENT, to: File::Segment(2) });
-    assert_eq!(files.corrupt(&mut |bound| bound - 1), Some(File::Segment(2)));
+    assert_eq!(
+        files.corrupt(&mut |bound| bound - 1),
+        Some(Damage { file: File::Segment(2), kind: DamageKind::Deleted })
+    );
     files.crash(false, &mut |_| 0);
     assert_eq!(contents(&mut files), []);
 }
@@ -155,15 +158,18 @@ fn corruption_changes_what_recovery_can_check() {
             files.carry_out(write(SEGMENT, offset, bytes));
             files.carry_out(DiskOperation::Sync(SEGMENT));
         }
-        assert_eq!(files.corrupt(&mut |bound| random.below(Stream::Swarm, bound)), Some(SEGMENT));
+        let Damage { file, kind } = files.corrupt(&mut |bound| random.below(Stream::Swarm, bound)).unwrap();
+        assert_eq!(file, SEGMENT);
         let files = contents(&mut files);
         let Some((_, bytes)) = files.first() else {
+            assert_eq!(kind, DamageKind::Deleted);
             deleted += 1;
             continue;
         };
         let (intact, last) = (b"12345678abcd", b"ABCD");
         if bytes.len() < 16 {
             assert!(b"12345678abcdABCD".starts_with(bytes));
+            assert_eq!(kind, DamageKind::Cut { from: 16, to: bytes.len() });
             cut += 1;
             continue;
         }
@@ -173,10 +179,13 @@ fn corruption_changes_what_recovery_can_check() {
         match damaged.len() {
             1 => {
                 assert_eq!((bytes[first] ^ intact[first]).count_ones(), 1);
+                let bit = (bytes[first] ^ intact[first]).trailing_zeros().into();
+                assert_eq!(kind, DamageKind::Flipped { byte: first, bit });
                 bits += 1;
             }
             _ => {
                 assert_eq!((&bytes[first..first + SECTOR], first % SECTOR), (&[0; SECTOR][..], 0));
+                assert_eq!(kind, DamageKind::Zeroed { start: first, end: first + SECTOR });
                 sectors += 1;
             }
         }

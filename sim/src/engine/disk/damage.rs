@@ -1,0 +1,31 @@
+//! What the fault `corrupt_disk` has done to a file.
+
+use seaworthy_core::journal::File;
+use std::fmt;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Damage {
+    pub(super) file: File,
+    pub(super) kind: DamageKind,
+}
+
+/// Bytes and bits are numbered from 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum DamageKind {
+    Flipped { byte: usize, bit: u64 },
+    Zeroed { start: usize, end: usize },
+    Cut { from: usize, to: usize },
+    Deleted,
+}
+
+impl fmt::Display for Damage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let file = self.file;
+        match self.kind {
+            DamageKind::Flipped { byte, bit } => write!(f, "bit {bit} of byte {byte} of {file} flipped"),
+            DamageKind::Zeroed { start, end } => write!(f, "bytes {start} to {} of {file} zeroed", end - 1),
+            DamageKind::Cut { from, to } => write!(f, "{file} cut from {from} to {to} bytes"),
+            DamageKind::Deleted => write!(f, "{file} deleted"),
+        }
+    }
+}
