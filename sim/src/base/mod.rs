@@ -7,6 +7,7 @@ pub(crate) mod serialized_name;
 pub(crate) mod short_text;
 pub(crate) mod catch_panic;
 pub(crate) mod program;
+pub(crate) mod work_counter;
 pub mod fault;
 pub mod property;
 pub mod observation;

@@ -1,13 +1,12 @@
 //! Messages between nodes, as arrows of the timeline. Combines the line of the trace at which a message is sent with
 //! the line at which it arrives or is lost.
 
+use super::waiting_messages::WaitingMessages;
 use super::{Record, TraceLine};
 use crate::base::time::Time;
 use crate::engine::network::LossCause;
-use crate::interface::replica::{MessageFacts, MessageKind};
-use seaworthy_core::types::{LogIndex, NodeId, Term};
+use crate::interface::replica::MessageFacts;
 use serde::{Serialize, Serializer};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -63,33 +62,29 @@ pub(crate) fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
     all.arrows
 }
 
+/// For each line at which a message arrives or is lost later, the line at which it was sent.
+pub(crate) fn sending_lines(trace: &[TraceLine]) -> Vec<Option<usize>> {
+    let mut lines = vec![None; trace.len()];
+    for arrow in arrows(trace) {
+        if let Some(end) = arrow.end {
+            lines[end] = Some(arrow.line);
+        }
+    }
+    lines
+}
+
 /// All arrows so far.
 #[derive(Debug, Default)]
 struct Arrows {
     arrows: Vec<Arrow>,
-    /// The messages in transit, each as its arrival and its position. A link may hold many, so they are grouped by key.
-    in_transit: BTreeMap<Key, BTreeSet<(Time, usize)>>,
-}
-
-/// Facts in which equal messages agree, and most others differ.
-type Key = (NodeId, NodeId, MessageKind, Term, LogIndex, u32, bool);
-
-fn key(message: &MessageFacts) -> Key {
-    (
-        message.from,
-        message.to,
-        message.kind,
-        message.term,
-        message.about.index,
-        message.entries,
-        message.granted,
-    )
+    /// The messages in transit, each with its arrival and its position.
+    in_transit: WaitingMessages,
 }
 
 impl Arrows {
     /// Adds a message that was sent and will arrive.
     fn sent(&mut self, line: usize, at: Time, message: MessageFacts, arrival: Time) {
-        self.in_transit.entry(key(&message)).or_default().insert((arrival, self.arrows.len()));
+        self.in_transit.insert(&message, (arrival.0, self.arrows.len()));
         self.arrows.push(Arrow {
             message,
             sent: at,
@@ -121,15 +116,8 @@ impl Arrows {
 
     /// Sets the outcome of the equal message in transit that was due first. Returns false if there is none.
     fn end(&mut self, line: usize, at: Time, message: MessageFacts, outcome: MessageOutcome) -> bool {
-        let arrows = &mut self.arrows;
-        let Some(in_transit) = self.in_transit.get_mut(&key(&message)) else { return false };
-        let mut due = in_transit.iter().copied().take_while(|(arrival, _)| *arrival <= at);
-        let Some(first @ (_, position)) = due.find(|(_, position)| arrows[*position].message == message)
-        else {
-            return false;
-        };
-        in_transit.remove(&first);
-        let arrow = &mut arrows[position];
+        let Some((_, position)) = self.in_transit.take_first(&message, at.0) else { return false };
+        let arrow = &mut self.arrows[position];
         (arrow.arrival, arrow.end, arrow.outcome) = (at, Some(line), outcome);
         true
     }

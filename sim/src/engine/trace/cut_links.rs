@@ -54,7 +54,10 @@ impl CutLinks {
     /// Notes that `owner` has cut a link.
     fn cut(&mut self, line: usize, at: Time, link: (u64, u64), owner: Owner) {
         self.close(line, at);
-        self.cuts.entry(link).or_default().push(owner);
+        let owners = self.cuts.entry(link).or_default();
+        if !owners.contains(&owner) {
+            owners.push(owner);
+        }
     }
 
     /// Notes that the cuts of `owner` are healed. The timeline heals all cuts.

@@ -10,6 +10,7 @@ mod line;
 mod recorded_run;
 mod details;
 mod written_log;
+pub(crate) mod waiting_messages;
 pub(crate) mod arrows;
 pub(crate) mod cut_links;
 
@@ -27,7 +28,7 @@ use crate::interface::replica::MessageKind;
 use fingerprint_hasher::FingerprintHasher;
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::types::NodeId;
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 
 /// The most lines that the nodes of a run can log, and the most characters in each.
 const LOGGED_LINES_MAX: usize = 500_000;
@@ -113,6 +114,13 @@ impl Trace {
             let content = short_debug(content);
             line.text +=
                 &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
+        }
+    }
+
+    /// Adds a remark to the last line. It is not a part of the fingerprint.
+    pub(crate) fn add_remark(&mut self, remark: &dyn Display) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut()) {
+            line.text += &format!(": {remark}");
         }
     }
 

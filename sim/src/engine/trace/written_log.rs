@@ -31,12 +31,13 @@ impl WrittenLog {
                 removed
             }
             Write::Snapshot(last) => {
-                let continues = self.snapshot == *last || self.entries.contains(last);
+                let covered = self.entries.partition_point(|id| id.index <= last.index);
+                let continues = self.snapshot == *last || self.entries[..covered].last() == Some(last);
                 self.snapshot = *last;
                 if !continues {
                     return std::mem::take(&mut self.entries);
                 }
-                self.entries.retain(|id| last.index < id.index);
+                self.entries.drain(..covered);
                 Vec::new()
             }
         }

@@ -303,8 +303,11 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn rot(&mut self, node: NodeId) -> Result<(), Stop> {
         let place = position(node);
         self.stop_node(place)?;
-        if !self.hosts[place].shut_down && self.hosts[place].disk.corrupt(self.random, Stream::Disk(node)) {
+        if !self.hosts[place].shut_down
+            && let Some(damage) = self.hosts[place].disk.damage(self.random, Stream::Disk(node))
+        {
             self.observers.note(Record::Rotted { node });
+            self.observers.trace.add_remark(&damage);
             self.count_fault_if(FaultKind::CorruptDisk, true);
         }
         self.restart(node)

@@ -7,7 +7,8 @@ use std::fmt;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// A message as rules, traces and checkers see it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Eq)]
+#[cfg_attr(not(test), derive(PartialEq))]
 pub struct MessageFacts {
     /// The sender.
     pub from: NodeId,

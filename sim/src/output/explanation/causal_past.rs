@@ -6,6 +6,7 @@
 use super::subjects::Subjects;
 use crate::base::history::ClientId;
 use crate::engine::report::{FoundViolation, RunReport};
+use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::{Record, Recording, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
@@ -57,6 +58,7 @@ impl CausalPast {
             let reached = nodes.entry(node).or_insert(line);
             *reached = (*reached).max(line);
         };
+        let sending_lines = sending_lines(trace);
         let mut inside = vec![false; trace.len()];
         for (number, line) in trace.iter().enumerate().rev() {
             let Some(record) = line.record else {
@@ -80,14 +82,7 @@ impl CausalPast {
                     }
                 }
                 Record::Delivered { message } if inside[number] => {
-                    let sent = |earlier: &TraceLine| match earlier.record {
-                        Some(
-                            Record::Sent { message: sent, arrival }
-                            | Record::Duplicated { message: sent, arrival },
-                        ) => sent == message && arrival <= line.at,
-                        _ => false,
-                    };
-                    if let Some(sent) = trace[..number].iter().rposition(sent) {
+                    if let Some(sent) = sending_lines[number] {
                         reach(&mut nodes, message.from, sent);
                     }
                 }

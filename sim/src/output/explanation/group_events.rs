@@ -4,8 +4,9 @@ use super::action_text::action_text;
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps};
 use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
 use crate::base::time::Time;
-use crate::engine::trace::arrows::arrows;
+use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::cut_links::cut_periods;
+use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{AppliedAction, Detail, Record, Recording, Write, WrittenLog};
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
@@ -31,7 +32,7 @@ impl<'a> Steps<'a> {
             line: 0,
             actions: recording.actions.iter(),
             history: recording.history.iter(),
-            sending_lines: arrows(trace).iter().filter_map(|arrow| Some((arrow.end?, arrow.line))).collect(),
+            sending_lines: sending_lines(trace),
             pending: Pending::default(),
         };
         let mut details = recording.details.iter().peekable();
@@ -61,7 +62,7 @@ struct Grouping<'a> {
     actions: Iter<'a, AppliedAction>,
     history: Iter<'a, RecordedEvent>,
     /// For the line at which a message arrives or is lost, the line at which it was sent.
-    sending_lines: BTreeMap<usize, usize>,
+    sending_lines: Vec<Option<usize>>,
     pending: Pending,
 }
 
@@ -73,7 +74,8 @@ type EffectPlace = (usize, usize);
 struct Pending {
     /// Messages, by the line at which they were sent.
     sent: BTreeMap<usize, EffectPlace>,
-    held: Vec<(MessageFacts, EffectPlace)>,
+    /// For each node, the messages that wait for its disk, with their places.
+    held: BTreeMap<NodeId, WaitingMessages>,
     /// For each node, the steps of its writes that are not durable.
     writes: BTreeMap<NodeId, VecDeque<usize>>,
     crashes: BTreeMap<NodeId, usize>,
@@ -170,8 +172,8 @@ impl<'a> Grouping<'a> {
             Detail::Wrote(node, ref write) => self.wrote(node, write),
             Detail::Durable(node, ref write) => self.durable(node, write),
             Detail::Held(message) => {
-                let place = self.add_message(message, true);
-                self.pending.held.push((message, place));
+                let (step, effect) = self.add_message(message, true);
+                self.pending.held.entry(message.from).or_default().insert(&message, (step as u64, effect));
             }
             Detail::Forbidden(message) => {
                 let place = self.release(message);
@@ -290,7 +292,7 @@ impl<'a> Grouping<'a> {
 
     fn crashed(&mut self, node: NodeId, text: &'a str) {
         self.begin(Some(node), Input::Crash, text);
-        self.pending.held.retain(|(message, _)| message.from != node);
+        self.pending.held.remove(&node);
         self.pending.writes.remove(&node);
         self.pending.crashes.insert(node, self.position());
         let node = self.node(node);
@@ -307,7 +309,7 @@ impl<'a> Grouping<'a> {
 
     /// The line and the effect that sent the message which ends at the current line.
     fn sending(&self) -> Option<(usize, EffectPlace)> {
-        let line = *self.sending_lines.get(&self.line)?;
+        let line = self.sending_lines[self.line]?;
         Some((line, *self.pending.sent.get(&line)?))
     }
 
@@ -325,8 +327,9 @@ impl<'a> Grouping<'a> {
     /// A message that has waited for a sync is an effect of the step that made it, not of the sync.
     fn release(&mut self, message: MessageFacts) -> EffectPlace {
         let is_syncing = matches!(self.current().input, Input::Sync) && self.current().after.is_none();
-        match self.pending.held.iter().position(|(held, _)| is_syncing && *held == message) {
-            Some(position) => self.pending.held.remove(position).1,
+        let held = self.pending.held.get_mut(&message.from).filter(|_| is_syncing);
+        match held.and_then(|held| held.take_first(&message, u64::MAX)) {
+            Some((step, effect)) => (step as usize, effect),
             None => self.add_message(message, false),
         }
     }

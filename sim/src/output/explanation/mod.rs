@@ -3,6 +3,7 @@
 //! 1. `steps` groups the events of a recorded run: each step is one input with all its effects.
 //! 2. `subjects` reads from the text of the violation which nodes, entries and operations it is about.
 //! 3. `evidence` knows, for each property, which steps are the facts about these subjects, and which steps bear on them.
+//!    `failed_writes` adds the writes that should have had no effect.
 //! 4. `selection` adds their causes from the `causal_past`, and ranks all of them.
 //! 5. `step_text`, `action_text` and `summary` put the best ones into words.
 //!
@@ -13,6 +14,7 @@ mod steps;
 mod group_events;
 mod subjects;
 mod evidence;
+mod failed_writes;
 mod selection;
 mod causal_past;
 mod step_text;
@@ -97,7 +99,17 @@ impl Explanation {
         }
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let subjects = Subjects::of(report, recording);
-        let selection = evidence::select(report, &run, &subjects);
+        let mut selection = evidence::select(report, &run, &subjects);
+        let mut notes = summary::notes(&run, &subjects);
+        if let Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce) =
+            report.violated()
+        {
+            for write in failed_writes::failed_writes(&run, &recording.history, &subjects) {
+                selection.add(Rank::Fact, write.steps);
+                notes.push(write.note);
+            }
+        }
+        notes.extend(summary::damage(&run, &subjects));
         let mut shown = BTreeMap::new();
         let mut lines = 0;
         for (rank, position) in selection.best_first() {
@@ -114,7 +126,7 @@ impl Explanation {
         }
         Self {
             statement,
-            notes: summary::notes(&run, &subjects),
+            notes,
             left_out: run.steps.len() - shown.len(),
             steps: shown.into_values().collect(),
             states: summary::states(&run),

@@ -11,10 +11,14 @@ use crate::engine::trace::{Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
+use std::collections::BTreeSet;
 use std::{fmt, mem};
 
 /// The most effects of one kind that are shown for a step.
 const EFFECTS_MAX: usize = 4;
+
+/// The most messages of a step that are read. Of more, the first and the last ones are.
+const MESSAGES_MAX: usize = 64;
 
 /// The most logged lines that are shown for the step that violates the property.
 const LOGGED_MAX: usize = 24;
@@ -35,7 +39,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
         applied(selection, step),
         at_most(replies(selection, step)),
-        at_most(messages(step)),
+        messages(step),
         at_most(texts),
     ]
     .concat();
@@ -217,23 +221,29 @@ fn applied(selection: &Selection, step: &Step) -> Vec<String> {
 
 /// Replies to clients, first those to the operations that the violation is about.
 fn replies(selection: &Selection, step: &Step) -> Vec<String> {
-    let mut replies = Vec::new();
+    let (mut named, mut others, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     for effect in &step.effects {
         let Effect::Replied { caller, refusal } = effect else { continue };
         let text =
             refusal.map_or_else(|| format!("answers {caller}"), |why| format!("refuses {caller} ({why})"));
-        let is_named =
-            caller.operation.is_some_and(|operation| selection.subjects.operations.contains(&operation));
-        if !replies.contains(&text) {
-            replies.insert(if is_named { 0 } else { replies.len() }, text);
+        if seen.insert(text.clone()) {
+            let is_named =
+                caller.operation.is_some_and(|operation| selection.subjects.operations.contains(&operation));
+            if is_named { &mut named } else { &mut others }.push(text);
         }
     }
-    replies
+    named.into_iter().rev().chain(others).collect()
 }
 
 /// The messages of a step. Equal ones to several nodes are joined: `→ n2, n3 ⇥ n4 (cut) RequestVote last 7@2`.
 fn messages(step: &Step) -> Vec<String> {
-    let sent = step.effects.iter().filter_map(|effect| match effect {
+    let mut sent: Vec<&Effect> =
+        step.effects.iter().filter(|effect| matches!(effect, Effect::Sent { .. })).collect();
+    let count = sent.len();
+    if MESSAGES_MAX < count {
+        sent.drain(MESSAGES_MAX / 2..count - MESSAGES_MAX / 2);
+    }
+    let sent = sent.into_iter().filter_map(|effect| match effect {
         Effect::Sent { message, waited, fate } => {
             Some(((fmt::from_fn(|f| write_content(f, message)).to_string(), *waited), (*fate, message.to)))
         }
@@ -248,7 +258,9 @@ fn messages(step: &Step) -> Vec<String> {
         let receivers: Vec<String> = grouped(fates).into_iter().map(receivers).collect();
         format!("{}{} {content}", if waited { "after sync " } else { "" }, receivers.join(" "))
     };
-    grouped(sent).into_iter().map(text).collect()
+    let mut texts = at_most(grouped(sent).into_iter().map(text).collect());
+    texts.extend((MESSAGES_MAX < count).then(|| format!("{count} messages in all")));
+    texts
 }
 
 /// Values by key, in the order in which the keys first appear.

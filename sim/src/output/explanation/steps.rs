@@ -3,6 +3,7 @@
 use crate::base::history::{ClientId, OperationId};
 use crate::base::observation::{HardStateFact, RequestKind, View};
 use crate::base::time::Time;
+use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
 use crate::engine::trace::cut_links::CutPeriod;
 use crate::engine::trace::{TraceLine, Write, WrittenLog};
@@ -135,10 +136,12 @@ pub(super) enum Fate {
 
 impl Step<'_> {
     pub(super) fn is_at(&self, node: NodeId) -> bool {
+        count_work();
         self.node == Some(node)
     }
 
     pub(super) fn received(&self) -> Option<MessageFacts> {
+        count_work();
         if let Input::Message { message, .. } = self.input { Some(message) } else { None }
     }
 
@@ -171,6 +174,7 @@ impl Step<'_> {
 
     /// Whether a part of the node's state differs after the step.
     pub(super) fn changes<T: PartialEq>(&self, part: impl Fn(&View) -> T) -> bool {
+        count_work();
         self.before.zip(self.after).is_some_and(|(before, after)| part(before) != part(after))
     }
 

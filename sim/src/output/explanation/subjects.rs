@@ -9,6 +9,9 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
+/// The most subjects of one kind that are read from a text.
+const NAMED_MAX: usize = 100;
+
 /// Each list is in the order of the text, without repetitions.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Subjects {
@@ -39,7 +42,8 @@ impl Subjects {
         let mut operations = named.operations;
         if let Some(contradiction) = &recording.contradiction {
             operations = vec![contradiction.wrong];
-            contradiction.operations.iter().rev().for_each(|other| add(&mut operations, *other));
+            operations
+                .extend(contradiction.operations.iter().rev().filter(|other| **other != contradiction.wrong));
         } else if operations.is_empty()
             && let Some(HistoryEvent::Completed { operation, .. }) = recording.history.last()
         {
@@ -77,7 +81,7 @@ impl Subjects {
 }
 
 fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
-    if !list.contains(&item) {
+    if list.len() < NAMED_MAX && !list.contains(&item) {
         list.push(item);
     }
 }

@@ -6,8 +6,8 @@ use crate::base::observation::View;
 use crate::base::time::{Span, Time};
 use crate::checking::check::{MembershipText, list_nodes};
 use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
 use crate::engine::trace::cut_links::CutPeriod;
+use crate::engine::trace::{Record, Recording};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use std::time::Duration;
@@ -74,6 +74,16 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
         ));
     }
     notes
+}
+
+/// The last damage to the disks of the nodes that a failure is about. Its effect may show much later.
+pub(super) fn damage(run: &Steps, subjects: &Subjects) -> Option<String> {
+    let is_subject = |node: NodeId| subjects.nodes.is_empty() || subjects.nodes.contains(&node);
+    let line = run
+        .trace
+        .iter()
+        .rfind(|line| matches!(line.record, Some(Record::Rotted { node }) if is_subject(node)))?;
+    Some(format!("At {}, {}.", clock(line.at), line.text))
 }
 
 /// The nodes whose messages cannot reach `node` at a time, and the period since which that is so.

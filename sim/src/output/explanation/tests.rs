@@ -1,6 +1,9 @@
 use super::causal_past::CausalPast;
+use super::steps::{Effect, Fate};
 use super::*;
-use crate::engine::report::FoundViolation;
+use crate::base::history::{Completion, HistoryEvent};
+use crate::base::work_counter::work_of;
+use crate::engine::report::{FoundViolation, MessageCounts};
 use crate::engine::trace::{Detail, TraceLine};
 use crate::run::run_recorded;
 use crate::scenario::{bundled, parse};
@@ -176,4 +179,70 @@ fn subjects_are_read_from_the_notation() {
         operations: vec![OperationId(9)],
     };
     assert_eq!(Subjects::new(Some(NodeId::new(12)), text), expected);
+}
+
+#[test]
+fn a_damaged_file_is_named_with_its_damage() {
+    let text = r#"{"name": "damage", "claim": "It holds.", "duration": "2s", "workload": {},
+        "injected": ["cuts_at_first_damage"], "timeline": [{"at": "1s", "do": {"corrupt_disk": 2}}]}"#;
+    let scenario = parse("damage.json", text).expect("it is valid");
+    let mut runs = (0..20).map(|seed| run_recorded(&scenario, seed));
+    let (report, recording) = runs.find(|(report, _)| report.violation.is_some()).expect("the bug shows");
+    let notes = Explanation::new(&report, &recording).notes.join("\n");
+    assert!(notes.starts_with("At 1.000000s, n2 disk data damaged: "), "{notes}");
+    let kinds = [".segment flipped.", ".segment zeroed.", ".segment cut from ", ".segment deleted."];
+    assert!(kinds.iter().any(|kind| notes.contains(kind)), "{notes}");
+}
+
+#[test]
+fn a_failed_write_that_took_effect_is_named() {
+    let (report, mut recording) = recorded("injected/any-round-confirms.json");
+    let failed_writes = |recording: &Recording| {
+        let notes = Explanation::new(&report, recording).notes;
+        Vec::from_iter(notes.into_iter().filter(|note| note.contains("failed"))).join("\n")
+    };
+    assert_eq!(failed_writes(&recording), "");
+    for event in &mut recording.history {
+        if let HistoryEvent::Completed { operation: OperationId(0), completion, .. } = event {
+            *completion = Completion::Failed;
+        }
+    }
+    let write = "The write #0 of c10, SET a old, was answered as failed at 0.530000s, but took effect";
+    assert_eq!(failed_writes(&recording), format!("{write}: n1 ran it at 0.528000s."));
+    recording.details.retain(|placed| !matches!(placed.detail, Detail::AppliedRequest(..)));
+    assert_eq!(failed_writes(&recording), format!("{write}: #2 read its value."));
+}
+
+/// Half of the messages on one link are in transit at a time, and those of one node wait for a disk that hangs.
+#[test]
+fn the_work_of_explaining_and_drawing_a_run_grows_linearly() {
+    let work_per_line = |milliseconds: u64| {
+        let text = format!(
+            r#"{{"name": "crowded", "claim": "It holds.", "duration": "{milliseconds}ms",
+            "cluster": {{"nodes": 5, "heartbeat_interval": "1ms", "max_inflight_messages": 100000}},
+            "network": {{"latency": "500us", "client_latency": "500us",
+                "links": [{{"from": 2, "to": 1, "latency": "{}ms"}}]}},
+            "workload": {{"clients": 2, "think_time": "0s", "misdirected": 0, "commands": {{"SET": 1}}}},
+            "liveness": {{"check": false}},
+            "timeline": [{{"at": "0s", "do": {{"campaign": 1}}}},
+                {{"at": "50ms", "do": {{"slow_disk": {{"node": 3, "sync": "1h"}}}}}}],
+            "expect": [{{"that": {{"term_at_least": 99}}}}]}}"#,
+            milliseconds / 2
+        );
+        let scenario = parse("crowded.json", &text).expect("it is valid");
+        let (report, recording) = run_recorded(&scenario, 0);
+        let end = Time::ZERO + report.virtual_time;
+        let is_held = |effect: &&Effect| matches!(effect, Effect::Sent { fate: Fate::Held, .. });
+        let steps = Steps::new(&recording, end).steps;
+        let held = steps.iter().flat_map(|step| &step.effects).filter(is_held).count() as u64;
+        let MessageCounts { sent, delivered, .. } = report.messages;
+        assert!(milliseconds / 10 < held && milliseconds / 4 < sent - delivered, "{held}, {report:?}");
+        let work = work_of(|| {
+            causal_depth(&report, &recording);
+            crate::viewer::data(&scenario, &report, &recording);
+        });
+        work / recording.trace.len() as u64
+    };
+    let (short, long) = (work_per_line(250), work_per_line(2000));
+    assert!((1..=short + 1).contains(&long) && long < 20, "{short} and {long}");
 }

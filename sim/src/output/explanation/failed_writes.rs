@@ -1,0 +1,124 @@
+//! Writes that took effect although their clients were told that they had failed.
+//!
+//! A checker leaves such a write out of the history, so its violation names only the later operation that saw the effect.
+
+use super::steps::{Effect, Input, Steps};
+use super::subjects::Subjects;
+use super::summary::clock;
+use crate::base::history::{ClientId, CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
+use crate::base::observation::RequestKind;
+use crate::base::short_text::printable;
+use seaworthy_core::types::SessionId;
+use std::collections::BTreeMap;
+
+/// The most writes that an explanation names.
+const NAMED_MAX: usize = 2;
+/// The most characters of a command.
+const COMMAND_MAX: usize = 80;
+
+/// A failed write with an effect.
+pub(super) struct FailedWrite {
+    /// A sentence about it.
+    pub(super) note: String,
+    /// The steps in which it failed, and in which a node ran it.
+    pub(super) steps: Vec<usize>,
+}
+
+/// An operation of the history.
+#[derive(Clone, Copy)]
+struct Operation<'a> {
+    id: OperationId,
+    client: ClientId,
+    command: &'a CommandText,
+    completion: Option<&'a Completion<String>>,
+    /// Whether it has reached a node as a write.
+    is_write: bool,
+    /// The first step that ran it.
+    executed: Option<usize>,
+}
+
+/// The failed writes that bear most on a violation: those of the key with the wrong answer, the latest first.
+pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &Subjects) -> Vec<FailedWrite> {
+    let operations = operations(run, history);
+    let wrong = subjects.operations.first().and_then(|id| operations.iter().find(|other| other.id == *id));
+    let seen = wrong.and_then(|wrong| Some((seen_write(&operations, wrong)?, wrong.id)));
+    let mut failed: Vec<&Operation> = operations
+        .iter()
+        .rev()
+        .filter(|write| write.completion == Some(&Completion::Failed))
+        .filter(|write| write.executed.is_some() || seen.is_some_and(|(seen, _)| seen == write.id))
+        .collect();
+    failed.sort_by_key(|write| wrong.is_some_and(|wrong| wrong.command.key != write.command.key));
+    let describe = |write: &Operation| {
+        let ended = run.operations.get(&write.id)?.ended?;
+        let effect = match write.executed.map(|step| &run.steps[step]) {
+            Some(step) => format!("{} ran it at {}", step.node?, clock(step.at)),
+            None => format!("#{} read its value", seen?.1.0),
+        };
+        let note = format!(
+            "The write #{} of c{}, {}, was answered as failed at {}, but took effect: {effect}.",
+            write.id.0,
+            write.client.0,
+            printable(&write.command.text, COMMAND_MAX),
+            clock(run.steps[ended].at)
+        );
+        Some(FailedWrite { note, steps: write.executed.into_iter().chain([ended]).collect() })
+    };
+    failed.into_iter().filter_map(describe).take(NAMED_MAX).collect()
+}
+
+/// The operations in the order of their ids.
+fn operations<'a>(run: &Steps, history: &'a [RecordedEvent]) -> Vec<Operation<'a>> {
+    let mut all: Vec<Operation> = Vec::new();
+    let position = |all: &[Operation], id: OperationId| all.binary_search_by_key(&id, |other| other.id).ok();
+    for event in history {
+        match *event {
+            HistoryEvent::Invoked { operation: id, client, ref command, .. } => {
+                all.push(Operation {
+                    id,
+                    client,
+                    command,
+                    completion: None,
+                    is_write: false,
+                    executed: None,
+                });
+            }
+            HistoryEvent::Completed { operation, ref completion, .. } => {
+                if let Some(position) = position(&all, operation) {
+                    all[position].completion = Some(completion);
+                }
+            }
+        }
+    }
+    // `None` if several operations have sent the request, as after two clients were given the same session.
+    let mut senders: BTreeMap<(SessionId, u64), Option<usize>> = BTreeMap::new();
+    for (number, step) in run.steps.iter().enumerate() {
+        if let Input::Request(Some((caller, RequestKind::Write { session, sequence }))) = step.input
+            && session != SessionId::ZERO
+            && let Some(sender) = caller.operation.and_then(|id| position(&all, id))
+        {
+            all[sender].is_write = true;
+            senders.entry((session, sequence)).or_insert(Some(sender)).take_if(|first| *first != sender);
+        }
+        for effect in &step.effects {
+            if let Effect::Applied { executed: true, request: Some(request), .. } = effect
+                && let Some(Some(sender)) = senders.get(request)
+            {
+                all[*sender].executed.get_or_insert(number);
+            }
+        }
+    }
+    all
+}
+
+/// The only write whose value is the wrong answer. It is all the evidence if nodes do not show what they apply.
+fn seen_write(operations: &[Operation], wrong: &Operation) -> Option<OperationId> {
+    let Some(Completion::Ok(answer)) = wrong.completion else { return None };
+    let value = answer.strip_prefix('"')?.strip_suffix('"')?;
+    let mut writers = operations.iter().filter(|write| {
+        write.is_write
+            && write.command.key == wrong.command.key
+            && write.command.text.rsplit(' ').next() == Some(value)
+    });
+    writers.next().filter(|_| writers.next().is_none()).map(|write| write.id)
+}
