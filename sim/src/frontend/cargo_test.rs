@@ -32,6 +32,7 @@ use crate::search::sweep::{
     runs, sweep,
 };
 use std::fs;
+use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::path::Path;
@@ -241,7 +242,7 @@ fn find_violation(
     })?;
     match first {
         Some((_, _, Outcome::Finished(RunReport { violation: Some(found), .. }))) => Ok(found),
-        Some(run) => Err(failure_message(simulator, run, &out_of_environment())),
+        Some(run) => Err(failure_message(simulator, run, &out_of_environment(), &mut print_now)),
         None => Err(format!("no run violates {property}{other}")),
     }
 }
@@ -249,16 +250,32 @@ fn find_violation(
 /// Runs all seeds until one fails. The error is the message for the test.
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
     let first = first_run(simulator, batches, |report| report.verdict != Verdict::Ok)?;
-    first.map_or(Ok(()), |run| Err(failure_message(simulator, run, out)))
+    first.map_or(Ok(()), |run| Err(failure_message(simulator, run, out, &mut print_now)))
 }
 
-/// Saves and shrinks a run that is not ok, and explains it.
+/// Prints a line at once. The test harness would hold back that of `eprintln!` until the test has ended.
+fn print_now(line: &str) {
+    // The message of the test repeats it, so nothing is lost if this fails.
+    let _ = writeln!(io::stderr(), "{line}");
+}
+
+/// Announces the verdict of a run that is not ok. Then saves and shrinks the run, and explains it.
 fn failure_message(
     simulator: &Simulator,
     (source, seed, outcome): (&Source, u64, Outcome),
     out: &Path,
+    announce: &mut dyn FnMut(&str),
 ) -> String {
-    let run = ExaminedRun::new(simulator, (source, seed), outcome, out, true);
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, true);
+    if let Outcome::Finished(report) = &run.outcome {
+        let (word, rest) = headline(report);
+        announce(&format!(
+            "{} seed {seed}: {word} {}",
+            source.argument(),
+            rest.lines().next().unwrap_or_default()
+        ));
+    }
+    run.save(source, out);
     // A test may run in another folder than its reader.
     let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
     let mut lines = Vec::new();
@@ -358,6 +375,17 @@ mod tests {
             Replay:  seaworthy replay OUT/00c0ffee00000005
         "#);
         assert!(out.path().join("00c0ffee00000005/trace.jsonl.zst").is_file());
+    }
+
+    #[test]
+    fn the_verdict_is_announced_before_the_run_is_saved_and_explained() {
+        let (out, source, mut announced) = (tempfile::tempdir().unwrap(), batch(0..1).source, Vec::new());
+        let saved = || fs::read_dir(out.path()).unwrap().count();
+        let run = (&source, 5, Outcome::Finished(sample(5, Verdict::Expectation)));
+        let mut announce = |line: &str| announced.push((line.to_owned(), saved()));
+        failure_message(&stub(Verdict::Expectation), run, out.path(), &mut announce);
+        assert_eq!(announced, [("sample seed 5: EXPECTATION missed: at 5s: a leader exists".to_owned(), 0)]);
+        assert_eq!(saved(), 1);
     }
 
     #[test]

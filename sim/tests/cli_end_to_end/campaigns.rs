@@ -89,7 +89,39 @@ fn merged_shards_equal_the_whole_sweep() {
     directory.run("merge results --format github").expect(1, "::error file=bug.json,title=bug seed 901");
     directory.run("merge results --format junit").expect(1, "failures=\"11\"");
     fs::remove_dir_all(directory.path("results/failures")).unwrap();
-    directory.run("merge results").expect(1, "seaworthy replay bug.json --seed 901");
+    directory.run("merge results").expect(1, "seaworthy replay bug.json --seed ");
+}
+
+#[test]
+fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
+    let directory = TestDirectory::new();
+    let sweep = "sweep message-orders --inject votes_twice --seeds 60 --max-failures 99";
+    let whole = summary(&directory.run(&format!("{sweep} --format json")));
+    let (failures, cause) = (whole["failures"].as_array().unwrap(), &whole["causes"][0]);
+    let smallest = failures.iter().min_by_key(|failure| failure["step"].as_u64()).unwrap();
+    assert!(5 <= failures.len() && *smallest != failures[0], "{whole}");
+    assert_eq!((&cause["name"], &cause["steps"]), (&Value::from("vote_once"), &smallest["step"]));
+    assert_eq!(cause["failures"].as_array().unwrap().len(), failures.len());
+
+    let replay = format!("Replay:  seaworthy replay {}\n", smallest["artifact"].as_str().unwrap());
+    let count = format!("Same cause in {} runs (vote_once)", failures.len());
+    let result = directory.run(sweep).expect(1, &replay).expect(1, &count);
+    assert_eq!([&result.stdout, &result.stderr].map(|text| text.matches("VIOLATION").count()), [1, 1]);
+    run_shards(&directory, &format!("{sweep} --format json"), 3);
+    let merged = directory.run("merge results").expect(1, &replay);
+    let from_count =
+        |text: &str| text.split_once(&count).unwrap().1.split_once("simulated").unwrap().0.to_owned();
+    assert_eq!(from_count(&merged.stdout), from_count(&result.stdout));
+}
+
+/// The warning that the run cannot be saved comes after the verdict, because saving computes the explanation.
+#[test]
+fn the_verdict_is_printed_before_the_run_is_saved() {
+    let directory = TestDirectory::new();
+    for command in ["run", "run --format json", "sweep --seeds 1"] {
+        let text = directory.shell(&format!("seaworthy {command} failing.json --out calm.json 2>&1")).stdout;
+        assert!(text.find("expected").unwrap() < text.find("could not be saved").unwrap(), "{text}");
+    }
 }
 
 #[test]

@@ -17,8 +17,7 @@ pub(super) struct ProcessedOutcome {
     pub(super) failure: Option<Failure>,
 }
 
-/// Examines an outcome of the batch at `position` as [`ExaminedRun::new`] does, and counts it. If a failing run cannot be
-/// saved, the reason is printed to stderr.
+/// Examines an outcome of the batch at `position` as [`ExaminedRun::new`] does, saves it and counts it.
 pub(super) fn process_outcome(
     simulator: &Simulator,
     summary: &mut Summary,
@@ -27,11 +26,28 @@ pub(super) fn process_outcome(
     out: &Path,
     record: bool,
 ) -> ProcessedOutcome {
-    let run = ExaminedRun::new(simulator, (source, seed), outcome, out, record);
+    save_and_count(
+        summary,
+        position,
+        source,
+        ExaminedRun::new(simulator, (source, seed), outcome, record),
+        out,
+    )
+}
+
+/// Saves a run if it has failed, and counts it. If it cannot be saved, the reason is printed to stderr.
+pub(super) fn save_and_count(
+    summary: &mut Summary,
+    position: usize,
+    source: &Source,
+    mut run: ExaminedRun,
+    out: &Path,
+) -> ProcessedOutcome {
+    run.save(source, out);
     if let Some(Err(error)) = &run.artifact {
         anstream::eprintln!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }
-    let failure = summary.count(position, seed, &run.outcome);
+    let failure = summary.count(position, run.seed, &run.outcome);
     let failure = failure.map(|failure| Failure { artifact: run.folder().map(Path::to_owned), ..failure });
     ProcessedOutcome { run, failure }
 }

@@ -29,7 +29,9 @@ fn verdict(report: &RunReport) -> String {
 /// Prints the verdict of a run, and its seed, scenario and fingerprint.
 pub(super) fn verdict_and_identity(output: &mut Output, report: &RunReport) -> io::Result<()> {
     output.line(verdict(report))?;
-    output.line(format_args!("{FAINT}{}{FAINT:#}", run_identity(report)))
+    output.line(format_args!("{FAINT}{}{FAINT:#}", run_identity(report)))?;
+    // What follows may take a while.
+    output.flush()
 }
 
 /// Prints a run in a few lines: verdict, fingerprint, counts.

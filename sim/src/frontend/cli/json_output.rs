@@ -3,12 +3,12 @@
 use super::Output;
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::failure::ProcessedOutcome;
-use crate::engine::report::{RunRecord, SCHEMA_VERSION};
+use crate::engine::report::{RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::output::artifact::TraceRecord;
 use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
-use crate::search::sweep::{Failure, Outcome, ShardResult, Summary};
+use crate::search::sweep::{CauseGroup, Failure, Outcome, ShardResult, Summary};
 use serde::Serialize;
 use std::io;
 use std::time::Duration;
@@ -24,7 +24,11 @@ enum Line<'a> {
     /// A run that panicked or was not deterministic.
     Failure(Versioned<&'a Failure>),
     /// A whole sweep.
-    Sweep(&'a Summary),
+    Sweep {
+        #[serde(flatten)]
+        summary: &'a Summary,
+        causes: Vec<CauseGroup>,
+    },
     /// One shard of a sweep.
     #[serde(rename = "sweep")]
     Shard(&'a ShardResult),
@@ -55,6 +59,12 @@ pub(super) fn trace_line(output: &mut Output, line: &TraceLine) -> io::Result<()
     output.json(&Line::Trace(Versioned::new(TraceRecord::from(line))))
 }
 
+/// Prints the report of a run, with its real time if `wall` is given.
+pub(super) fn report(output: &mut Output, report: &RunReport, wall: Option<Duration>) -> io::Result<()> {
+    output.json(&Line::Run(Box::new(RunRecord::new(report, wall))))?;
+    output.flush()
+}
+
 /// Prints the outcome of a run, with its real time if `wall` is given.
 pub(super) fn run(
     output: &mut Output,
@@ -62,7 +72,7 @@ pub(super) fn run(
     wall: Option<Duration>,
 ) -> io::Result<()> {
     match (&processed.run.outcome, &processed.failure) {
-        (Outcome::Finished(report), _) => output.json(&Line::Run(Box::new(RunRecord::new(report, wall))))?,
+        (Outcome::Finished(finished), _) => report(output, finished, wall)?,
         (_, Some(failure)) => output.json(&Line::Failure(Versioned::new(failure)))?,
         (_, None) => unreachable!("a run without a report is a failure"),
     }
@@ -71,7 +81,7 @@ pub(super) fn run(
 
 /// Prints the summary of a sweep.
 pub(super) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    output.json(&Line::Sweep(summary))
+    output.json(&Line::Sweep { summary, causes: summary.causes() })
 }
 
 /// Prints the summary of a shard, with the fields that `merge` needs.

@@ -1,7 +1,7 @@
 //! `seaworthy run`: one run per scenario.
 
 use super::arguments::{Format, RunArguments, TraceArguments};
-use super::failure::process_outcome;
+use super::failure::save_and_count;
 use super::output::note;
 use super::reporter::{EndedRun, SingleRun};
 use super::{Error, Exit, Output, interrupt, print_warnings};
@@ -11,7 +11,7 @@ use crate::engine::run::Simulator;
 use crate::engine::trace::{Recording, TraceLine};
 use crate::output::viewer;
 use crate::scenario::Scenario;
-use crate::search::sweep::{Batch, Outcome, Seeds, Source, Summary, run_seed};
+use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
 use std::fs;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -88,20 +88,21 @@ fn run_one(
     );
     let wall = started.elapsed();
     let record = arguments.trace.trace || arguments.trace.html.is_some();
-    let processed = process_outcome(
-        simulator,
-        summary,
-        (position, source, seed),
-        outcome,
-        &arguments.outcome.out,
-        record,
-    );
-    let (run, is_traced) = (&processed.run, arguments.trace.trace);
+    let (run, is_traced) =
+        (ExaminedRun::new(simulator, (source, seed), outcome, record), arguments.trace.trace);
     if let Some(recording) = run.recording.as_ref().filter(|_| is_traced) {
         print_trace(&arguments.trace, format, &recording.trace, output)?;
     }
-    let ended = EndedRun { simulator, source, processed: &processed };
-    format.reporter().single_run(output, ended, SingleRun { wall, is_traced })?;
+    if let Outcome::Finished(report) = &run.outcome {
+        format.reporter().verdict_of_single_run(output, report, wall)?;
+    }
+    let processed = save_and_count(summary, position, source, run, &arguments.outcome.out);
+    let run = &processed.run;
+    format.reporter().single_run(
+        output,
+        EndedRun { simulator, source, processed: &processed },
+        SingleRun { is_traced },
+    )?;
     if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
         write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
     }

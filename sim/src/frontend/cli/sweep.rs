@@ -1,7 +1,7 @@
 //! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
 
 use super::arguments::SweepArguments;
-use super::failure::{ProcessedOutcome, process_outcome};
+use super::failure::{ProcessedOutcome, save_and_count};
 use super::output::{BAD, UNSURE};
 use super::progress::Progress;
 use super::reporter::EndedRun;
@@ -11,9 +11,10 @@ use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
-    Batch, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, Source, Summary,
-    bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
+    Batch, ExaminedRun, Failure, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, Source,
+    Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
 };
+use std::collections::BTreeMap;
 use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::Mutex;
@@ -46,7 +47,7 @@ pub(super) fn sweep(
             return Ok(Exit::NothingRan);
         }
     }
-    let (mut summary, failed) = run_batches(simulator, arguments, &batches, output)?;
+    let (mut summary, smallest) = run_batches(simulator, arguments, &batches, output)?;
     if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =
@@ -54,11 +55,10 @@ pub(super) fn sweep(
         summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
     }
     let exit = Exit::from(&summary);
-    for FailedRun { position, processed } in &failed {
-        reporter.failure_of_sweep(
-            output,
-            EndedRun { simulator, source: &batches[*position].source, processed },
-        )?;
+    for cause in summary.causes() {
+        let FailedRun { position, processed, .. } = &smallest[&cause.name];
+        let run = EndedRun { simulator, source: &batches[*position].source, processed };
+        reporter.cause_of_sweep(output, run, &cause, &summary)?;
     }
     match arguments.shard {
         Some(shard) => reporter.shard(output, plan(simulator, arguments, &requested), shard, summary)?,
@@ -68,13 +68,14 @@ pub(super) fn sweep(
     Ok(exit)
 }
 
-/// Runs the batches until they end or a limit is reached, and reports each outcome.
+/// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the smallest run of each
+/// cause.
 fn run_batches(
     simulator: &Simulator,
     arguments: &SweepArguments,
     batches: &[Batch],
     output: &mut Output,
-) -> io::Result<(Summary, Vec<FailedRun>)> {
+) -> io::Result<(Summary, BTreeMap<String, FailedRun>)> {
     let total = runs(batches);
     let interrupt = interrupt::watch();
     let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
@@ -86,8 +87,9 @@ fn run_batches(
     let mut summary = Summary::new(batches);
     summary.shard = arguments.shard;
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
+    let (failures, smallest) = (vec![Vec::new(); batches.len()], BTreeMap::new());
     let mut running =
-        RunningSweep { simulator, arguments, batches, output, summary, progress, failed: Vec::new() };
+        RunningSweep { simulator, arguments, batches, output, summary, progress, failures, smallest };
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
@@ -105,16 +107,15 @@ fn run_batches(
         })
     });
     written?;
-    let RunningSweep { mut summary, progress, mut failed, .. } = running;
+    let RunningSweep { mut summary, progress, failures, smallest, .. } = running;
     // The summary is the same whether or not the batches took turns.
-    failed.sort_by_key(|run| run.position);
-    summary.failures = failed.iter().filter_map(|run| run.processed.failure.clone()).collect();
+    summary.failures = failures.concat();
     summary.hash_in_order();
     summary.interrupted = interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
     summary.set_wall_time(progress.finish());
     let covered = covered.into_inner().expect("nothing panics while it holds the lock");
     summary.coverage = arguments.coverage.then_some(covered);
-    Ok((summary, failed))
+    Ok((summary, smallest))
 }
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
@@ -162,29 +163,38 @@ struct RunningSweep<'a> {
     output: &'a mut Output,
     summary: Summary,
     progress: Progress,
-    failed: Vec<FailedRun>,
+    /// The failures of each batch.
+    failures: Vec<Vec<Failure>>,
+    /// By the name of its cause, the run that will be explained.
+    smallest: BTreeMap<String, FailedRun>,
 }
 
 /// A failure, and what the final report shows of it.
 struct FailedRun {
+    size: u64,
     position: usize,
     processed: ProcessedOutcome,
 }
 
 impl RunningSweep<'_> {
-    /// Counts an outcome. A failure is saved and announced at once.
+    /// Counts an outcome. A failure is saved, and announced before that if its cause is new.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
-        let out = &self.arguments.outcome.out;
-        let mut processed =
-            process_outcome(self.simulator, &mut self.summary, (position, source, seed), outcome, out, false);
+        let run = ExaminedRun::new(self.simulator, (source, seed), outcome, false);
+        let failure = Failure::of(source.name(), source.argument(), seed, &run.outcome);
+        if failure.is_some_and(|failure| !self.smallest.contains_key(&failure.cause_name())) {
+            self.progress.print(&announcement(source, seed, &run.outcome));
+        }
+        let processed = save_and_count(&mut self.summary, position, source, run, &self.arguments.outcome.out);
         let run = EndedRun { simulator: self.simulator, source, processed: &processed };
         self.arguments.outcome.format.reporter().swept_run(self.output, run)?;
-        if processed.failure.is_some() {
-            self.progress.print(&announcement(source, seed, &processed.run.outcome));
-            // Only the first failure is explained, to keep the report short.
-            processed.run.recording.take_if(|_| !self.failed.is_empty());
-            self.failed.push(FailedRun { position, processed });
+        if let Some(failure) = processed.failure.clone() {
+            let (cause, size) = (failure.cause_name(), self.summary.size_of(&failure));
+            // The order is that of `Summary::causes`.
+            if self.smallest.get(&cause).is_none_or(|best| (size, position) < (best.size, best.position)) {
+                self.smallest.insert(cause, FailedRun { size, position, processed });
+            }
+            self.failures[position].push(failure);
         }
         let failed = self.summary.tally.failed();
         self.progress.advance(failed);

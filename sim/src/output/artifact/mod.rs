@@ -120,12 +120,17 @@ pub enum Capture {
 /// Repeats a failing run with recording, and saves it below `out`.
 pub fn capture(out: &Path, scenario: &Scenario, report: &RunReport, recorder: Recorder<'_>) -> Capture {
     let (again, recording) = recorder(scenario, report.seed);
-    // This violation says that the run cannot be repeated, and why.
-    if again != *report && report.violated() != Some(Property::DeterministicApplication) {
+    if !is_repetition(report, &again) {
         return Capture::Differed { report: Box::new(again), recording };
     }
     let artifact = write(out, scenario, report, &recording);
     Capture::Same { recording, artifact }
+}
+
+/// Whether the recording of the second run may stand for the first.
+pub(crate) fn is_repetition(first: &RunReport, second: &RunReport) -> bool {
+    // This violation says that the run cannot be repeated, and why.
+    second == first || first.violated() == Some(Property::DeterministicApplication)
 }
 
 /// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces an earlier artifact of the same run.

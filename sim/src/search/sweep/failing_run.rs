@@ -6,7 +6,7 @@ use crate::base::program::test_command;
 use crate::engine::report::{RunReport, Verdict, run_identity};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
-use crate::output::artifact::{ArtifactError, Capture, capture, compare_traces, next_commands};
+use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write};
 use crate::output::explanation::explain;
 use std::path::{Path, PathBuf};
 
@@ -22,37 +22,37 @@ pub(crate) struct ExaminedRun {
 }
 
 impl ExaminedRun {
-    /// Repeats a failing run with recording, and saves it below `out`. With `record`, any other run is repeated, too.
+    /// Repeats a failing run with recording. With `record`, any other run is repeated, too.
     pub(crate) fn new(
         simulator: &Simulator,
         (source, seed): (&Source, u64),
         outcome: Outcome,
-        out: &Path,
         record: bool,
     ) -> Self {
         let only = |outcome| Self { seed, outcome, recording: None, artifact: None };
         let Outcome::Finished(report) = outcome else { return only(outcome) };
-        let fails = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
-        if !fails && !record {
+        if !fails(&report) && !record {
             return only(Outcome::Finished(report));
         }
-        let again = catch_panic(|| {
-            let scenario = source.scenario(seed);
-            if !fails {
-                let (second, recording) = simulator.run_recorded(&scenario, seed);
-                return if second == report { Ok((recording, None)) } else { Err(Box::new(second)) };
+        match catch_panic(|| simulator.run_recorded(&source.scenario(seed), seed)) {
+            Ok((second, recording))
+                if second == report || fails(&report) && is_repetition(&report, &second) =>
+            {
+                Self { recording: Some(recording), ..only(Outcome::Finished(report)) }
             }
-            match capture(out, &scenario, &report, &|scenario, seed| simulator.run_recorded(scenario, seed)) {
-                Capture::Same { recording, artifact } => Ok((recording, Some(artifact))),
-                Capture::Differed { report: second, .. } => Err(second),
-            }
-        });
-        match again {
-            Ok(Ok((recording, artifact))) => {
-                Self { seed, outcome: Outcome::Finished(report), recording: Some(recording), artifact }
-            }
-            Ok(Err(second)) => only(Outcome::Differed { first: Box::new(report), second }),
+            Ok((second, _)) => only(Outcome::Differed { first: Box::new(report), second: Box::new(second) }),
             Err(panic) => only(Outcome::Panicked(panic)),
+        }
+    }
+
+    /// Saves a failing run below `out`. This computes its explanation, so print its verdict first.
+    pub(crate) fn save(&mut self, source: &Source, out: &Path) {
+        let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else { return };
+        if fails(report) {
+            match catch_panic(|| write(out, &source.scenario(self.seed), report, recording)) {
+                Ok(artifact) => self.artifact = Some(artifact),
+                Err(panic) => (self.outcome, self.recording) = (Outcome::Panicked(panic), None),
+            }
         }
     }
 
@@ -73,6 +73,10 @@ impl ExaminedRun {
             (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
         }
     }
+}
+
+fn fails(report: &RunReport) -> bool {
+    matches!(report.verdict, Verdict::Violation | Verdict::Expectation)
 }
 
 /// The explanation of a failing run, after the place of the expectation that it has missed.

@@ -34,6 +34,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     for ShardResult { summary, .. } in shards {
         whole.planned = whole.planned.saturating_add(summary.planned);
         whole.interrupted |= summary.interrupted;
+        whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
         whole.undecided.extend_from_slice(&summary.undecided);
         if let Some(coverage) = &summary.coverage {
             whole.coverage.get_or_insert_default().add(coverage.clone());

@@ -11,11 +11,14 @@ mod failing_run;
 mod mix;
 mod summary;
 mod failure_record;
+mod causes;
 mod plan;
 mod shard_result;
 mod merge_shards;
 
 pub use crate::base::catch_panic::{Panic, catch_panic};
+#[cfg(feature = "cli")]
+pub(crate) use causes::CauseGroup;
 #[cfg(feature = "cli")]
 pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation};

@@ -1,5 +1,6 @@
 //! The result of one shard as JSON: its summary, and what [`merge`](super::merge) needs besides.
 
+use super::causes::CauseGroup;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
 use crate::engine::report::{Fingerprint, check_schema_version};
@@ -12,8 +13,10 @@ use std::time::Duration;
 pub struct ShardResult {
     #[serde(flatten)]
     pub(super) summary: Summary,
+    causes: Vec<CauseGroup>,
     pub(super) plan: Plan,
     runs_by_scenario: Vec<Runs>,
+    steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
     #[serde(skip)]
     pub(super) shard: Shard,
 }
@@ -32,7 +35,16 @@ impl ShardResult {
             virtual_time: figures.tally.virtual_time,
             fingerprints: figures.fingerprints.clone(),
         });
-        Self { runs_by_scenario: runs.collect(), summary, plan, shard }
+        let missed =
+            summary.steps_of_missed_expectations.iter().map(|(run, steps)| (Fingerprint(*run), *steps));
+        Self {
+            runs_by_scenario: runs.collect(),
+            steps_of_missed_expectations: missed.collect(),
+            causes: summary.causes(),
+            summary,
+            plan,
+            shard,
+        }
     }
 
     /// Reads the JSON of a result.
@@ -50,6 +62,10 @@ impl ShardResult {
         for (figures, runs) in summary.scenarios.iter_mut().zip(runs) {
             (figures.tally.virtual_time, figures.fingerprints) = (runs.virtual_time, runs.fingerprints);
         }
+        // Older versions do not write it.
+        let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
+        let missed = missed.map_err(damaged)?.unwrap_or_default();
+        summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
         // With this limit, no sum over all shards overflows.
         let counts = ["scenarios", "coverage", "runs_by_scenario"].map(|field| sum_of_numbers(&json[field]));
         if u128::from(u64::MAX / shard.of) < counts.iter().sum() {

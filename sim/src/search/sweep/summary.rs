@@ -45,6 +45,9 @@ pub struct Summary {
     pub failures: Vec<Failure>,
     /// The first ten undecided runs, in the same order.
     pub undecided: Vec<UndecidedRun>,
+    /// The steps of the runs that missed an expectation, by their fingerprints.
+    #[serde(skip)]
+    pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -184,6 +187,7 @@ impl Summary {
             coverage: None,
             failures: Vec::new(),
             undecided: Vec::new(),
+            steps_of_missed_expectations: BTreeMap::new(),
             fingerprints: BTreeSet::new(),
             running,
         }
@@ -195,7 +199,7 @@ impl Summary {
         let figures = &mut self.scenarios[position];
         let tally = Tally::of(outcome);
         figures.tally.add(&tally);
-        let failure = Failure::of(figures, seed, outcome);
+        let failure = Failure::of(&figures.scenario, &figures.argument, seed, outcome);
         self.tally.add(&tally);
         let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
         if let Some(cutoff) = report.and_then(|report| report.cutoff)
@@ -203,6 +207,9 @@ impl Summary {
         {
             let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
             self.undecided.push(UndecidedRun { scenario, argument, seed, cutoff });
+        }
+        if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
+            self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
         }
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
         figures.fingerprints.push(fingerprint);
@@ -361,7 +368,8 @@ impl Failure {
         }
     }
 
-    fn of(figures: &ScenarioFigures, seed: u64, outcome: &Outcome) -> Option<Self> {
+    /// `None` if the run has not failed.
+    pub(crate) fn of(scenario: &str, argument: &str, seed: u64, outcome: &Outcome) -> Option<Self> {
         let cause = match outcome {
             Outcome::Panicked(panic) => FailureCause::Panic(panic.to_string()),
             Outcome::Differed { first, second } => FailureCause::NotDeterministic(difference(first, second)),
@@ -379,7 +387,7 @@ impl Failure {
             Outcome::Finished(report) => Some(Fingerprint(report.fingerprint)),
             Outcome::Panicked(_) | Outcome::Differed { .. } => None,
         };
-        let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
+        let (scenario, argument) = (scenario.to_owned(), argument.to_owned());
         Some(Self { scenario, argument, seed, cause, fingerprint, artifact: None })
     }
 }

@@ -1,10 +1,12 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
 use super::{EndedRun, Reporter, SingleRun, TracePrinter};
+use crate::engine::report::RunReport;
 use crate::frontend::cli::failure::advise;
 use crate::frontend::cli::{Output, github_output, json_output, junit_output};
-use crate::search::sweep::{Plan, Shard, ShardResult, Summary};
+use crate::search::sweep::{Outcome, Plan, Shard, ShardResult, Summary};
 use std::io;
+use std::time::Duration;
 
 pub(super) struct Json {
     /// Whether a sweep prints each run, besides its summary.
@@ -24,8 +26,19 @@ impl Reporter for Json {
         true
     }
 
-    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, how: SingleRun) -> io::Result<()> {
-        json_output::run(output, run.processed, Some(how.wall))?;
+    fn verdict_of_single_run(
+        &self,
+        output: &mut Output,
+        report: &RunReport,
+        wall: Duration,
+    ) -> io::Result<()> {
+        json_output::report(output, report, Some(wall))
+    }
+
+    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, _: SingleRun) -> io::Result<()> {
+        if !matches!(run.processed.run.outcome, Outcome::Finished(_)) {
+            json_output::run(output, run.processed, None)?;
+        }
         advise_on_stderr(run)
     }
 

@@ -2,12 +2,18 @@
 
 use super::{EndedRun, Reporter, SingleRun, TracePrinter};
 use crate::base::short_text::printable;
+use crate::engine::report::RunReport;
 use crate::frontend::cli::failure::{advise, print_explanation};
+use crate::frontend::cli::human_output::counted;
 use crate::frontend::cli::merge::LINE_MAX;
 use crate::frontend::cli::output::{BAD, is_quiet};
 use crate::frontend::cli::{Output, human_output, sweep_coverage};
-use crate::search::sweep::{Outcome, Plan, Source, Summary};
+use crate::search::sweep::{CauseGroup, Outcome, Plan, Source, Summary};
 use std::io;
+use std::time::Duration;
+
+/// The most runs of one cause that are listed after the smallest.
+const OTHERS_MAX: usize = 3;
 
 pub(super) struct Human;
 
@@ -20,11 +26,14 @@ impl Reporter for Human {
         output.line("")
     }
 
+    fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport, _: Duration) -> io::Result<()> {
+        human_output::run(output, report)
+    }
+
     fn single_run(&self, output: &mut Output, ended: EndedRun<'_>, how: SingleRun) -> io::Result<()> {
         let EndedRun { simulator, source, processed } = ended;
         let (run, has_failed) = (&processed.run, processed.failure.is_some());
         if let Outcome::Finished(report) = &run.outcome {
-            human_output::run(output, report)?;
             if matches!(source, Source::Generated { .. }) && !is_quiet() {
                 human_output::swarm_features(output, &source.scenario(run.seed))?;
             }
@@ -35,7 +44,13 @@ impl Reporter for Human {
         if has_failed { advise(simulator, output, source, run) } else { Ok(()) }
     }
 
-    fn failure_of_sweep(&self, output: &mut Output, ended: EndedRun<'_>) -> io::Result<()> {
+    fn cause_of_sweep(
+        &self,
+        output: &mut Output,
+        ended: EndedRun<'_>,
+        cause: &CauseGroup,
+        summary: &Summary,
+    ) -> io::Result<()> {
         let run = &ended.processed.run;
         if let Outcome::Finished(report) = &run.outcome {
             human_output::verdict_and_identity(output, report)?;
@@ -44,15 +59,17 @@ impl Reporter for Human {
             }
         }
         advise(ended.simulator, output, ended.source, run)?;
-        output.line("")
+        other_runs(output, cause, summary)
     }
 
     fn merged_failures(&self, output: &mut Output, _: &Plan, summary: &Summary) -> io::Result<()> {
-        for failure in &summary.failures {
+        for cause in summary.causes() {
+            let failure = &summary.failures[cause.failures[0]];
             let what = format!("{} seed {}: {}", failure.argument, failure.seed, failure.headline());
             let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
             output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
-            output.line(format_args!("Replay:  {}\n", printable(&failure.replay_command(), LINE_MAX)))?;
+            output.line(format_args!("Replay:  {}", printable(&failure.replay_command(), LINE_MAX)))?;
+            other_runs(output, &cause, summary)?;
         }
         Ok(())
     }
@@ -74,4 +91,26 @@ impl Reporter for Human {
         }
         output.line(verdict)
     }
+}
+
+/// Prints how many runs have the cause of the one that was just shown, the next smallest of them, and an empty line.
+fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io::Result<()> {
+    let others = &cause.failures[1..];
+    if !others.is_empty() {
+        let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.name, LINE_MAX));
+        output.line(format_args!("{BAD}Same cause in {runs}{BAD:#} ({name}). After the one above come:"))?;
+    }
+    for failure in others.iter().take(OTHERS_MAX).map(|position| &summary.failures[*position]) {
+        let steps = summary
+            .steps_of(failure)
+            .map_or_else(String::new, |steps| format!(", {}", counted(steps, "step")));
+        let line =
+            format!("{}  # {} seed {}{steps}", failure.replay_command(), failure.argument, failure.seed);
+        output.line(format_args!("  {}", printable(&line, LINE_MAX)))?;
+    }
+    if OTHERS_MAX < others.len() {
+        let more = counted((others.len() - OTHERS_MAX) as u64, "other");
+        output.line(format_args!("  and {more}; --format json lists all"))?;
+    }
+    output.line("")
 }

@@ -6,9 +6,10 @@ mod for_programs;
 use super::Output;
 use super::arguments::Format;
 use super::failure::ProcessedOutcome;
+use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::TraceLine;
-use crate::search::sweep::{Plan, Shard, Source, Summary};
+use crate::search::sweep::{CauseGroup, Plan, Shard, Source, Summary};
 use std::io;
 use std::time::Duration;
 
@@ -26,7 +27,6 @@ pub(super) struct EndedRun<'a> {
 /// How `run` made a run.
 #[derive(Clone, Copy)]
 pub(super) struct SingleRun {
-    pub(super) wall: Duration,
     /// Whether its trace was printed.
     pub(super) is_traced: bool,
 }
@@ -48,7 +48,12 @@ pub(super) trait Reporter {
         Ok(())
     }
 
-    /// `run` has made a run.
+    /// A run of `run` has ended with a verdict, after `wall` of real time. It is not saved or explained yet.
+    fn verdict_of_single_run(&self, _: &mut Output, _: &RunReport, _wall: Duration) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `run` has made a run, and saved it if it has failed.
     fn single_run(&self, output: &mut Output, run: EndedRun<'_>, how: SingleRun) -> io::Result<()>;
 
     /// `run` has made all runs.
@@ -61,8 +66,8 @@ pub(super) trait Reporter {
         Ok(())
     }
 
-    /// `sweep` has ended, and this run has failed. [`sweep`](Self::sweep) follows the last one.
-    fn failure_of_sweep(&self, _: &mut Output, _: EndedRun<'_>) -> io::Result<()> {
+    /// `sweep` has ended, and this run is the smallest with its cause. [`sweep`](Self::sweep) follows the last one.
+    fn cause_of_sweep(&self, _: &mut Output, _: EndedRun<'_>, _: &CauseGroup, _: &Summary) -> io::Result<()> {
         Ok(())
     }
 

@@ -1,0 +1,139 @@
+//! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
+
+use super::{Failure, FailureCause, Summary};
+use crate::base::property::Property;
+use serde::Serialize;
+
+/// The failures that have the same cause.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct CauseGroup {
+    /// See [`Failure::cause_name`].
+    pub(crate) name: String,
+    /// The steps of the smallest run, if they are known.
+    pub(crate) steps: Option<u64>,
+    /// Positions in [`Summary::failures`], the smallest run first.
+    pub(crate) failures: Vec<usize>,
+}
+
+impl Failure {
+    /// What failures with the same cause have in common: the violated property, the place of a panic, or the missed
+    /// expectation with its scenario. One bug often violates a property in many different words, so these do not count.
+    pub(crate) fn cause_name(&self) -> String {
+        let (name, detail) = (self.short_name(), self.cause.detail());
+        match &self.cause {
+            FailureCause::Violation(found) if found.property != Property::NoPanic => name,
+            FailureCause::NotDeterministic(_) => name,
+            FailureCause::Violation(_) | FailureCause::Panic(_) => {
+                format!("{name}: {}", place_of_panic(detail))
+            }
+            FailureCause::Expectation(_) => {
+                let expected = detail.split_once("; ").map_or(detail, |(expected, _)| expected);
+                format!("{}: {expected}", self.argument)
+            }
+        }
+    }
+}
+
+impl Summary {
+    /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
+    pub(crate) fn steps_of(&self, failure: &Failure) -> Option<u64> {
+        match &failure.cause {
+            FailureCause::Violation(found) => Some(found.step),
+            _ => self.steps_of_missed_expectations.get(&failure.fingerprint?.0).copied(),
+        }
+    }
+
+    /// A key that sorts the smallest failure first.
+    pub(crate) fn size_of(&self, failure: &Failure) -> u64 {
+        self.steps_of(failure).unwrap_or(u64::MAX)
+    }
+
+    /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
+    pub(crate) fn causes(&self) -> Vec<CauseGroup> {
+        let keyed =
+            |(position, failure): (usize, &Failure)| (failure.cause_name(), self.size_of(failure), position);
+        let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
+        sorted.sort_unstable();
+        let group = |runs: &[(String, u64, usize)]| CauseGroup {
+            name: runs[0].0.clone(),
+            steps: self.steps_of(&self.failures[runs[0].2]),
+            failures: runs.iter().map(|(.., position)| *position).collect(),
+        };
+        let mut groups: Vec<CauseGroup> = sorted.chunk_by(|one, next| one.0 == next.0).map(group).collect();
+        groups.sort_unstable_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
+        groups
+    }
+}
+
+/// `src/log.rs:7:5` of a panic in Rust. Of an error in another process, the first line with `#` for each number.
+fn place_of_panic(text: &str) -> String {
+    let is_digit = |character: char| character.is_ascii_digit();
+    let bracketed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" ("));
+    if let Some((_, place)) =
+        bracketed.filter(|(_, place)| place.contains(".rs:") && place.ends_with(is_digit))
+    {
+        return place.to_owned();
+    }
+    let line = text.lines().next().unwrap_or_default();
+    let mut characters: Vec<char> = line.chars().map(|one| if is_digit(one) { '#' } else { one }).collect();
+    characters.dedup_by(|one, next| (*one, *next) == ('#', '#'));
+    characters.into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Batch, Outcome, Panic, Source};
+    use super::*;
+    use crate::engine::report::tests::sample;
+    use crate::engine::report::{RunReport, Verdict};
+    use crate::scenario::Scenario;
+
+    fn violation(property: Property, step: u64, detail: &str) -> Outcome {
+        let mut report = sample(step, Verdict::Violation);
+        let found = report.violation.as_mut().unwrap();
+        (found.property, found.step, found.detail) = (property, step, detail.to_owned());
+        Outcome::Finished(report)
+    }
+
+    fn missed(steps: u64, text: &str) -> Outcome {
+        Outcome::Finished(RunReport {
+            steps,
+            missed: Some(text.into()),
+            ..sample(steps, Verdict::Expectation)
+        })
+    }
+
+    #[test]
+    fn failures_are_grouped_by_cause_with_the_smallest_first() {
+        let outcomes = [
+            Outcome::Panicked(Panic { message: "no disk".into(), location: "a.rs:1:2".into() }),
+            violation(Property::VoteOnce, 90, "n1 voted twice"),
+            missed(70, "expected n1 to lead; n2 does"),
+            violation(Property::VoteOnce, 30, "n2 forgot its vote"),
+            missed(20, "expected n1 to lead; n3 does"),
+            missed(80, "expected n2 to lead; n3 does"),
+            violation(Property::VoteOnce, 30, "n3 voted twice"),
+            violation(Property::NoPanic, 41, "index 7\nis missing (log.rs:7:5)"),
+            violation(Property::NoPanic, 40, "the log is empty (log.rs:7:5)"),
+            violation(Property::NoPanic, 42, "the log is empty (log.rs:9:5)"),
+            violation(Property::NoPanic, 50, "error: no entry 17 (fatal)\ninput: a"),
+            violation(Property::NoPanic, 51, "error: no entry 4 (fatal)\ninput: b"),
+        ];
+        let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
+        let mut summary = Summary::new(&[Batch { source, seeds: (0..20).into() }]);
+        for (seed, outcome) in (0..).zip(&outcomes) {
+            let failure = summary.count(0, seed, outcome);
+            summary.failures.extend(failure);
+        }
+        let line = |group: &CauseGroup| format!("{} {:?} {:?}", group.name, group.steps, group.failures);
+        insta::assert_snapshot!(Vec::from_iter(summary.causes().iter().map(line)).join("\n"), @r"
+            x.json: expected n1 to lead Some(20) [4, 2]
+            vote_once Some(30) [3, 6, 1]
+            no_panic: log.rs:7:5 Some(40) [8, 7]
+            no_panic: log.rs:9:5 Some(42) [9]
+            no_panic: error: no entry # (fatal) Some(50) [10, 11]
+            x.json: expected n2 to lead Some(80) [5]
+            panic: a.rs:1:2 None [0]
+        ");
+    }
+}
