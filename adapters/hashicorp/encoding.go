@@ -1,15 +1,18 @@
 package main
 
 import (
-	"bytes"
 	"encoding/binary"
-	"reflect"
+	"fmt"
+
+	"github.com/hashicorp/raft"
 )
 
-// encode returns the number of a call, followed by the exported fields of its request or reply. It leaves out their
-// names, which would be most of a message.
+// encode returns the number of a call, followed by the fields of its request or reply. It leaves out their names, which
+// would be most of a message.
 func encode(call uint64, message any) []byte {
-	return appendValue(binary.BigEndian.AppendUint64(make([]byte, 0, 64), call), reflect.ValueOf(message))
+	c := coder{body: binary.BigEndian.AppendUint64(make([]byte, 0, 64), call)}
+	c.message(message)
+	return c.body
 }
 
 func callNumber(body []byte) uint64 {
@@ -17,57 +20,115 @@ func callNumber(body []byte) uint64 {
 }
 
 func decode(body []byte, message any) {
-	readValue(bytes.NewBuffer(body[8:]), reflect.ValueOf(message).Elem())
+	c := coder{body: body[8:], reads: true}
+	c.message(message)
 }
 
-func appendValue(body []byte, v reflect.Value) []byte {
-	switch v.Kind() {
-	case reflect.Pointer:
-		return appendValue(body, v.Elem())
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if field := v.Field(i); field.CanSet() {
-				body = appendValue(body, field)
-			}
-		}
-		return body
-	case reflect.Slice:
-		body = binary.AppendUvarint(body, uint64(v.Len()))
-		for i := range v.Len() {
-			body = appendValue(body, v.Index(i))
-		}
-		return body
-	case reflect.Bool:
-		return must(binary.Append(body, binary.BigEndian, v.Bool()))
-	case reflect.Int, reflect.Int64:
-		return binary.AppendVarint(body, v.Int())
+// coder appends fields to body, or reads them from it. So each field is named once for both directions.
+type coder struct {
+	body  []byte
+	reads bool
+}
+
+func (c *coder) message(message any) {
+	switch m := message.(type) {
+	case *raft.AppendEntriesRequest:
+		c.header(&m.RPCHeader).uint(&m.Term).bytes(&m.Leader).uint(&m.PrevLogEntry).uint(&m.PrevLogTerm)
+		c.entries(&m.Entries).uint(&m.LeaderCommitIndex)
+	case *raft.AppendEntriesResponse:
+		c.header(&m.RPCHeader).uint(&m.Term).uint(&m.LastLog).bool(&m.Success).bool(&m.NoRetryBackoff)
+	case *raft.RequestVoteRequest:
+		c.header(&m.RPCHeader).uint(&m.Term).bytes(&m.Candidate).uint(&m.LastLogIndex).uint(&m.LastLogTerm)
+		c.bool(&m.LeadershipTransfer)
+	case *raft.RequestVoteResponse:
+		c.header(&m.RPCHeader).uint(&m.Term).bytes(&m.Peers).bool(&m.Granted)
+	case *snapshotRequest:
+		c.header(&m.RPCHeader).int((*int)(&m.SnapshotVersion)).uint(&m.Term).bytes(&m.Leader)
+		c.uint(&m.LastLogIndex).uint(&m.LastLogTerm).bytes(&m.Peers).bytes(&m.Configuration).uint(&m.ConfigurationIndex)
+		c.int64(&m.Size).bytes(&m.Data)
+	case *raft.InstallSnapshotResponse:
+		c.header(&m.RPCHeader).uint(&m.Term).bool(&m.Success)
+	case *raft.TimeoutNowRequest:
+		c.header(&m.RPCHeader)
+	case *raft.TimeoutNowResponse:
+		c.header(&m.RPCHeader)
 	default:
-		return binary.AppendUvarint(body, v.Uint())
+		panic(fmt.Sprintf("no encoding for %T", message))
 	}
 }
 
-func readValue(body *bytes.Buffer, v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Pointer:
-		v.Set(reflect.New(v.Type().Elem()))
-		readValue(body, v.Elem())
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if field := v.Field(i); field.CanSet() {
-				readValue(body, field)
-			}
-		}
-	case reflect.Slice:
-		length := int(must(binary.ReadUvarint(body)))
-		v.Set(reflect.MakeSlice(v.Type(), length, length))
+func (c *coder) header(header *raft.RPCHeader) *coder {
+	return c.int((*int)(&header.ProtocolVersion)).bytes(&header.ID).bytes(&header.Addr)
+}
+
+// entries leaves out AppendedAt, which the library uses only for metrics.
+func (c *coder) entries(entries *[]*raft.Log) *coder {
+	if length := c.length(len(*entries)); c.reads {
+		*entries = make([]*raft.Log, length)
 		for i := range length {
-			readValue(body, v.Index(i))
+			(*entries)[i] = new(raft.Log)
 		}
-	case reflect.Bool:
-		v.SetBool(must(body.ReadByte()) != 0)
-	case reflect.Int, reflect.Int64:
-		v.SetInt(must(binary.ReadVarint(body)))
-	default:
-		v.SetUint(must(binary.ReadUvarint(body)))
 	}
+	for _, e := range *entries {
+		c.uint(&e.Index).uint(&e.Term).byte((*byte)(&e.Type)).bytes(&e.Data).bytes(&e.Extensions)
+	}
+	return c
+}
+
+func (c *coder) bytes(bytes *[]byte) *coder {
+	if length := c.length(len(*bytes)); c.reads {
+		*bytes = make([]byte, length)
+	}
+	for i := range *bytes {
+		c.byte(&(*bytes)[i])
+	}
+	return c
+}
+
+func (c *coder) length(length int) int {
+	wide := uint64(length)
+	c.uint(&wide)
+	return int(wide)
+}
+
+func (c *coder) byte(value *byte) *coder {
+	*value = byte(c.length(int(*value)))
+	return c
+}
+
+func (c *coder) bool(value *bool) *coder {
+	var bit byte
+	if *value {
+		bit = 1
+	}
+	c.byte(&bit)
+	*value = bit != 0
+	return c
+}
+
+func (c *coder) int(value *int) *coder {
+	wide := int64(*value)
+	c.int64(&wide)
+	*value = int(wide)
+	return c
+}
+
+func (c *coder) int64(value *int64) *coder {
+	if c.reads {
+		read, length := binary.Varint(c.body)
+		*value, c.body = read, c.body[length:]
+	} else {
+		c.body = binary.AppendVarint(c.body, *value)
+	}
+	return c
+}
+
+func (c *coder) uint(value *uint64) *coder {
+	if c.reads {
+		read, length := binary.Uvarint(c.body)
+		*value, c.body = read, c.body[length:]
+	} else {
+		c.body = binary.AppendUvarint(c.body, *value)
+	}
+	return c
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -85,6 +84,10 @@ func (n *node) Stop() {
 	})
 }
 
+var roleNames = [...]string{
+	raft.Follower: "follower", raft.Candidate: "candidate", raft.Leader: "leader", raft.Shutdown: "shutdown",
+}
+
 // run starts f as a goroutine, and shows the state in which all goroutines are blocked.
 func (n *node) run(f func()) {
 	n.bubble.Run(int64(n.now), func() { go f() })
@@ -95,10 +98,13 @@ func (n *node) run(f func()) {
 	if n.raft.State() == raft.Candidate {
 		leader = ""
 	}
-	out.Role, out.Leader = strings.ToLower(n.raft.State().String()), nodeID(leader)
+	out.Role, out.Leader = roleNames[n.raft.State()], nodeID(leader)
 	out.Term, out.Vote, out.Commit = n.storage.term, n.storage.vote, n.raft.AppliedIndex()
-	if conf := n.configuration(); !slices.Equal(conf.Servers, n.shownServers) {
-		out.Membership, n.shownServers = toMembership(conf), conf.Servers
+	// Only a write changes the configuration.
+	if n.shownServers == nil || len(out.Writes) > 0 {
+		if conf := n.configuration(); !slices.Equal(conf.Servers, n.shownServers) {
+			out.Membership, n.shownServers = toMembership(conf), conf.Servers
+		}
 	}
 	if next, ok := n.bubble.NextTimer(); ok {
 		out.Deadline = protocol.Micros((time.Duration(next) - n.ahead + time.Microsecond - 1).Microseconds())

@@ -12,6 +12,8 @@ import _ "unsafe" // For go:linkname.
 type Bubble struct {
 	group  synctestGroup
 	random uint64
+	// The time of the first awaited timer at the end of Run, or maxWhen.
+	firstAwaited int64
 }
 
 // The time 0 of a bubble: 2000-01-01, as in testing/synctest.
@@ -19,9 +21,14 @@ const bubbleEpoch = 946684800e9
 
 var runningBubble *Bubble
 
+// Many goroutines last for one step. They would spend much of it on growing their stacks.
+func init() {
+	debug.adaptivestackstart, debug.gcshrinkstackoff, startingStackSize = 0, 1, 8<<10
+}
+
 // NewBubble returns a bubble without goroutines.
 func NewBubble(seed uint64) *Bubble {
-	b := &Bubble{random: seed}
+	b := &Bubble{random: seed, firstAwaited: maxWhen}
 	b.group.root, b.group.total, b.group.running = getg(), 1, 1 // The caller of Run.
 	b.group.timers.syncGroup = &b.group
 	return b
@@ -38,6 +45,8 @@ func (b *Bubble) Run(now int64, f func()) {
 	for {
 		systemstack(func() { b.group.timers.check(b.group.now) })
 		synctestWait()
+		b.firstAwaited = maxWhen
+		b.findFirstAwaited(0)
 		if next, ok := b.NextTimer(); !ok || now < next {
 			return
 		}
@@ -46,14 +55,22 @@ func (b *Bubble) Run(now int64, f func()) {
 
 // NextTimer returns the time of the first timer that would wake up a goroutine, if there is one.
 func (b *Bubble) NextTimer() (next int64, ok bool) {
-	for _, entry := range b.group.timers.heap {
-		t := entry.timer
-		isAwaited := t.when > 0 && (!t.isChan || t.hchan().recvq.first != nil)
-		if when := t.when - bubbleEpoch; isAwaited && (!ok || when < next) {
-			next, ok = when, true
-		}
+	return b.firstAwaited - bubbleEpoch, b.firstAwaited != maxWhen
+}
+
+// findFirstAwaited searches the heap of timers from a position downwards. Most timers are left over from time.After.
+func (b *Bubble) findFirstAwaited(position int) {
+	heap := b.group.timers.heap
+	// A timer that was moved is not at its place yet.
+	if position >= len(heap) || heap[position].when >= b.firstAwaited && b.group.timers.minWhenModified.Load() == 0 {
+		return
 	}
-	return next, ok
+	if t := heap[position].timer; t.when > 0 && (!t.isChan || t.hchan().recvq.first != nil) {
+		b.firstAwaited = min(b.firstAwaited, t.when)
+	}
+	for child := range timerHeapN {
+		b.findFirstAwaited(position*timerHeapN + 1 + child)
+	}
 }
 
 // bubbleRand returns the next random number of the goroutine's bubble, by SplitMix64.
