@@ -45,6 +45,7 @@ var system = protocol.System{
 	Activation: "when_applied",
 	// Slow disks depose a leader by design: heartbeats and their answers wait for the writes before them.
 	Unchecked: []string{"leader_stability"},
+	Batches:   true,
 }
 
 func main() {

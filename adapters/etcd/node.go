@@ -32,6 +32,10 @@ type node struct {
 
 	output  protocol.Output   // The output that is being collected.
 	outputs []protocol.Output // The finished outputs of this step.
+
+	// These hold the lists of all outputs of this step, so that their memory is reused.
+	sends          []protocol.Message
+	shownFollowers []protocol.Follower
 }
 
 type sentSnapshot struct {
@@ -66,8 +70,8 @@ func (n *node) startLibrary() {
 		PreVote:                  n.settings.PreVote,
 		// The simulator proposes only to leaders, and expects the entry in the same step.
 		DisableProposalForwarding: true,
-		// With os.Stderr, the library's log appears in the trace.
-		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
+		// With os.Stderr and no quietLogger, the library's log appears in the trace.
+		Logger: quietLogger{&raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)}},
 	}
 	if n.settings.MaxBatchEntries == 1 {
 		config.MaxSizePerMsg = 0 // This also limits entries that are not in the storage yet.
@@ -79,9 +83,15 @@ func (n *node) startLibrary() {
 	n.ticker.attach(n.raft)
 }
 
+// quietLogger saves the time to format lines that are discarded.
+type quietLogger struct{ raft.Logger }
+
+func (quietLogger) Infof(string, ...any) {}
+
 // Step implements protocol.Node.
 func (n *node) Step(in *protocol.Input) []protocol.Output {
 	n.now, n.outputs = in.Now, n.outputs[:0]
+	n.sends, n.shownFollowers = n.sends[:0], n.shownFollowers[:0]
 	if n.afterWrites == nil {
 		n.passTime()
 	}

@@ -107,7 +107,8 @@ func (n *node) send(m pb.Message, early bool) {
 	}
 	message := encodeMessage(m)
 	message.Early = early
-	n.output.Sends = append(n.output.Sends, message)
+	n.sends = append(n.sends, message)
+	n.output.Sends = n.sends[len(n.sends)-len(n.output.Sends)-1:]
 }
 
 var roleNames = [...]string{
@@ -132,15 +133,17 @@ func (n *node) show() {
 	n.outputs, n.output = append(n.outputs, out), protocol.Output{}
 }
 
-func (n *node) followers() (followers []protocol.Follower) {
+func (n *node) followers() []protocol.Follower {
+	first := len(n.shownFollowers)
 	n.raft.WithProgress(func(id uint64, _ raft.ProgressType, progress tracker.Progress) {
 		// After a late rejection, the library's next index can be at or below its match index.
 		if !n.hasBug(showsRawNextIndex) {
 			progress.Next = max(progress.Next, progress.Match+1)
 		}
 		if id != n.id {
-			followers = append(followers, protocol.Follower{Node: id, MatchIndex: progress.Match, NextIndex: progress.Next})
+			follower := protocol.Follower{Node: id, MatchIndex: progress.Match, NextIndex: progress.Next}
+			n.shownFollowers = append(n.shownFollowers, follower)
 		}
 	})
-	return followers
+	return n.shownFollowers[first:]
 }

@@ -21,6 +21,7 @@ var system = protocol.System{
 	MinVoters: 2,
 	// The library calls its peers over TCP. Calls can overtake each other, because they use several connections.
 	Assumes: []string{"no_duplicates"},
+	Batches: true,
 }
 
 func main() {

@@ -10,17 +10,23 @@ static void hello(JsonWriter &out) {
     out.text("learners").text("membership_changes").text("transfers").end_array();
     out.key("bugs").begin_array();
     for (std::string_view bug : BUGS) out.text(bug);
-    out.end_array().end_object();
+    out.end_array().flag("batches", true).end_object();
 }
 
-static void answer(std::map<raft_id, Node> &nodes, const Json &input, JsonWriter &out) {
+static void answer(std::map<uint64_t, std::map<raft_id, Node>> &runs, const Json &input, JsonWriter &out) {
     std::string_view type = text(input["type"]);
     if (type == "hello") return hello(out);
+    if (type == "flush") {
+        out.begin_object().flag("flushed", true).end_object();
+        return;
+    }
+    uint64_t run = has(input, "run") ? number(input["run"]) : 0;
     if (type == "reset") {
-        nodes.clear();
+        runs.erase(run);
         out.begin_object().end_object();
         return;
     }
+    auto &nodes = runs[run];
     raft_id id = number(input["node"]);
     if (type == "start") {
         nodes.erase(id);
@@ -31,15 +37,19 @@ static void answer(std::map<raft_id, Node> &nodes, const Json &input, JsonWriter
 
 int main() {
     std::ios::sync_with_stdio(false);
-    std::map<raft_id, Node> nodes;
+    std::cin.tie(nullptr);
+    std::map<uint64_t, std::map<raft_id, Node>> runs;
     JsonWriter out;
     for (std::string line; std::getline(std::cin, line);) {
+        bool is_in_batch = false;
         try {
             rapidjson::Document input;
-            answer(nodes, input.ParseInsitu(line.data()), out.clear());
+            is_in_batch = has(input.ParseInsitu(line.data()), "run");
+            answer(runs, input, out.clear());
         } catch (const std::exception &error) {
             out.clear().begin_object().text("error", error.what()).end_object();
         }
-        std::cout << out.result() << std::endl;
+        std::cout << out.result() << '\n';
+        if (!is_in_batch) std::cout.flush();
     }
 }

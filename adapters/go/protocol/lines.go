@@ -12,6 +12,8 @@ type System struct {
 	Assumes    []string `json:"assumes,omitempty"`
 	Activation string   `json:"activation,omitempty"`
 	Unchecked  []string `json:"unchecked,omitempty"`
+	// Batches lets one process serve several runs at once. Nodes must share no state.
+	Batches bool `json:"batches,omitempty"`
 }
 
 // Micros is a duration, or a time on the clock of a node, in microseconds.
@@ -20,6 +22,7 @@ type Micros int64
 // Input is a line from the simulator. The comments name the types of input that have a field.
 type Input struct {
 	Type string `json:"type"`
+	Run  uint64 `json:"run"` // 0 outside of a batch.
 	Node uint64 `json:"node"`
 	Now  Micros `json:"now"`
 

@@ -3,10 +3,8 @@ package protocol
 
 import (
 	"bufio"
-	"encoding/json"
 	"fmt"
 	"math"
-	"os"
 )
 
 // Node is one member of the cluster, from a start until its crash or the end of the run.
@@ -21,17 +19,24 @@ type Node interface {
 // Serve answers the lines on stdin until it closes. It calls newNode for each "start".
 func Serve(system System, newNode func(start *Input) Node) error {
 	system.Protocol = 1
-	s := server{system: system, newNode: newNode, nodes: map[uint64]Node{}}
-	lines, encoder := bufio.NewScanner(os.Stdin), json.NewEncoder(os.Stdout)
-	lines.Buffer(nil, math.MaxInt)
+	s := server{system: system, newNode: newNode, nodes: map[nodeKey]Node{}}
+	lines := bufio.NewScanner(stdin)
+	lines.Buffer(make([]byte, 64<<10), math.MaxInt)
+	var decoder reader
+	var unwritten []byte
 	for lines.Scan() {
 		var in Input
-		if err := json.Unmarshal(lines.Bytes(), &in); err != nil {
+		if err := decoder.decode(lines.Bytes(), &in); err != nil {
 			return fmt.Errorf("decoding an input: %w", err)
 		}
-		if err := encoder.Encode(s.answer(&in)); err != nil {
+		unwritten = append(s.appendAnswer(unwritten, &in), '\n')
+		if in.Run != 0 {
+			continue
+		}
+		if err := stdout.writeAll(unwritten); err != nil {
 			return fmt.Errorf("writing an output: %w", err)
 		}
+		unwritten = unwritten[:0]
 	}
 	return lines.Err()
 }
@@ -39,33 +44,40 @@ func Serve(system System, newNode func(start *Input) Node) error {
 type server struct {
 	system  System
 	newNode func(*Input) Node
-	nodes   map[uint64]Node
+	nodes   map[nodeKey]Node
 }
 
-func (s *server) answer(in *Input) (answer any) {
+type nodeKey struct{ run, node uint64 }
+
+func (s *server) appendAnswer(b []byte, in *Input) (withAnswer []byte) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			answer = map[string]string{"error": fmt.Sprint(cause)}
+			withAnswer = appendJSON(b, map[string]string{"error": fmt.Sprint(cause)})
 		}
 	}()
+	key := nodeKey{in.Run, in.Node}
 	switch in.Type {
 	case "hello":
-		return s.system
+		return appendJSON(b, s.system)
+	case "flush":
+		return append(b, `{"flushed":true}`...)
 	case "reset":
-		for id := range s.nodes {
-			s.stop(id)
+		for key := range s.nodes {
+			if key.run == in.Run {
+				s.stop(key)
+			}
 		}
-		return struct{}{}
+		return append(b, "{}"...)
 	case "start":
-		s.stop(in.Node)
-		s.nodes[in.Node] = s.newNode(in)
+		s.stop(key)
+		s.nodes[key] = s.newNode(in)
 	}
-	return s.nodes[in.Node].Step(in)
+	return appendOutputs(b, s.nodes[key].Step(in))
 }
 
-func (s *server) stop(id uint64) {
-	if node, ok := s.nodes[id]; ok {
-		delete(s.nodes, id)
+func (s *server) stop(key nodeKey) {
+	if node, ok := s.nodes[key]; ok {
+		delete(s.nodes, key)
 		node.Stop()
 	}
 }
