@@ -7,16 +7,12 @@ use super::record_body::RecordKind;
 use super::recovery_error::RecoveryError;
 use crate::types::NodeId;
 use alloc::vec::Vec;
+use core::cell::OnceCell;
 use core::ops::Range;
 use crc::{CRC_32_ISCSI, Crc, Table};
 
-/// With the small lookup table: records are small, and the large table would displace other data from the cache.
-static CRC: Crc<u32, Table<1>> = Crc::<u32, Table<1>>::new(&CRC_32_ISCSI);
-
-/// The same checksum, several times as fast for bodies of at least [`LARGE_BODY`] bytes.
-static LARGE_CRC: Crc<u32, Table<16>> = Crc::<u32, Table<16>>::new(&CRC_32_ISCSI);
-
-const LARGE_BODY: usize = 128;
+/// Takes 16 bytes at once, and the rest one by one.
+static CRC: Crc<u32, Table<16>> = Crc::<u32, Table<16>>::new(&CRC_32_ISCSI);
 
 const MAGIC: [u8; 8] = *b"seaworth";
 
@@ -96,12 +92,12 @@ impl Header {
         }
         Ok(Self { version, starts_with_checkpoint: kind == 1, identity, segment, first, durable_before })
     }
+}
 
-    /// The seed of the record checksums. It binds records to this segment, so that a record of another one is invalid
-    /// here.
-    fn seed(&self) -> [u8; 4] {
-        *self.encode().last_chunk().expect("the header ends with its checksum")
-    }
+/// The seed of the record checksums: the checksum of the segment's header. It binds records to this segment, so that a
+/// record of another one is invalid here.
+fn seed(segment: &[u8]) -> [u8; 4] {
+    *segment[..HEADER_SIZE].last_chunk().expect("the header ends with its checksum")
 }
 
 /// The bytes of a header: the fields, then their checksum.
@@ -168,7 +164,7 @@ impl RecordHeader {
 fn is_whole(header: &RecordHeader, body: &[u8]) -> bool {
     match RecordKind::of(header.kind) {
         Some(RecordKind::Filler) => header.body_checksum == 0 && is_zero(body),
-        _ => header.body_checksum == body_checksum(body),
+        _ => header.body_checksum == CRC.checksum(body),
     }
 }
 
@@ -177,15 +173,12 @@ fn is_zero(bytes: &[u8]) -> bool {
     bytes.iter().fold(0, |bits, byte| bits | byte) == 0
 }
 
-fn body_checksum(body: &[u8]) -> u32 {
-    if body.len() < LARGE_BODY { CRC.checksum(body) } else { LARGE_CRC.checksum(body) }
-}
-
-fn seeded(seed: [u8; 4], bytes: &[u8]) -> u32 {
-    let mut digest = CRC.digest();
-    digest.update(&seed);
-    digest.update(bytes);
-    digest.finalize()
+fn seeded(seed: [u8; 4], fields: &[u8]) -> u32 {
+    // In one piece, so that only one byte is left after the blocks of 16.
+    let mut bytes = [0; RECORD_HEADER_SIZE];
+    bytes[..4].copy_from_slice(&seed);
+    bytes[4..].copy_from_slice(fields);
+    CRC.checksum(&bytes)
 }
 
 /// A segment as read from the disk.
@@ -193,6 +186,8 @@ pub(super) struct Segment<'a> {
     pub header: Header,
     seed: [u8; 4],
     bytes: &'a [u8],
+    /// Where the zeros at the end of the file begin, once that was needed.
+    zeros_start: OnceCell<usize>,
 }
 
 /// A record as read from the disk.
@@ -210,7 +205,7 @@ impl<'a> Segment<'a> {
     /// Reads the segment `number` of `identity`.
     pub(super) fn open(bytes: &'a [u8], number: u64, identity: Identity) -> Result<Self, RecoveryError> {
         let header = Header::decode(bytes, number, identity)?;
-        Ok(Self { header, seed: header.seed(), bytes })
+        Ok(Self { header, seed: seed(bytes), bytes, zeros_start: OnceCell::new() })
     }
 
     pub(super) fn file(&self) -> File {
@@ -263,10 +258,19 @@ impl<'a> Segment<'a> {
 
     /// The number of bytes from `offset` to the last byte that is not zero.
     pub(super) fn remains(&self, offset: usize) -> usize {
-        // Most of a file may be zeros, which are skipped faster in blocks.
-        let bytes = &self.bytes[offset..];
-        let zeros: usize = bytes.rchunks(256).take_while(|block| is_zero(block)).map(<[u8]>::len).sum();
-        bytes[..bytes.len() - zeros].iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)
+        let zeros_start = self.zeros_start.get_or_init(|| {
+            // Most of a file may be zeros, which are skipped faster in blocks.
+            let mut bytes = self.bytes;
+            for size in [1024, 64, 1] {
+                while let Some((rest, block)) = bytes.len().checked_sub(size).map(|at| bytes.split_at(at))
+                    && is_zero(block)
+                {
+                    bytes = rest;
+                }
+            }
+            bytes.len()
+        });
+        zeros_start.saturating_sub(offset)
     }
 }
 
@@ -291,8 +295,9 @@ impl Tail {
 
     /// The tail of a new segment. The segment's header belongs to the first batch.
     pub(super) fn new(header: &Header) -> Self {
-        let bytes = header.encode().to_vec();
-        Self { seed: header.seed(), position: header.first, batch: header.first, offset: 0, bytes }
+        let mut bytes = Vec::with_capacity(SMALL_BATCH);
+        bytes.extend(header.encode());
+        Self { seed: seed(&bytes), position: header.first, batch: header.first, offset: 0, bytes }
     }
 
     /// The position of the next record.
@@ -316,7 +321,7 @@ impl Tail {
         self.bytes.extend([0; RECORD_HEADER_SIZE]);
         encode(&mut self.bytes);
         let body = &self.bytes[start + RECORD_HEADER_SIZE..];
-        let header = self.next_header(kind, body.len() as u64, body_checksum(body));
+        let header = self.next_header(kind, body.len() as u64, CRC.checksum(body));
         self.bytes[start..start + RECORD_HEADER_SIZE].copy_from_slice(&header);
     }
 
@@ -408,7 +413,7 @@ mod tests {
     fn a_record_longer_than_its_segment_is_invalid() {
         for length in [1, 1 << 32, u64::MAX] {
             let record = RecordHeader { length, position: 10, batch: 10, kind: 4, body_checksum: 0 };
-            let bytes = [&header().encode()[..], &record.encode(header().seed())].concat();
+            let bytes = [&header().encode()[..], &record.encode(seed(&header().encode()))].concat();
             let segment = Segment::open(&bytes, 3, IDENTITY).expect("the header is undamaged");
             assert!(segment.record(HEADER_SIZE, 10).is_none());
         }

@@ -146,11 +146,12 @@ const ROOTS: [u64; 16] = {
 
 /// `value` × 2^(`times` / 65,536), or divided by that unless `double`.
 fn scale(value: u64, double: bool, times: u64) -> u64 {
-    let mut factor: u128 = 1 << 32;
-    for (position, root) in ROOTS.iter().enumerate() {
-        if times >> (15 - position) & 1 == 1 {
-            factor = (factor * u128::from(*root)) >> 32;
-        }
+    let (mut factor, mut bits): (u128, u16) = (1 << 32, times as u16);
+    // Only the bits that are set, because a branch on each would be mispredicted half of the time.
+    while bits != 0 {
+        let position = bits.leading_zeros();
+        factor = (u128::from(factor as u64) * u128::from(ROOTS[position as usize])) >> 32;
+        bits ^= 0x8000 >> position;
     }
     let whole = u32::try_from(times >> 16).unwrap_or(u32::MAX);
     if double {

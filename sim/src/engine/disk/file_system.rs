@@ -19,7 +19,7 @@ pub(super) type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
 #[derive(Debug)]
 pub(super) struct FileSystem {
     sector_size: usize,
-    inodes: BTreeMap<u64, Inode>,
+    inodes: BTreeMap<u64, Box<Inode>>,
     created: u64,
     names: BTreeMap<File, u64>,
     durable_names: BTreeMap<File, u64>,
@@ -109,7 +109,7 @@ impl FileSystem {
         match operation {
             DiskOperation::Create(file) => {
                 self.created += 1;
-                self.inodes.insert(self.created, Inode::default());
+                self.inodes.insert(self.created, Box::default());
                 let unlinked = self.names.get(&file).copied();
                 self.change(Change { removed: None, added: Some((file, self.created)), unlinked });
             }
@@ -125,7 +125,7 @@ impl FileSystem {
                 self.change(Change { removed: Some(from), added: Some((to, inode)), unlinked });
             }
             DiskOperation::SyncDirectory => {
-                for change in std::mem::take(&mut self.changes) {
+                for change in self.changes.drain(..) {
                     change.apply(&mut self.durable_names);
                     change.unlinked.map(|inode| self.inodes.remove(&inode));
                 }
@@ -212,7 +212,12 @@ impl FileSystem {
     pub(super) fn list(&mut self) -> Vec<(String, &[u8])> {
         for inode in self.inodes.values_mut() {
             let length = inode.length.max(inode.extended);
-            inode.contiguous().resize(length, 0);
+            // The zeros ahead stay from one reading to the next.
+            if !inode.pieces.is_empty() {
+                inode.bytes.reserve_exact(length.saturating_sub(inode.bytes.len()));
+                inode.contiguous();
+            }
+            inode.bytes.resize(length, 0);
         }
         let contents = |(file, number): (&File, &u64)| (file.to_string(), &self.inodes[number].bytes[..]);
         self.names.iter().map(contents).collect()
@@ -248,8 +253,12 @@ impl Inode {
         let overwrites = offset / sector_size..durable.min(end).div_ceil(sector_size);
         if overwrites.is_empty() && offset == self.length {
             self.length = end;
-            self.appended.extend_from_slice(&bytes.bytes);
             self.pieces.push((bytes.bytes.len(), bytes.zeros));
+            if self.appended.capacity() == 0 {
+                self.appended = bytes.bytes;
+            } else {
+                self.appended.extend_from_slice(&bytes.bytes);
+            }
             return;
         }
         self.contiguous();
@@ -325,9 +334,8 @@ impl Inode {
             };
             let bytes = &mut self.bytes[start..end];
             let mut restore = |from: usize| {
-                bytes.iter_mut().enumerate().skip(from).for_each(|(at, byte)| {
-                    *byte = old.get(at).copied().unwrap_or(0);
-                });
+                bytes[from..].fill(0);
+                bytes.iter_mut().zip(&old).skip(from).for_each(|(byte, old)| *byte = *old);
             };
             match outcome {
                 SectorOutcome::Kept => {}

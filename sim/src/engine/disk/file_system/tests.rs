@@ -34,7 +34,7 @@ fn outcomes(
         operations.iter().for_each(|operation| files.carry_out(operation.clone()));
         files.crash(torn_sectors, &mut |bound| random.below(Stream::Swarm, bound));
         let left = contents(&mut files);
-        assert!(!files.inodes.values().any(Inode::is_dirty), "everything is durable after a crash");
+        assert!(!files.inodes.values().any(|inode| inode.is_dirty()), "everything is durable after a crash");
         assert_eq!(
             files.crash(torn_sectors, &mut |_| panic!("a second crash loses nothing")),
             CrashLosses::default()
