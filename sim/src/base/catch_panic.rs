@@ -35,6 +35,14 @@ pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     result.map_err(|_| LAST.take().expect("the hook has stored the panic"))
 }
 
+/// Calls `work` as if outside of [`catch_panic`], for other tasks that run on this thread meanwhile.
+#[allow(dead_code, reason = "only some targets have coroutines")]
+pub(crate) fn without_catching(work: impl FnOnce()) {
+    let before = CATCHING.replace(false);
+    work();
+    CATCHING.set(before);
+}
+
 /// Installs a panic hook for the whole process. It changes only what happens on threads that are in [`catch_panic`].
 fn install_hook() {
     static INSTALLED: Once = Once::new();

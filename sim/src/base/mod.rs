@@ -6,6 +6,7 @@ pub(crate) mod nearest_name;
 pub(crate) mod serialized_name;
 pub(crate) mod short_text;
 pub(crate) mod catch_panic;
+pub(crate) mod interleaving;
 pub(crate) mod program;
 pub(crate) mod work_counter;
 pub mod fault;

@@ -2,6 +2,7 @@
 
 #![cfg(unix)]
 
+mod batches;
 mod same_commands;
 #[path = "../skip/mod.rs"]
 mod skip;

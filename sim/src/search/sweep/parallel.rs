@@ -1,5 +1,6 @@
 //! Parallel work with one consumer that receives the results in order.
 
+use crate::base::interleaving::{Need, run_tasks};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -9,9 +10,16 @@ use std::sync::{Condvar, Mutex, mpsc};
 /// How many results may wait for an earlier one. This limits the memory of a sweep in which one run is slow.
 pub(super) const AHEAD_MAX: u64 = 1024;
 
+/// How far ahead of the consumer a thread may interleave work at the beginning. The distance grows with each consumed
+/// result. So a consumer that stops at a slow run has wasted at most about as much work as it has used.
+const INTERLEAVED_AHEAD_MIN: u64 = 16;
+
 /// Calls `work` with every number below `total`, on `jobs` threads. Calls `consume` with each number and its result, in
 /// ascending order from 0 and on the calling thread, until it returns `Break`. Once `interrupt` is true, no further
 /// work is started; the work that has started is finished and consumed.
+///
+/// While a run waits for a process that takes batches, its thread may continue another call of `work`. So `work` must hold
+/// no lock during a run.
 pub fn run_parallel_ordered<T: Send>(
     total: u64,
     jobs: NonZeroUsize,
@@ -21,19 +29,18 @@ pub fn run_parallel_ordered<T: Send>(
 ) {
     let queue = Queue::new(total);
     let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
+    let (sender, receiver) = mpsc::channel();
     std::thread::scope(|scope| {
-        let (sender, receiver) = mpsc::channel();
+        // Also after a panic of the consumer, so that the threads end.
+        let _closing = CloseOnDrop(&queue);
         for _ in 0..jobs {
             let sender = sender.clone();
             let queue = &queue;
             scope.spawn(move || {
-                while !interrupt.load(Ordering::Relaxed)
-                    && let Some(index) = queue.take()
-                {
-                    if sender.send((index, work(index))).is_err() {
-                        break;
-                    }
-                }
+                let next = |need| if interrupt.load(Ordering::Relaxed) { None } else { queue.take(need) };
+                run_tasks(&next, &|index| {
+                    sender.send((index, work(index))).expect("the receiver lasts as long as the threads");
+                });
             });
         }
         drop(sender);
@@ -41,7 +48,6 @@ pub fn run_parallel_ordered<T: Send>(
             queue.consumed(index + 1);
             consume(index, result)
         });
-        queue.close();
     });
 }
 
@@ -73,16 +79,28 @@ struct QueueState {
     closed: bool,
 }
 
+struct CloseOnDrop<'a>(&'a Queue);
+
+impl Drop for CloseOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.close();
+    }
+}
+
 impl Queue {
     fn new(total: u64) -> Self {
         let state = QueueState { next: 0, consumed: 0, closed: false };
         Self { state: Mutex::new(state), moved: Condvar::new(), total }
     }
 
-    /// Waits for the next number; `None` if there are no more.
-    fn take(&self) -> Option<u64> {
+    /// The next number; `None` if there are no more. Only an idle thread waits for it.
+    fn take(&self, need: Need) -> Option<u64> {
         let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
         let state = self.state.lock().expect(NEVER_POISONED);
+        let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + state.consumed);
+        if need == Need::Additional && state.next >= state.consumed + ahead_max {
+            return None;
+        }
         let mut state = self.moved.wait_while(state, too_far).expect(NEVER_POISONED);
         if state.closed || state.next == self.total {
             return None;

@@ -40,9 +40,7 @@ impl Child {
     /// Makes the process forget its nodes. This also shows that it has printed one line per input so far.
     pub(super) fn reset(&mut self) -> Result<(), Violation> {
         let line = self.exchange(RESET)?;
-        if !parse::<Map<String, Value>>(&line)
-            .is_ok_and(|fields| ["role", "protocol", "error"].iter().all(|key| !fields.contains_key(*key)))
-        {
+        if !Self::confirms_reset(&line) {
             return Err(invalid(
                 "`reset` needs the output {}; did an earlier input get more than one line?",
                 RESET,
@@ -53,9 +51,19 @@ impl Child {
         Ok(())
     }
 
+    pub(super) fn confirms_reset(line: &str) -> bool {
+        parse::<Map<String, Value>>(line)
+            .is_ok_and(|fields| ["role", "protocol", "error"].iter().all(|key| !fields.contains_key(*key)))
+    }
+
+    /// The outputs for `count` inputs, of which each ends with a line break.
+    pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Option<String> {
+        self.pipes.exchange(inputs, count, self.timeout).ok()
+    }
+
     /// The output for an input.
     pub(super) fn exchange(&mut self, input: &str) -> Result<String, Violation> {
-        self.pipes.exchange(input, self.timeout).map_err(|cause| {
+        self.pipes.exchange(&[input.as_bytes(), b"\n"].concat(), 1, self.timeout).map_err(|cause| {
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let what = match cause {
                 NoLine::Closed(Some(status)) => format!("ended ({status})"),

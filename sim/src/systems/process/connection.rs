@@ -1,53 +1,19 @@
 //! The processes of one run, which it takes from a pool and gives back.
 
+use super::batch::BatchedRun;
 use super::child::Child;
 use super::hello::Hello;
 use super::output::Output;
+use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
 use seaworthy_core::types::NodeId;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
+use std::sync::Arc;
 
 const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
-
-/// The processes that no run uses. A new one is started only if there is none, so that there is one per thread.
-pub(super) struct Pool {
-    command: String,
-    timeout: Duration,
-    idle: Mutex<Vec<Child>>,
-}
-
-impl Pool {
-    pub(super) fn new(command: &str, timeout: Duration, first: Child) -> Self {
-        Self { command: command.to_owned(), timeout, idle: Mutex::new(vec![first]) }
-    }
-
-    /// A process that no run has used.
-    pub(super) fn start_child(&self) -> Result<Child, Violation> {
-        Child::start(&self.command, self.timeout).map(|(child, _)| child)
-    }
-
-    fn take(&self) -> Result<Child, Violation> {
-        let child = self.idle().pop();
-        child.map_or_else(|| self.start_child(), Ok)
-    }
-
-    fn idle(&self) -> MutexGuard<'_, Vec<Child>> {
-        self.idle.lock().expect("nothing panics while it holds the lock")
-    }
-}
-
-impl Drop for Pool {
-    fn drop(&mut self) {
-        for mut child in self.idle().drain(..) {
-            child.pipes.wait_for_exit();
-        }
-    }
-}
 
 /// Which process serves which node.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -81,6 +47,9 @@ pub(super) struct Connection {
     placement: Placement,
     /// By the node that each serves; `None` for the one that serves all.
     children: BTreeMap<Option<NodeId>, Child>,
+    /// Takes the place of `children`.
+    batched: Option<BatchedRun>,
+    has_failed_in_batch: bool,
     transcript: Vec<Exchange>,
     transcript_bytes_left: usize,
 }
@@ -95,6 +64,8 @@ impl Connection {
             pool: Arc::clone(pool),
             placement,
             children: BTreeMap::new(),
+            batched: None,
+            has_failed_in_batch: false,
             transcript: Vec::new(),
             transcript_bytes_left: 0,
         }
@@ -104,12 +75,23 @@ impl Connection {
         Self { transcript_bytes_left: TRANSCRIPT_BYTES_MAX, ..self }
     }
 
+    /// The same in the process of the other runs that the thread interleaves. [`Self::finish`] fails if anything has gone
+    /// wrong there.
+    pub(super) fn in_batches(self) -> Self {
+        Self { batched: BatchedRun::join(&self.pool), ..self }
+    }
+
     pub(super) fn take_transcript(&mut self) -> Vec<Exchange> {
         mem::take(&mut self.transcript)
     }
 
     /// The outputs for an input. A process that gives none is killed, unless it has reported an error.
     pub(super) fn exchange(&mut self, node: NodeId, input: &str) -> Result<Vec<Output>, Violation> {
+        if let Some(run) = &self.batched {
+            let outputs = run.exchange(input, |line| Output::parse_all(input, line).ok());
+            self.has_failed_in_batch |= outputs.is_none();
+            return outputs.ok_or_else(failure_in_batch);
+        }
         let key = (self.placement == Placement::ProcessPerNode).then_some(node);
         let child = match self.children.entry(key) {
             Entry::Occupied(entry) => entry.into_mut(),
@@ -138,14 +120,21 @@ impl Connection {
 
     /// Ends the run, and gives its processes back.
     pub(super) fn finish(&mut self) -> Result<(), Violation> {
+        if self.batched.take().is_some_and(|run| !run.reset()) || self.has_failed_in_batch {
+            return Err(failure_in_batch());
+        }
         for mut child in mem::take(&mut self.children).into_values() {
             child.reset().map_err(|violation| child.with_stderr(violation))?;
             if self.placement == Placement::NewProcess {
                 child.pipes.wait_for_exit();
             } else {
-                self.pool.idle().push(child);
+                self.pool.give_back(child);
             }
         }
         Ok(())
     }
+}
+
+fn failure_in_batch() -> Violation {
+    Violation::new(Property::ProcessProtocol, "the process has failed in a batch".to_owned())
 }

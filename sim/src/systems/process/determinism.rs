@@ -1,7 +1,9 @@
 //! Finds where a process is not deterministic: gives the inputs of a run to other processes, and compares the outputs.
 
+use super::batch::exchange_batch;
 use super::child::Child;
 use super::connection::Placement;
+use super::input::{RESET, append_to_batch};
 use super::output::quote;
 use super::{Exchange, ProcessSystem};
 use crate::base::property::Violation;
@@ -21,6 +23,8 @@ const SURVIVES_RESET: &str =
     "a process that has served another run gives another output. Does some state survive `reset`?";
 const SHARED_STATE: &str = "a process that serves only this node gives another output. Do the nodes share state, such as one \
                             random generator?";
+const BATCHES: &str = "the process gives another output in a batch. Does it keep the nodes of each `run` apart, also at \
+                       `reset`, and answer `flush`?";
 
 /// The number of bytes that a report quotes before the first difference.
 const CONTEXT_BYTES: usize = 80;
@@ -68,10 +72,11 @@ impl ProcessSystem {
             differences
                 .extend(replay(&mut self.pool.start_child()?, transcript, |exchange| exchange.node == node));
         }
-        Ok(differences
-            .into_iter()
-            .min()
-            .map(|(position, output)| describe(SHARED_STATE, transcript, position, output)))
+        if let Some((position, output)) = differences.into_iter().min() {
+            return Ok(Some(describe(SHARED_STATE, transcript, position, output)));
+        }
+        let in_batches = self.hello.batches.then(|| replay_in_batches(&mut child, transcript)).flatten();
+        Ok(in_batches.map(|(position, output)| describe(BATCHES, transcript, position, output)))
     }
 
     /// Checks on one short run with clients and a restart that the outputs depend on the inputs alone.
@@ -104,10 +109,27 @@ fn replay(
 ) -> Option<(usize, Option<String>)> {
     transcript.iter().enumerate().filter(|(_, exchange)| select(exchange)).find_map(|(position, exchange)| {
         let output = child.exchange(&exchange.input).ok();
-        // The order of keys does not matter, and text that is no JSON is a violation of its own.
-        let json = |line: &Option<String>| line.as_ref().map(|line| serde_json::from_str::<Value>(line).ok());
-        (output != exchange.output && json(&output) != json(&exchange.output)).then_some((position, output))
+        differs(&output, &exchange.output).then_some((position, output))
     })
+}
+
+/// As [`replay`], for two runs at once, while a third one is reset again and again.
+fn replay_in_batches(child: &mut Child, transcript: &[Exchange]) -> Option<(usize, Option<String>)> {
+    let mut inputs = Vec::new();
+    transcript.iter().enumerate().find_map(|(position, exchange)| {
+        for (run, input) in [(1, &*exchange.input), (2, &exchange.input), (3, RESET)] {
+            append_to_batch(&mut inputs, run, input);
+        }
+        let Some(outputs) = exchange_batch(child, &mut inputs, 3) else { return Some((position, None)) };
+        let mut outputs = outputs.split('\n').take(2).map(|line| Some(line.to_owned()));
+        outputs.find(|output| differs(output, &exchange.output)).map(|output| (position, output))
+    })
+}
+
+/// The order of keys does not matter, and text that is no JSON is a violation of its own.
+fn differs(one: &Option<String>, other: &Option<String>) -> bool {
+    let json = |line: &Option<String>| line.as_ref().map(|line| serde_json::from_str::<Value>(line).ok());
+    one != other && json(one) != json(other)
 }
 
 fn describe(cause: &str, transcript: &[Exchange], position: usize, other: Option<String>) -> String {

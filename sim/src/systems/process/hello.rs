@@ -35,6 +35,9 @@ pub(super) struct Hello {
     unsupported_faults: Vec<FaultKind>,
     #[serde(default, deserialize_with = "or_default")]
     unchecked: Vec<Property>,
+    /// Whether a process can serve several runs at once.
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) batches: bool,
 }
 
 /// An optional part of the protocol.

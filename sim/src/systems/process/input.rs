@@ -12,6 +12,7 @@ use std::time::Duration;
 
 pub(crate) const HELLO: &str = r#"{"type":"hello","protocol":1}"#;
 pub(super) const RESET: &str = r#"{"type":"reset"}"#;
+pub(super) const FLUSH: &str = r#"{"type":"flush"}"#;
 
 /// Nanoseconds in the protocol's unit of time.
 pub(super) const MICROSECOND: u64 = 1_000;
@@ -35,16 +36,35 @@ pub(super) enum NodeInput<'a> {
 
 impl NodeInput<'_> {
     pub(super) fn line(&self, node: NodeId, now: Instant) -> String {
-        #[derive(Serialize)]
-        struct Line<'a> {
-            node: u64,
-            now: u64,
-            #[serde(flatten)]
-            input: &'a NodeInput<'a>,
+        let mut line = Vec::with_capacity(256);
+        append_field(&mut line, r#"{"node":"#, node.get());
+        append_field(&mut line, r#","now":"#, now.0 / MICROSECOND);
+        if let Self::Message { from, message } = self {
+            // Most inputs are messages, and serde would search each key for characters to escape.
+            append_field(&mut line, r#","type":"message","from":"#, *from);
+            line.extend_from_slice(br#","message":"#);
+            line.extend_from_slice(message.get().as_bytes());
+            line.push(b'}');
+        } else {
+            let brace = line.len();
+            serde_json::to_writer(&mut line, self).expect("all keys are strings");
+            line[brace] = b',';
         }
-        let line = Line { node: node.get(), now: now.0 / MICROSECOND, input: self };
-        serde_json::to_string(&line).expect("all keys are strings")
+        String::from_utf8(line).expect("JSON is text")
     }
+}
+
+/// Appends an input with the number of its run, as a line.
+pub(super) fn append_to_batch(batch: &mut Vec<u8>, run: u64, input: &str) {
+    append_field(batch, r#"{"run":"#, run);
+    batch.push(b',');
+    batch.extend_from_slice(&input.as_bytes()[1..]);
+    batch.push(b'\n');
+}
+
+fn append_field(line: &mut Vec<u8>, key: &str, value: u64) {
+    line.extend_from_slice(key.as_bytes());
+    serde_json::to_writer(line, &value).expect("a vector takes all");
 }
 
 #[derive(Serialize)]

@@ -41,7 +41,7 @@ pub(super) struct SentMessage {
 pub(super) struct Fields {
     to: Number,
     #[serde(rename = "type")]
-    kind: String,
+    kind: Kind,
     term: Number,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) early: bool,
@@ -65,8 +65,7 @@ impl<'de> Deserialize<'de> for SentMessage {
 impl Fields {
     /// The message as checkers see it. A missing field is an error, because it would switch a check off unnoticed.
     pub(super) fn facts(&self, from: NodeId, nodes: NodeCount) -> Result<MessageFacts, String> {
-        let kind = MessageKind::deserialize(StrDeserializer::<value::Error>::new(&self.kind))
-            .unwrap_or_else(|_| MessageKind::Other(MessageName::new(&self.kind)));
+        let Kind(kind) = self.kind;
         let needs = |fields: &str| format!("a message of type {kind} needs {fields}");
         let id = |term: Option<Number>, index: Option<Number>| {
             EntryId::new(term.unwrap_or_default().0, index.unwrap_or_default().0)
@@ -108,6 +107,31 @@ impl Fields {
             entries,
             granted,
         })
+    }
+}
+
+/// The `type` of a message.
+#[derive(Clone, Copy, Debug)]
+struct Kind(MessageKind);
+
+impl<'de> Deserialize<'de> for Kind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_str(KindVisitor)
+    }
+}
+
+struct KindVisitor;
+
+impl Visitor<'_> for KindVisitor {
+    type Value = Kind;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<Kind, E> {
+        let known = MessageKind::deserialize(StrDeserializer::<value::Error>::new(name));
+        Ok(Kind(known.unwrap_or_else(|_| MessageKind::Other(MessageName::new(name)))))
     }
 }
 

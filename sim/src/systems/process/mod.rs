@@ -21,12 +21,15 @@ mod shared_fields;
 mod replica;
 mod remote_node;
 mod connection;
+mod batch;
+mod pool;
 mod child;
 mod pipes;
 mod determinism;
 pub mod conformance;
 
-use crate::base::property::Violation;
+use crate::base::interleaving;
+use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
@@ -37,10 +40,11 @@ use crate::engine::world::Declaration;
 use crate::scenario::{Scenario, SystemDescription};
 use child::Child;
 pub use connection::Exchange;
-use connection::{Connection, Placement, Pool};
+use connection::{Connection, Placement};
 use hello::Hello;
 #[cfg(feature = "cli")]
 pub(crate) use input::HELLO;
+use pool::Pool;
 use replica::ProcessReplica;
 use seaworthy_core::kv::Store;
 use std::cell::RefCell;
@@ -90,6 +94,9 @@ impl ProcessSystem {
     pub fn simulator(&self) -> Simulator {
         let system = self.clone();
         let simulator = Simulator::new(self.description.clone(), move |scenario, random, settings| {
+            if let Some(result) = system.run_in_batches(scenario, random, settings) {
+                return result;
+            }
             // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
             let is_for_user = settings.options.record && settings.options.details;
             let placement = if is_for_user { Placement::NewProcess } else { Placement::OneProcess };
@@ -113,6 +120,25 @@ impl ProcessSystem {
     ) -> Vec<Exchange> {
         let connection = self.connect(scenario, Placement::OneProcess).with_transcript();
         self.run(connection, scenario, &mut Randomness::seeded(seed), settings).2
+    }
+
+    /// A run whose inputs are sent together with those of others. `None` if that is not possible, or if the process has
+    /// failed: only a run alone shows whether this one is the cause.
+    fn run_in_batches(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        settings: Settings<'_>,
+    ) -> Option<(RunReport, Recording)> {
+        // A trace has the lines of stderr at their steps.
+        if !self.hello.batches || settings.options.record || !interleaving::request() {
+            return None;
+        }
+        let connection = self.connect(scenario, Placement::OneProcess).in_batches();
+        let (report, recording, _) = self.run(connection, scenario, &mut random.clone(), settings);
+        let has_failed =
+            report.violation.as_ref().is_some_and(|found| found.property == Property::ProcessProtocol);
+        (!has_failed).then_some((report, recording))
     }
 
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {

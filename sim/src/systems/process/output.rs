@@ -33,7 +33,7 @@ pub(super) struct Output {
     #[serde(default, deserialize_with = "or_default")]
     pub(super) followers: Vec<Follower>,
     pub(super) applied: Option<Number>,
-    pub(super) membership: Option<MembershipJson>,
+    pub(super) membership: Option<Box<MembershipJson>>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) reads: Vec<ConfirmedRead>,
     #[serde(default, deserialize_with = "or_default")]
@@ -68,7 +68,7 @@ pub(super) enum Record {
         term: Number,
         data: Data,
         compacted: Option<Number>,
-        membership: Option<MembershipJson>,
+        membership: Option<Box<MembershipJson>>,
     },
     Other {
         value: Value,

@@ -60,21 +60,34 @@ impl Pipes {
         })
     }
 
-    /// Writes a line, and reads one.
-    pub(super) fn exchange(&mut self, line: &str, timeout: Duration) -> Result<String, NoLine> {
+    /// Writes `lines`, and reads `count` lines. Returns them without the last line break.
+    pub(super) fn exchange(
+        &mut self,
+        lines: &[u8],
+        count: usize,
+        timeout: Duration,
+    ) -> Result<String, NoLine> {
         let started = Instant::now();
-        let line = [line.as_bytes(), b"\n"].concat();
-        let (mut unwritten, mut searched) = (&line[..], 0);
+        let (mut unwritten, mut searched, mut missing, mut is_late) = (lines, 0, count, false);
         loop {
             self.write(&mut unwritten);
-            match self.unread[searched..].iter().position(|byte| *byte == b'\n') {
-                Some(offset) if unwritten.is_empty() => {
-                    let answer = String::from_utf8_lossy(&self.unread[..searched + offset]).into_owned();
-                    self.unread.drain(..=searched + offset);
-                    return Ok(answer);
-                }
-                Some(_) => {}
-                None => searched = self.unread.len(),
+            while 0 < missing && searched < self.unread.len() {
+                let offset = memchr::memchr(b'\n', &self.unread[searched..]);
+                missing -= usize::from(offset.is_some());
+                searched = offset.map_or(self.unread.len(), |offset| searched + offset + 1);
+            }
+            if missing == 0 && unwritten.is_empty() {
+                let bytes = &self.unread[..searched - 1];
+                let answer =
+                    str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into);
+                let answer = answer.into_owned();
+                self.unread.drain(..searched);
+                return Ok(answer);
+            }
+            if is_late {
+                // Stdout stays open after the end of a process if one of its children holds it.
+                let status = self.child.try_wait().map_err(NoLine::Io)?;
+                return Err(if status.is_some() { NoLine::Closed(status) } else { NoLine::TimedOut });
             }
             if self.stdout.is_none() {
                 return Err(NoLine::Closed(self.wait_for_exit()));
@@ -85,16 +98,15 @@ impl Pipes {
             let time_left = timeout.saturating_sub(started.elapsed());
             self.read(!unwritten.is_empty(), time_left).map_err(NoLine::Io)?;
             // The pipes were read once more, because it may be this process that was suspended.
-            if time_left.is_zero() && !(unwritten.is_empty() && self.unread.contains(&b'\n')) {
-                // Stdout stays open after the end of a process if one of its children holds it.
-                let status = self.child.try_wait().map_err(NoLine::Io)?;
-                return Err(if status.is_some() { NoLine::Closed(status) } else { NoLine::TimedOut });
-            }
+            is_late = time_left.is_zero();
         }
     }
 
     /// The lines that the process has printed to stderr since the last call.
     pub(super) fn take_stderr(&mut self) -> Vec<String> {
+        if self.logged.is_empty() {
+            return Vec::new();
+        }
         let lines = String::from_utf8_lossy(&self.logged).lines().map(str::to_owned).collect();
         self.logged.clear();
         lines

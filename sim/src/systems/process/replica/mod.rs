@@ -22,6 +22,7 @@ use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Instant, LogIndex, NodeId, WriteSeq};
 use serde_json::Value;
 use std::collections::VecDeque;
+use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
 pub(super) struct ProcessReplica {
@@ -125,7 +126,9 @@ impl Replica for ProcessReplica {
     }
 
     fn view(&self, view: &mut View) {
-        view.clone_from(&self.node.view);
+        let mut followers = std::mem::take(&mut view.followers);
+        followers.clone_from(&self.node.view.followers);
+        *view = View { followers, membership: Arc::clone(&self.node.view.membership), ..self.node.view };
         (view.applied, view.state_hash) = (self.service.applied(), self.service.hash());
         (view.last, view.snapshot) =
             (self.node.disk.last(), self.node.disk.snapshot().map(|snapshot| snapshot.last));

@@ -27,6 +27,9 @@ impl ProcessReplica {
         effects: &mut Effects<Self>,
     ) -> Result<(), Violation> {
         let outputs = mem::replace(&mut self.node.outputs, Ok(Vec::new()))?;
+        if outputs.is_empty() {
+            return Ok(());
+        }
         let is_only_reply = outputs.iter().all(|output| {
             output.reads.is_empty() && output.writes.iter().all(|record| self.repeats_term_and_vote(record))
         });

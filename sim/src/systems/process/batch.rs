@@ -1,0 +1,136 @@
+//! One process for all runs that a thread interleaves. It gets the next input of each in one write.
+//!
+//! Whatever goes wrong here cannot be blamed on one run. So no error has details: each run that it hits is repeated alone.
+
+use super::child::Child;
+use super::input::{FLUSH, RESET, append_to_batch};
+use super::pool::Pool;
+use crate::base::interleaving::let_others_run;
+use std::cell::RefCell;
+use std::ops::Range;
+use std::rc::{Rc, Weak};
+use std::sync::Arc;
+
+thread_local! {
+    /// The process that the next run of this thread joins.
+    static CURRENT: RefCell<Weak<RefCell<SharedProcess>>> = const { RefCell::new(Weak::new()) };
+}
+
+/// A run in a shared process.
+pub(super) struct BatchedRun {
+    process: Rc<RefCell<SharedProcess>>,
+    number: u64,
+}
+
+struct SharedProcess {
+    pool: Arc<Pool>,
+    /// `None` after a failure.
+    child: Option<Child>,
+    runs: u64,
+    /// The lines of the next batch, and their number.
+    inputs: Vec<u8>,
+    input_count: usize,
+    batches: u64,
+    /// The lines that answered the last batch, and the place of each.
+    outputs: String,
+    places: Vec<Range<usize>>,
+}
+
+impl BatchedRun {
+    /// Only for an interleaved task. `None` if no process starts.
+    pub(super) fn join(pool: &Arc<Pool>) -> Option<Self> {
+        let is_usable = |process: &Rc<RefCell<SharedProcess>>| {
+            process.borrow().child.is_some() && Arc::ptr_eq(&process.borrow().pool, pool)
+        };
+        let process = match CURRENT.with_borrow(Weak::upgrade).filter(is_usable) {
+            Some(process) => process,
+            None => Rc::new(RefCell::new(SharedProcess::new(pool, pool.take().ok()?))),
+        };
+        CURRENT.set(Rc::downgrade(&process));
+        process.borrow_mut().runs += 1;
+        let number = process.borrow().runs;
+        Some(Self { process, number })
+    }
+
+    /// Passes the output for an input to `read`.
+    pub(super) fn exchange<T>(&self, input: &str, read: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+        let (batch, position) = self.process.borrow_mut().add(self.number, input)?;
+        let_others_run();
+        // All other runs have had a turn since: they have read their outputs, and added their next inputs.
+        let mut process = self.process.borrow_mut();
+        if process.batches == batch {
+            process.send();
+        }
+        read(&process.outputs[process.places.get(position)?.clone()])
+    }
+
+    /// Makes the process forget the nodes of this run. Returns whether it has confirmed that.
+    pub(super) fn reset(&self) -> bool {
+        self.exchange(RESET, |line| Some(Child::confirms_reset(line))) == Some(true)
+    }
+}
+
+impl SharedProcess {
+    fn new(pool: &Arc<Pool>, child: Child) -> Self {
+        Self {
+            pool: Arc::clone(pool),
+            child: Some(child),
+            runs: 0,
+            inputs: Vec::new(),
+            input_count: 0,
+            batches: 0,
+            outputs: String::new(),
+            places: Vec::new(),
+        }
+    }
+
+    /// Returns the number of the input's batch, and its position there.
+    fn add(&mut self, run: u64, input: &str) -> Option<(u64, usize)> {
+        self.child.as_ref()?;
+        append_to_batch(&mut self.inputs, run, input);
+        self.input_count += 1;
+        Some((self.batches, self.input_count - 1))
+    }
+
+    fn send(&mut self) {
+        self.batches += 1;
+        self.places.clear();
+        let outputs =
+            self.child.as_mut().and_then(|child| exchange_batch(child, &mut self.inputs, self.input_count));
+        self.input_count = 0;
+        let Some(outputs) = outputs else { return self.child = None };
+        let mut start = 0;
+        for end in memchr::memchr_iter(b'\n', outputs.as_bytes()).chain([outputs.len()]) {
+            self.places.push(start..end);
+            start = end + 1;
+        }
+        self.outputs = outputs;
+    }
+}
+
+impl Drop for SharedProcess {
+    fn drop(&mut self) {
+        if let Some(child) = self.child.take() {
+            self.pool.give_back(child);
+        }
+    }
+}
+
+/// Sends `count` inputs and `flush`, and empties `inputs`. Returns the outputs, if there is exactly one line for each.
+pub(super) fn exchange_batch(child: &mut Child, inputs: &mut Vec<u8>, count: usize) -> Option<String> {
+    #[derive(serde::Deserialize)]
+    struct Flushed {
+        flushed: bool,
+    }
+    inputs.extend_from_slice(FLUSH.as_bytes());
+    inputs.push(b'\n');
+    let outputs = child.exchange_lines(inputs, count + 1);
+    inputs.clear();
+    // Only runs without a trace are batched.
+    child.pipes.take_stderr();
+    let mut outputs = outputs?;
+    let end = outputs.rfind('\n')?;
+    let is_complete = serde_json::from_str::<Flushed>(&outputs[end..]).ok()?.flushed;
+    outputs.truncate(end);
+    is_complete.then_some(outputs)
+}
