@@ -79,6 +79,9 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
         "sim/src/base/catch_panic.rs: thread_local!",
+        // Let the runs of a thread share a process. A test shows that no result depends on it.
+        "sim/src/base/interleaving.rs: thread_local!",
+        "sim/src/systems/process/batch.rs: thread_local!",
         // Names the application in reports. No run sees it.
         "sim/src/frontend/system.rs: type_name",
     ];
