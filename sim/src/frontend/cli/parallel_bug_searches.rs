@@ -1,6 +1,7 @@
 //! Runs several searches for injected bugs in parallel.
 
 use super::progress::Progress;
+use crate::base::interleaving;
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::sweep::run_parallel_ordered;
 use std::num::NonZeroUsize;
@@ -23,7 +24,8 @@ pub(super) fn search_all<T: Send>(
     let locate = |number: u64| (&searches[(number / per_bug) as usize], &ranges[(number % per_bug) as usize]);
     let work = |number| {
         let (search, range) = locate(number);
-        run(search, range)
+        // A search measures the CPU time of its thread.
+        interleaving::alone(|| run(search, range))
     };
     let mut progress = Progress::new(Some(total), "searches");
     let (mut results, mut failed) = (Vec::new(), 0);
