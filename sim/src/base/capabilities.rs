@@ -43,7 +43,7 @@ pub enum Shows {
     /// `liveness`, `no_panic`, and `bounded_resources` for the figures that it reports.
     Answers,
     /// Also the entries that it applies, which a [`Service`](crate::Service) reports: `durability`,
-    /// `state_machine_safety`, `replicas_agree`, `exactly_once` and `order`.
+    /// `state_machine_safety`, `replicas_agree`, `exactly_once`, `order` and `node_availability`.
     AppliedEntries,
     /// Also role, term, vote, log, commit index and followers, through the `view` and `describe_…` methods of
     /// [`Replica`](crate::Replica): all properties.
@@ -99,6 +99,10 @@ impl Shows {
     pub(crate) fn is_enough_for(self, property: Property) -> bool {
         use Property::*;
         match property {
+            Property::NODE_AVAILABILITY => self != Self::Answers,
+            Property::CATCH_UP | Property::ELECTION_PROGRESS | Property::APPENDS_IN_TERM => {
+                self == Self::RaftState
+            }
             Linearizability | StaleReads | Liveness | NoPanic | BoundedResources | Custom(_) => true,
             DeterministicApplication | CompleteEncoding => true,
             Durability | StateMachineSafety | ReplicasAgree | ExactlyOnce | Order => self != Self::Answers,

@@ -1,26 +1,18 @@
 //! The properties that checkers verify, and their violations.
+//!
+//! Programs match on all variants of [`Property`], so it gets no more of them. Further built-in properties are constants,
+//! such as [`Property::CATCH_UP`]. They hold a reserved name in [`Property::Custom`], and are written like the variants.
 
-use crate::base::serialized_name::serialized_name;
+mod names;
+
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 /// The properties that checkers verify, by their names in files and reports.
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    serde::Serialize,
-    serde::Deserialize,
-    schemars::JsonSchema,
-)]
-#[serde(rename_all = "snake_case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, schemars::JsonSchema)]
+#[schemars(rename_all = "snake_case", transform = names::describe_constants)]
 pub enum Property {
     /// At most one leader is ever elected in a term (Raft §5.2).
     ElectionSafety,
@@ -114,9 +106,23 @@ impl<'de> serde::Deserialize<'de> for PropertyName {
 }
 
 impl Property {
+    /// A healthy follower or learner answers reads, if the system has reads at followers.
+    pub const NODE_AVAILABILITY: Self = Self::Custom(PropertyName("seaworthy::node_availability"));
+    /// A healthy member catches up with its leader while clients write.
+    pub const CATCH_UP: Self = Self::Custom(PropertyName("seaworthy::catch_up"));
+    /// A healthy majority of the committed configuration elects a leader.
+    pub const ELECTION_PROGRESS: Self = Self::Custom(PropertyName("seaworthy::election_progress"));
+    /// A node stops replicating in a term when it leaves that term.
+    pub const APPENDS_IN_TERM: Self = Self::Custom(PropertyName("seaworthy::appends_in_term"));
+
     /// The custom property with this name.
     pub fn custom(name: &str) -> Self {
         Self::Custom(PropertyName::new(name))
+    }
+
+    /// The name of a property that the program under test defines; `None` for a built-in one.
+    pub fn custom_name(self) -> Option<&'static str> {
+        names::name(self).err()
     }
 
     /// Whether the other checkers can go on after a violation.
@@ -128,9 +134,9 @@ impl Property {
 impl fmt::Display for Property {
     /// The name in reports, as in `election_safety`. That of a custom property is quoted.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Custom(name) => write!(f, "{:?}", name.0),
-            built_in => f.write_str(&serialized_name(built_in)),
+        match names::name(*self) {
+            Ok(built_in) => f.write_str(built_in),
+            Err(custom) => write!(f, "{custom:?}"),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::model::{Action, HoldsFor, Scenario};
 use super::restrictions::restrict;
-use crate::base::capabilities::Capabilities;
+use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::{Property, Unchecked};
@@ -97,7 +97,9 @@ impl SystemDescription {
     /// Whether a property applies to the system, and is not switched off.
     pub fn checks(&self, property: Property) -> bool {
         let unchecked = Unchecked([self.capabilities.unchecked, &self.unchecked].concat());
-        self.capabilities.shows.is_enough_for(property) && !unchecked.contains(property)
+        let applies =
+            property != Property::NODE_AVAILABILITY || self.capabilities.has(Feature::FollowerReads);
+        applies && self.capabilities.shows.is_enough_for(property) && !unchecked.contains(property)
     }
 
     /// The injected bug with this name.
