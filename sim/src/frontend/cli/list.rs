@@ -108,7 +108,7 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
     });
     let entry = |(property, description): (Property, &str)| Entry {
         kind: "property",
-        name: if let Property::Custom(name) = property { name.0.to_owned() } else { property.to_string() },
+        name: property.custom_name().map_or_else(|| property.to_string(), str::to_owned),
         description: description.replace('\n', " "),
     };
     built_in.chain(custom).filter(|(property, _)| system.checks(*property)).map(entry).collect()

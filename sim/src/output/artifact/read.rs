@@ -3,7 +3,6 @@
 use super::{
     ArtifactError, HISTORY, HistoryRecord, JsonLines, RESULT, ResultRecord, SCENARIO, TRACE, TraceRecord, at,
 };
-use crate::base::property::Property;
 use crate::base::short_text::printable;
 use crate::engine::report::{VERSION, check_schema_version};
 use crate::scenario::{Scenario, SystemDescription};
@@ -69,8 +68,8 @@ pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, Artifact
 fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) -> Result<(), ArtifactError> {
     let what = match result.run.violation.as_ref().map(|found| found.property) {
         _ if result.run.system != system.name => format!("is a run of {}", result.run.system.escape_debug()),
-        Some(property @ Property::Custom(name)) if system.when(property).is_none() => {
-            format!("violates the property {:?}", name.0)
+        Some(property) if property.custom_name().is_some() && system.when(property).is_none() => {
+            format!("violates the property {property}")
         }
         _ => return Ok(()),
     };

@@ -126,7 +126,7 @@ fn first_difference<E>(
 
 /// Whether a violation may be found after the last event, so that a fix need not change the fingerprint.
 fn is_checked_at_end(property: Option<Property>) -> bool {
-    matches!(property, Some(Property::Custom(_) | Property::DeterministicApplication))
+    property.is_some_and(|it| it.custom_name().is_some() || it == Property::DeterministicApplication)
 }
 #[cfg(test)]
 mod tests {

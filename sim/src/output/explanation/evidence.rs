@@ -25,7 +25,10 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
     let mut selection = Selection::new(run, subjects);
     match report.violated() {
         // It names the nodes that work, not the one that is stuck.
-        Some(Property::Availability) => selection.lack_of_progress(None),
+        Some(Property::Availability | Property::ELECTION_PROGRESS) => selection.lack_of_progress(None),
+        Some(Property::NODE_AVAILABILITY | Property::CATCH_UP) => {
+            selection.lack_of_progress(subjects.nodes.first().copied());
+        }
         None | Some(Property::Liveness) => {
             selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2));
             subjects.operations.iter().take(1).for_each(|operation| selection.unanswered(*operation));

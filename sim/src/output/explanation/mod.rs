@@ -87,9 +87,9 @@ impl Explanation {
     /// Explains the violation or the missed expectation of a run.
     pub fn new(report: &RunReport, recording: &Recording) -> Self {
         // Without the label, the definition would seem to contradict the verdict above it.
-        let labeled = |property| match property {
-            Property::Custom(_) => statement(property),
-            _ => format!("Property: {}", statement(property)),
+        let labeled = |property: Property| match property.custom_name() {
+            Some(_) => statement(property),
+            None => format!("Property: {}", statement(property)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
         // The cluster has no part in these.
@@ -177,8 +177,8 @@ pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
 
 /// The definition of `property` as a sentence, with its source.
 pub fn statement(property: Property) -> String {
-    if let Property::Custom(name) = property {
-        return format!("Custom property: {}.", name.0);
+    if let Some(name) = property.custom_name() {
+        return format!("Custom property: {name}.");
     }
     let schema = Property::json_schema(&mut schemars::SchemaGenerator::default()).to_value();
     let name = crate::engine::report::property_name(property);

@@ -162,8 +162,8 @@ impl Validator<'_> {
             let help = "leave `at` out: a run ends when it violates a property";
             self.report("E0211", &path.key("at"), "a violation cannot be expected at a given time", help);
         }
-        if let Property::Custom(name) = property {
-            self.custom_property(&that, name.0);
+        if let Some(name) = property.custom_name() {
+            self.custom_property(&that, name);
         }
         if again {
             let help = "expect one violation per scenario: the run ends at the first";

@@ -2,7 +2,6 @@
 
 use super::ShrunkScenario;
 use super::name_and_claim::regression_claim;
-use crate::base::property::Property;
 use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
 
@@ -19,8 +18,8 @@ impl ShrunkScenario {
         let mut scenario = self.scenario.clone();
         let Some(property) = self.failure.property() else { return scenario };
         scenario.expect.retain(|expectation| !expectation.is_violation());
-        if let Property::Custom(name) = property {
-            scenario.needs_properties = vec![name.0.to_owned()];
+        if let Some(name) = property.custom_name() {
+            scenario.needs_properties = vec![name.to_owned()];
         }
         let report = simulator.run(&scenario, self.seed);
         scenario.claim = regression_claim(&scenario, property, &report);
