@@ -236,6 +236,23 @@ impl Network {
             && !self.rules.verdicts().any(stops_messages)
     }
 
+    /// The usual longest latency of a usable link that loses no message, and delays none beyond four times `limit`.
+    /// `None` for any other link.
+    pub(crate) fn latency_if_reliable(
+        &self,
+        now: Time,
+        from: NodeId,
+        to: NodeId,
+        limit: Span,
+    ) -> Option<Span> {
+        let link = &self.links[position(from) * self.nodes + position(to)];
+        let latency = link.latency.unwrap_or(self.latency);
+        let is_reliable = link.loss.unwrap_or(self.loss) == Ppm::ZERO
+            && self.is_usable(now, from, to, limit)
+            && latency.longest().0 / 4 <= limit.0;
+        is_reliable.then(|| latency.usual_longest())
+    }
+
     /// Whether every message between nodes arrives within `limit`.
     pub fn is_undisturbed(&self, now: Time, limit: Span) -> bool {
         let on_time = |link: &Link| {
