@@ -21,6 +21,7 @@
 mod observed;
 mod general;
 mod raft;
+mod progress;
 mod what_checkers_see;
 mod step_checks;
 mod sent_message_checks;
@@ -35,13 +36,14 @@ pub(crate) use general::linearizable::LinearizableStore;
 pub(crate) use general::linearizable_by_search::LinearizableBySearch;
 pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
 pub(crate) use observed::node_and_membership_text::{MembershipText, list_nodes};
+pub(crate) use progress::{ProgressSettings, Reliability};
 pub use raft::availability::Patience;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::base::capabilities::{Activation, Capabilities};
-use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
+use crate::base::capabilities::{Activation, Capabilities, Shows};
+use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
 use crate::base::property::{Property, Unchecked, Violation};
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use general::crash_consistency;
 use general::crash_consistency::{CrashConsistency, DiskState};
 use general::exactly_once::ExactlyOnce;
@@ -52,6 +54,8 @@ use general::without_raft_state::WithoutRaftState;
 use observed::inflight_messages::InflightMessages;
 use observed::observed_cluster::{BootState, ObservedCluster};
 use observed::open_requests::OpenRequests;
+use progress::ProgressCheckers;
+use raft::appends_in_term::AppendsInTerm;
 use raft::availability::Availability;
 use raft::log_matching::LogMatching;
 use raft::log_size_after_snapshots::LogCompaction;
@@ -83,6 +87,9 @@ pub struct Checkers {
     replicas_agree: ReplicasAgree,
     liveness: Liveness,
     availability: Availability,
+    /// `None` if progress is not checked, or all faults have ended: then `liveness` sets the deadline.
+    progress: Option<ProgressCheckers>,
+    appends_in_term: AppendsInTerm,
     /// How long a cluster may still change its leader after a disturbance; `None` if leader stability is not checked.
     settling: Option<Span>,
 }
@@ -112,6 +119,8 @@ impl Checkers {
             replicas_agree: ReplicasAgree::new(),
             liveness: Liveness::default(),
             availability: Availability::new(count),
+            progress: None,
+            appends_in_term: AppendsInTerm::new(count),
             settling: None,
             observed,
         }
@@ -122,6 +131,10 @@ impl Checkers {
         if !system.shows_raft_state() {
             self.visibility = Visibility::Clients;
             self.without_raft_state = Some(WithoutRaftState::new(system.shows));
+        }
+        if system.shows == Shows::Answers {
+            // Such a node may be catching up for any time.
+            self.progress = None;
         }
         Self { unchecked, activation: system.activation, ..self }
     }
@@ -146,6 +159,20 @@ impl Checkers {
         Self { settling: Some(settling), ..self }
     }
 
+    /// Also checks that single nodes and elections make progress while faults last.
+    pub(crate) fn with_progress_checks(mut self, settings: ProgressSettings) -> Self {
+        self.appends_in_term.allow_send_queues_of(settings.timeout);
+        Self { progress: Some(ProgressCheckers::new(self.observed.nodes().count(), settings)), ..self }
+    }
+
+    /// Tells which hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
+    pub(crate) fn on_reliability(&mut self, at: Time, reliability: Reliability) {
+        self.appends_in_term.on_reliability(at, &reliability);
+        if let Some(progress) = &mut self.progress {
+            progress.on_reliability(reliability);
+        }
+    }
+
     /// Restricts the facts that the checkers use.
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
@@ -164,9 +191,11 @@ impl Checkers {
         if self.visibility == Visibility::Clients {
             if let Some(checkers) = &mut self.without_raft_state {
                 checkers.observe(fact, &self.limits, &self.unchecked)?;
+                self.observe_service(fact)?;
             }
             return self.observe_as_client(fact);
         }
+        self.observe_service(fact)?;
         match *fact {
             Fact::Booted { node, hard_state, snapshot, log, initial } => {
                 self.on_boot(node, hard_state, snapshot, log, initial)
@@ -200,6 +229,9 @@ impl Checkers {
             }
             Fact::Released { from, to, term, promise, entries } => {
                 self.on_release(from, to, term, promise)?;
+                if promise == Promise::Lead {
+                    self.on_leader_message(from, to, term, entries)?;
+                }
                 self.on_entries(from, to, term, entries)
             }
             Fact::Requested { node, token, asks } => {
@@ -231,6 +263,13 @@ impl Checkers {
             Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
             Fact::Ended => self.unchecked.filter(self.liveness.on_end(Some(&self.observed))),
         }
+    }
+
+    /// Checks that each node serves, which needs no state of Raft.
+    #[inline]
+    fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        let Some(progress) = &mut self.progress else { return Ok(()) };
+        self.unchecked.filter(progress.observe_service(fact))
     }
 
     fn on_snapshot_written(
@@ -275,7 +314,10 @@ impl Checkers {
         match *fact {
             Fact::OperationBegan => self.liveness.on_operation_began(),
             Fact::OperationEnded => self.liveness.on_operation_ended(),
-            Fact::Healed => self.liveness.on_healed(),
+            Fact::Healed => {
+                self.progress = None;
+                self.liveness.on_healed();
+            }
             Fact::Ended => self.unchecked.filter(self.liveness.on_end(None))?,
             _ => {}
         }

@@ -66,6 +66,20 @@ impl Checkers {
         Ok(())
     }
 
+    /// A message that only a leader may send leaves its sender.
+    pub(super) fn on_leader_message(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        term: Term,
+        entries: CarriedEntries,
+    ) -> Result<(), Violation> {
+        if let Some(progress) = &mut self.progress {
+            progress.on_leader_message(from, to, entries.previous);
+        }
+        self.if_disks_are_visible(self.appends_in_term.on_send(&self.observed, (from, term), to, entries))
+    }
+
     /// A message leaves its sender, perhaps with entries.
     pub(super) fn on_entries(
         &mut self,

@@ -80,6 +80,10 @@ impl Checkers {
         self.unchecked.filter(bounded_resources::on_step(observed, &self.limits, &outside, view))?;
         self.requests.step(view.node);
         self.snapshot_progress.on_step(view);
+        self.appends_in_term.on_step(observed, view, at);
+        if let Some(progress) = &mut self.progress {
+            progress.on_step(observed, view, at, self.activation, &self.unchecked)?;
+        }
         self.observed.step(view, at);
         Ok(())
     }

@@ -1,9 +1,10 @@
 //! Tells the checkers what faults have left of the environment.
 
 use super::{Stop, World};
+use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::observation::{Environment, Fact, HostFacts};
 use crate::base::time::Span;
-use crate::checking::check::Patience;
+use crate::checking::check::{Patience, ProgressSettings, Reliability};
 use crate::engine::host::Host;
 use crate::interface::replica::{Replica, Work};
 use crate::scenario::Scenario;
@@ -17,6 +18,28 @@ pub(super) fn patience(scenario: &Scenario) -> Patience {
     let rate = 1_000_000_u64.saturating_add_signed(slowest);
     let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
     Patience { election: timeouts(10), answer: timeouts(4) }
+}
+
+/// The size of a state that few runs exceed.
+const LARGE_STATE: u32 = 64 << 10;
+
+/// What the checkers of progress may expect of a system in a scenario.
+pub(super) fn progress_settings(scenario: &Scenario, system: &Capabilities) -> ProgressSettings {
+    let cluster = &scenario.cluster;
+    let fastest = scenario.clocks.iter().map(|clock| clock.drift_ppm).max().unwrap_or(0).max(0);
+    let by_fastest_clock =
+        |span: Span| Span(span.0 / 1_000_000_u64.saturating_add_signed(fastest) * 1_000_000);
+    // A client has one operation at a time, but may send it twice, and repeat it.
+    let reads = 4 * scenario.workload.as_ref().map_or(0, |workload| workload.clients).max(4);
+    ProgressSettings {
+        timeout: Span(patience(scenario).answer.0 / 4),
+        shortest_timeout: by_fastest_clock(cluster.election_timeout_min),
+        timeout_spread: by_fastest_clock(Span(
+            cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
+        )),
+        followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
+        snapshots_are_quick: LARGE_STATE <= cluster.max_chunk_bytes,
+    }
 }
 
 impl<R: Replica> World<'_, R> {
@@ -52,7 +75,45 @@ impl<R: Replica> World<'_, R> {
             hosts: self.hosts.iter().map(host).collect(),
             undisturbed_since: self.is_undisturbed().then_some(self.disturbed_at),
         };
+        let reliability = self.reliability(&environment, latency);
+        if let Some(checkers) = &mut self.observers.checkers {
+            checkers.on_reliability(now, reliability);
+        }
         self.observers.observe(&Fact::EnvironmentChanged { at: now, environment: &environment })
+    }
+
+    /// The hosts and links that never fail in this environment. Messages usually take at most `latency` on such a link.
+    fn reliability(&self, environment: &Environment, latency: Span) -> Reliability {
+        let timeout = self.scenario.cluster.election_timeout_min;
+        let mut reliability = Reliability::default();
+        for (host, facts) in self.hosts.iter().zip(&environment.hosts) {
+            let is_reliable = facts.disk_works
+                && host.disk.sync.longest().0 <= timeout.0 / 2
+                && self.is_fast(host)
+                && host.cpu.state_duration(LARGE_STATE.into()) <= timeout;
+            let mut hears = bit(host.id);
+            if facts.responds {
+                reliability.responding |= bit(host.id);
+            }
+            if facts.responds && is_reliable {
+                reliability.hosts |= bit(host.id);
+                reliability.sync = reliability.sync.max(host.disk.sync.usual_longest());
+                for from in self.hosts.iter().map(|from| from.id).filter(|from| *from != host.id) {
+                    if let Some(usual) = self.network.latency_if_reliable(self.now(), from, host.id, latency)
+                    {
+                        hears |= bit(from);
+                        reliability.latency = reliability.latency.max(usual);
+                    }
+                }
+            }
+            reliability.hears.push(hears);
+        }
+        reliability
+    }
+
+    /// A host that takes longer for a hundred steps than a heartbeat interval is too slow for this cluster.
+    fn is_fast(&self, host: &Host<R>) -> bool {
+        100 * host.cpu.duration(Work::default()).0 <= self.scenario.cluster.heartbeat_interval.0
     }
 
     /// Whether no leader has a reason to lose its leadership. Slow disks are none: neither a leader nor its followers
@@ -63,11 +124,9 @@ impl<R: Replica> World<'_, R> {
         // fast and that of the leader 10 % slow.
         let time = cluster.election_timeout_min.0 * 9 / 11;
         let limit = Span(time.saturating_sub(cluster.heartbeat_interval.0) / 2);
-        // A host that takes longer for a hundred steps than a heartbeat interval is too slow for this cluster.
-        let is_fast =
-            |host: &Host<R>| 100 * host.cpu.duration(Work::default()).0 <= cluster.heartbeat_interval.0;
-        let works =
-            |host: &Host<R>| host.replica.is_some() && !host.paused && !host.is_unusable() && is_fast(host);
+        let works = |host: &Host<R>| {
+            host.replica.is_some() && !host.paused && !host.is_unusable() && self.is_fast(host)
+        };
         let drifts_little = |clock: &Clock| clock.drift_ppm.abs() <= 100_000;
         self.operators.are_idle()
             && self.hosts.iter().all(works)

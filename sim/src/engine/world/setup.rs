@@ -55,6 +55,7 @@ pub(super) fn checkers(
     if scenario.cluster.check_quorum || scenario.expects_violation_of(Property::Availability) {
         checkers = checkers.with_availability_checks(patience);
     }
+    let checkers = checkers.with_progress_checks(environment_report::progress_settings(scenario, system));
     checkers.for_system(system, unchecked.clone())
 }
 

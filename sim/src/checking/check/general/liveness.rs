@@ -11,6 +11,7 @@
 use crate::base::property::{Property, Violation};
 use crate::checking::check::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::check::observed::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::checking::check::observed::obsolete_leader;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 use std::fmt;
 
@@ -26,7 +27,7 @@ pub(crate) struct Liveness {
 /// The first condition for convergence that does not hold.
 pub(crate) enum Missing<'a> {
     /// No running member is leader in `highest`, the highest term among them.
-    Leader { highest: Term },
+    Leader { highest: Term, observed: &'a ObservedCluster },
     /// `open` operations have not ended.
     Answers { open: u64 },
     /// The log of `node` differs from that of the leader, which ends at `last`, or is not fully committed and applied.
@@ -67,7 +68,7 @@ impl Liveness {
         };
         let highest = running().map(|node| node.last_view.term).max().unwrap_or(Term::ZERO);
         let Some(leader) = running().find(|node| node.leads() && node.last_view.term == highest) else {
-            return Some(Missing::Leader { highest });
+            return Some(Missing::Leader { highest, observed });
         };
         if answers.is_some() {
             return answers;
@@ -93,8 +94,9 @@ impl Missing<'_> {
 impl fmt::Display for Missing<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Leader { highest } => {
-                write!(f, "no running member is leader in term {highest}, the highest")
+            Self::Leader { highest, observed } => {
+                let remark = obsolete_leader::remark(observed);
+                write!(f, "no running member is leader in term {highest}, the highest{remark}")
             }
             Self::Answers { open: 1 } => f.write_str("1 operation has no answer"),
             Self::Answers { open } => write!(f, "{open} operations have no answer"),

@@ -373,6 +373,7 @@ impl ObservedCluster {
             applied: view.applied,
             last: view.last,
             last_hash: observed.log.tip().hash,
+            snapshot: view.snapshot,
             lease_until: view.lease_until,
             uncommitted_bytes: view.usage.uncommitted_bytes.unwrap_or(0),
         };

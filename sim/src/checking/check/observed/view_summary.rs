@@ -19,6 +19,8 @@ pub(crate) struct ViewSummary {
     pub(crate) last: EntryId,
     /// The chain hash at `last`.
     pub(crate) last_hash: u64,
+    /// The last entry of the snapshot that it shows; `None` if it has none, or has not taken a step yet.
+    pub(crate) snapshot: Option<EntryId>,
     pub(crate) lease_until: Option<Time>,
     pub(crate) uncommitted_bytes: usize,
 }
@@ -35,6 +37,7 @@ impl ViewSummary {
             applied,
             last: log.last(),
             last_hash: log.tip().hash,
+            snapshot: None,
             lease_until: None,
             uncommitted_bytes: 0,
         }

@@ -7,9 +7,10 @@
 //! - For a while no fault has begun or ended, no operator has sent an instruction, no node has appended a configuration,
 //!   and no request of this kind has been answered. There are two kinds: writes, and reads that need a leader.
 //! - After that, each voter that responds has got a request, and has had time to answer it.
-//! - A quorum of every configuration in use **works**: its nodes run, their disks are fast enough, each lacks at most a
-//!   few committed entries, and every message between two of them arrives in time. So the one with the newest log can be
-//!   elected, and can commit. This was also true when the requests arrived: a node may still have been catching up.
+//! - A quorum of the committed configuration, and of every one in use, **works**: its nodes run, their disks are fast
+//!   enough, each lacks at most a few committed entries, and every message between two of them arrives in time. So the
+//!   one with the newest log can be elected, and can commit. This was also true when the requests arrived: a node may
+//!   still have been catching up.
 //! - Each node that hears a quorum also reaches a quorum with disks that work. Otherwise a leader may stay that commits
 //!   nothing: those who answer it protect it (thesis §6.2), although their disks hang.
 //! - A leader that hears a quorum also hears one in time. CheckQuorum counts late answers too, so that such a leader
@@ -20,9 +21,10 @@
 use crate::base::observation::{HostFacts, RequestKind};
 use crate::base::property::{Property, Violation};
 use crate::base::time::{Span, Time};
+use crate::checking::check::observed::node_sets::{Nodes, is_quorum};
 use crate::checking::check::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
+use crate::checking::check::observed::obsolete_leader;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{LogIndex, NodeId};
 
@@ -54,9 +56,6 @@ struct Progress {
     /// When such a first one arrived for the last time while no quorum worked.
     asked_without_quorum_at: Option<Time>,
 }
-
-/// A set of nodes: bit n - 1 stands for node n.
-type Nodes = u32;
 
 impl Availability {
     pub(crate) fn new(nodes: usize) -> Self {
@@ -128,10 +127,11 @@ impl Availability {
         let kind = if matches!(asks, RequestKind::Read(_)) { "read" } else { "write" };
         let detail = format!(
             "{} work and reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
-             for {}",
+             for {}{}",
             working.join(", "),
             now - unchanged_since,
             now - progress.answered_at,
+            obsolete_leader::remark(observed),
         );
         Err(Violation { property: Property::Availability, node: None, detail })
     }
@@ -179,8 +179,10 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
     let catches_up_soon = |one: usize, set: Nodes| {
         members(set).all(|other| catches_up_soon(nodes[one], nodes[other], committed))
     };
+    let in_use = responding_voters(observed).map(|node| &*node.membership);
+    // No voter may respond at all, and a blank node has no configuration.
     let configurations: Vec<&Membership> =
-        responding_voters(observed).map(|node| &*node.membership).collect();
+        in_use.chain([observed.committed_log.configurations.latest().1]).collect();
     let quorum = (1..=works).filter(|set| set & !works == 0).find(|set| {
         members(*set).all(|member| set & !connected[member] == 0 && catches_up_soon(member, *set))
             && configurations.iter().all(|membership| is_quorum(membership, *set))
@@ -197,8 +199,4 @@ fn catches_up_soon(node: &ObservedNode, leader: &ObservedNode, committed: LogInd
     const ENTRIES: u64 = 8;
     let last = node.last_view.last.index;
     committed.0 <= last.0 + ENTRIES && (committed <= last || leader.disk_base <= last)
-}
-
-fn is_quorum(membership: &Membership, set: Nodes) -> bool {
-    membership.voters.vote(|voter| Some(set >> position(voter) & 1 == 1)) == VoteResult::Won
 }

@@ -20,3 +20,4 @@ pub(super) mod snapshot_matches_log;
 pub(super) mod log_size_after_snapshots;
 pub(super) mod lost_disks;
 pub(super) mod availability;
+pub(super) mod appends_in_term;

@@ -8,6 +8,8 @@ mod elections;
 mod leases;
 mod leader_stability;
 mod availability;
+mod progress;
+mod appends_in_term;
 mod logs;
 mod membership;
 mod checker_memory;

@@ -1,0 +1,38 @@
+//! Names a leader that should have stepped down, for the reports of a cluster that stands still.
+
+use super::node_and_membership_text::NodeAtTerm;
+use super::node_sets::{is_quorum, only};
+use super::observed_cluster::{ObservedCluster, ObservedNode, position};
+
+/// A clause to append to the detail of a violation; empty if there is no such leader.
+pub(crate) fn remark(observed: &ObservedCluster) -> String {
+    let mut leaders = observed.nodes().filter(|node| node.leads());
+    let remark = leaders.find_map(|leader| {
+        let me = NodeAtTerm(leader.id, leader.last_view.term);
+        reason(observed, leader)
+            .map(|reason| format!("; {me} still leads, and should have stepped down: {reason}"))
+    });
+    remark.unwrap_or_default()
+}
+
+fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<String> {
+    let hosts = &observed.environment.latest.hosts;
+    let host = hosts.get(position(leader.id)).filter(|host| host.responds)?;
+    let (index, committed) = observed.committed_log.configurations.latest();
+    if !committed.voters.contains(leader.id) && index <= leader.last_view.commit {
+        return Some(format!("it has committed the configuration at index {index}, in which it has no vote"));
+    }
+    let heard = observed.nodes().zip(hosts).filter(|(node, other)| {
+        let both_ways =
+            host.hears_eventually & only(node.id) != 0 && other.hears_eventually & only(leader.id) != 0;
+        node.id == leader.id || other.responds && both_ways
+    });
+    let heard: Vec<&ObservedNode> = heard.map(|(node, _)| node).collect();
+    if !is_quorum(&leader.membership, heard.iter().map(|node| only(node.id)).sum()) {
+        return Some("no quorum can answer it (thesis §6.2)".into());
+    }
+    let later = heard
+        .iter()
+        .find(|node| leader.membership.contains(node.id) && leader.last_view.term < node.last_view.term)?;
+    Some(format!("it reaches {}, which is in a later term", NodeAtTerm(later.id, later.last_view.term)))
+}
