@@ -298,4 +298,14 @@ pub enum Bug {
     SnapshotReplyLowersNext,
     /// A start relies on the files that it finds, before it has synced the directory.
     DirectoryNotSyncedAtStart,
+    /// The only voter does not answer a learner that asks for a read index.
+    SoleVoterIgnoresReadIndex,
+    /// A leader compacts the entries behind a snapshot that a follower is still receiving.
+    CompactsPastSentSnapshot,
+    /// Refuses to vote for a candidate that is no voter in the own configuration.
+    UnknownCandidateRefused,
+    /// Refusing a vote restarts the election timer.
+    RefusalRestartsTimer,
+    /// A former leader answers a late acknowledgement with the next entries of its log, in the term that it has left.
+    ReplicatesInOldTerm,
 }

@@ -169,8 +169,7 @@ fn recent_bugs_are_found_by_their_properties() {
     let searches: u64 = std::env::var("SEARCHES").map_or(1, |number| number.parse().expect("a number"));
     let most_seeds = if searches == 1 { 200 } else { 20 };
     let property = |name: &str| {
-        let name = name.replace('_', "");
-        let found = PROPERTIES.into_iter().find(|it| format!("{it:?}").eq_ignore_ascii_case(&name));
+        let found = PROPERTIES.into_iter().find(|it| it.to_string() == name);
         found.unwrap_or_else(|| panic!("there is no property {name}"))
     };
     let text = std::fs::read_to_string(root().join("docs/recent-bugs.md")).expect("the document exists");
@@ -210,7 +209,7 @@ enum Proof {
     Process,
 }
 
-/// For each property, a proof that its checker can find a bug. A new property does not compile here without one.
+/// For each property, a proof that its checker can find a bug. A new variant does not compile here without one.
 fn proof(property: Property) -> Proof {
     use Proof::{Example, Scenario, Swarm};
     match property {
@@ -244,11 +243,15 @@ fn proof(property: Property) -> Proof {
         P::NoPanic => Example("replica_without_raft_state.rs"),
         P::ProcessProtocol => Proof::Process,
         P::DeterministicApplication | P::CompleteEncoding => Example("application_mistakes.rs"),
+        P::NODE_AVAILABILITY => Scenario("sole-voter-ignores-read-index"),
+        P::CATCH_UP => Scenario("compacts-past-sent-snapshot"),
+        P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
+        P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
         P::Custom(_) => Example("custom_properties.rs"),
     }
 }
 
-const PROPERTIES: [Property; 31] = [
+const PROPERTIES: [Property; 35] = [
     P::ElectionSafety,
     P::VoteOnce,
     P::LeaderQuorum,
@@ -280,6 +283,10 @@ const PROPERTIES: [Property; 31] = [
     P::ProcessProtocol,
     P::DeterministicApplication,
     P::CompleteEncoding,
+    P::APPENDS_IN_TERM,
+    P::CATCH_UP,
+    P::ELECTION_PROGRESS,
+    P::NODE_AVAILABILITY,
 ];
 
 #[test]

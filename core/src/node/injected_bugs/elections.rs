@@ -4,7 +4,7 @@ use super::super::Node;
 use super::super::progress::ProgressState;
 use super::super::role_state::{State, VoteTally};
 use super::Before;
-use crate::effect::{Effects, HardState, Record};
+use crate::effect::{Effects, HardState, Record, Send};
 use crate::injected_bug::{Bug, Bugs};
 use crate::message::{AppendOutcome, Body, Entry, Message};
 use crate::role::Role;
@@ -81,13 +81,13 @@ impl<B: Bugs> Node<B> {
         effects: &mut Effects,
     ) -> ControlFlow<()> {
         let from = message.from;
+        let is_unknown = self.bugs.has(Bug::UnknownCandidateRefused)
+            && !self.configurations.latest().voters.contains(from);
         let refusal = match &mut message.body {
-            Body::PreVote { last } => {
-                self.refuses_wrongly(last, false).then_some(Body::PreVoteReply { granted: false })
-            }
-            Body::RequestVote { last, transfer } => {
-                self.refuses_wrongly(last, *transfer).then_some(Body::VoteReply { granted: false })
-            }
+            Body::PreVote { last } => (is_unknown || self.refuses_wrongly(last, false))
+                .then_some(Body::PreVoteReply { granted: false }),
+            Body::RequestVote { last, transfer } => (is_unknown || self.refuses_wrongly(last, *transfer))
+                .then_some(Body::VoteReply { granted: false }),
             _ => None,
         };
         if let Some(refusal) = refusal {
@@ -170,6 +170,10 @@ impl<B: Bugs> Node<B> {
             if not_gated {
                 send.after = WriteSeq::ZERO;
             }
+        }
+        let refuses = |send: &Send| send.message.body == Body::VoteReply { granted: false };
+        if bugs.has(Bug::RefusalRestartsTimer) && effects.sends.iter().any(refuses) {
+            self.election_timer.reset(now, &self.config);
         }
         if bugs.has(Bug::LeaseWithoutGrant) {
             self.lease_grant.until = Instant::default();

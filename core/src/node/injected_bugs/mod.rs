@@ -68,6 +68,9 @@ impl<B: Bugs> Node<B> {
         if bugs.has(Bug::AcceptsWithoutLimit) {
             node.config.max_uncommitted_bytes = usize::MAX;
         }
+        if bugs.has(Bug::CompactsPastSentSnapshot) {
+            node.config.max_transfer_log_bytes = 0;
+        }
         Ok(node)
     }
 
@@ -124,6 +127,7 @@ impl<B: Bugs> Node<B> {
     ) -> ControlFlow<(), Input> {
         self.lead_in_foreign_term(now, &message, effects)?;
         self.continue_catch_up(now, &message, effects)?;
+        self.continue_replication(&message, effects);
         self.distort_term(&mut message, effects)?;
         let term = self.hard_state.term;
         if !self.apply_term_rules(now, &message, effects) {

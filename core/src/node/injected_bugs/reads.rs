@@ -37,6 +37,13 @@ impl<B: Bugs> Node<B> {
             self.raise_commit(index.min(self.log.last().index), effects);
         }
         let Message { from, body: Body::ReadIndex { id }, .. } = *message else { return Continue(()) };
+        let voters = &self.configurations.latest().voters;
+        if self.bugs.has(Bug::SoleVoterIgnoresReadIndex)
+            && voters.incoming.voters() == [self.config.id]
+            && voters.outgoing.voters().is_empty()
+        {
+            return Break(());
+        }
         self.read_wrongly(Reader::Peer(from, id), effects)?;
         self.without_term_start(|node| node.on_read_index(now, from, id, effects))
     }

@@ -35,6 +35,20 @@ impl<B: Bugs> Node<B> {
         Continue(())
     }
 
+    /// Before the rules for terms see a message: a former leader goes on with a follower whose answer is late.
+    pub(super) fn continue_replication(&self, message: &Message, effects: &mut Effects) {
+        if self.bugs.has(Bug::ReplicatesInOldTerm)
+            && message.term < self.hard_state.term
+            && let Body::AppendReply { round, outcome: AppendOutcome::Accepted { matched } } = message.body
+            && let Some(term) = self.log.term(matched)
+            && let entries @ [_, ..] = self.log.slice(matched.next(), self.config.max_batch_entries)
+        {
+            let prev = EntryId { term, index: matched };
+            let body = Body::AppendEntries { prev, entries: entries.to_vec(), commit: self.commit, round };
+            self.send_in_term(message.term, message.from, WriteSeq::ZERO, body, effects);
+        }
+    }
+
     /// A follower gets entries.
     pub(super) fn distort_append(
         &mut self,

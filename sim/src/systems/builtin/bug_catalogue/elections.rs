@@ -1,6 +1,6 @@
 //! Bugs in elections, terms and votes.
 
-use super::{InjectedBug, bug};
+use super::{InjectedBug, NO_PROGRESS, bug};
 use crate::base::property::Property as P;
 use seaworthy_core::injected_bug::Bug;
 
@@ -76,7 +76,14 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::IndexBeforeTerm],
         "a voter compares logs by last index first, and by last term second",
         "Raft §5.4.1, a classic misreading",
-        &[P::LeaderCompleteness, P::Liveness, P::Availability],
+        &[
+            P::LeaderCompleteness,
+            P::Liveness,
+            P::Availability,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         3,
     ),
     bug(
@@ -84,7 +91,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::IndexAndTerm],
         "a voter refuses a candidate whose last index or last term is lower than its own",
         "openraft a48a3282",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         3,
     ),
     bug(
@@ -92,7 +99,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StrictlyNewerLog],
         "a voter refuses a candidate whose log is as new as its own",
         "nebula#2419",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -154,7 +161,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::NoJitter],
         "every election timeout is the shortest one, not a random one",
         "thesis §9.3",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         3,
     ),
     bug(
@@ -162,7 +169,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::RefusedPreVoteTellsNothing],
         "a node that refuses a pre-vote does not tell the candidate about its higher term",
         "openraft#1796",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -170,7 +177,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::OlderPreVoteUnanswered],
         "a node does not answer a pre-vote of an older term",
         "etcd#8525, raft-rs#42",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -178,7 +185,14 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::OlderLeaderUnanswered],
         "a node does not answer a leader of an older term, which therefore never learns of the higher term",
         "etcd raft, a comment in Step; hashicorp/raft#606",
-        &[P::Liveness, P::Availability, P::LeaderStability],
+        &[
+            P::Liveness,
+            P::Availability,
+            P::LeaderStability,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         3,
     ),
     bug(
@@ -202,7 +216,14 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::ContactNeedsNewEntries],
         "a leader steps down unless a quorum of its followers keeps receiving new entries",
         "a mutation of thesis §6.2",
-        &[P::LeaderStability, P::Availability, P::Liveness],
+        &[
+            P::LeaderStability,
+            P::Availability,
+            P::Liveness,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         2,
     ),
     bug(
@@ -211,6 +232,14 @@ pub const BUGS: &[InjectedBug] = &[
         "a leader adopts a candidate's term, and sends heartbeats in it before it steps down",
         "nats-server#7297",
         &[P::LeaderQuorum, P::ElectionSafety],
+        2,
+    ),
+    bug(
+        "refusal_restarts_timer",
+        &[Bug::RefusalRestartsTimer],
+        "a node that refuses a vote restarts its election timer, so that a hasty candidate keeps it from campaigning",
+        "dotNext#89",
+        &[P::ELECTION_PROGRESS, P::Liveness, P::Availability],
         2,
     ),
 ];

@@ -1,6 +1,6 @@
 //! Bugs in membership changes and leadership transfer.
 
-use super::{InjectedBug, bug};
+use super::{InjectedBug, NO_PROGRESS, bug};
 use crate::base::property::Property as P;
 use seaworthy_core::injected_bug::Bug;
 
@@ -27,7 +27,16 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::LearnersCounted],
         "learners count as voters",
         "async-raft d882e743",
-        &[P::CommitJustified, P::LeaderQuorum, P::Liveness, P::Availability, P::LeaderStability],
+        &[
+            P::CommitJustified,
+            P::LeaderQuorum,
+            P::Liveness,
+            P::Availability,
+            P::LeaderStability,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         3,
     ),
     bug(
@@ -67,7 +76,15 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::ConfigurationOnCommit],
         "a node uses a configuration only when it is committed, not as soon as it is in the log",
         "etcd#7625, #11284; the predecessor of this project",
-        &[P::CommitJustified, P::Liveness, P::Availability, P::LeaderQuorum],
+        &[
+            P::CommitJustified,
+            P::Liveness,
+            P::Availability,
+            P::LeaderQuorum,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         3,
     ),
     bug(
@@ -91,7 +108,14 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::RemovedLeaderStays],
         "a leader that has removed itself from the cluster stays leader",
         "the predecessor of this project",
-        &[P::MembershipSafety, P::LeaderQuorum, P::Liveness, P::ElectionSafety],
+        &[
+            P::MembershipSafety,
+            P::LeaderQuorum,
+            P::Liveness,
+            P::ElectionSafety,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         2,
     ),
     bug(
@@ -99,7 +123,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::RemovedCannotCampaign],
         "a removed voter does not campaign, even if no other node has the newest log",
         "openraft#2098",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -107,7 +131,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::LearnerRefusesToVote],
         "a learner refuses to vote, even if it is a voter by now and has not yet learned of it",
         "raft-rs#57, etcd#10998",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         3,
     ),
     bug(
@@ -140,7 +164,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::TransferNeverExpires],
         "a leader waits without a time limit for the target of a leadership transfer, and so do its clients",
         "hashicorp/raft#581, redpanda#2606",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -148,7 +172,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::TransferUsesPreVote],
         "the target of a leadership transfer starts with a pre-vote, which nodes that hear the leader refuse",
         "canonical/raft#203, dragonboat 1c7ebd3",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         3,
     )
     .formerly("transfer_asks_first"),
@@ -179,5 +203,13 @@ pub const BUGS: &[InjectedBug] = &[
         "NuRaft, handle_join_leave.cxx",
         &[P::Monotonicity, P::VoteOnce],
         3,
+    ),
+    bug(
+        "unknown_candidate_refused",
+        &[Bug::UnknownCandidateRefused],
+        "a node refuses its vote to a candidate that is no voter in its own configuration",
+        "camunda#57386",
+        &[P::ELECTION_PROGRESS, P::Liveness, P::Availability],
+        2,
     ),
 ];

@@ -50,6 +50,15 @@ pub fn bugs<'a>(names: impl IntoIterator<Item = &'a str>) -> InjectedBugs {
     deviations(&CATALOGUE.concat(), names)
 }
 
+/// The properties that find a bug which only keeps a cluster from making progress. The schedule decides which is first.
+const NO_PROGRESS: &[Property] = &[
+    Property::Liveness,
+    Property::Availability,
+    Property::NODE_AVAILABILITY,
+    Property::CATCH_UP,
+    Property::ELECTION_PROGRESS,
+];
+
 const fn bug(
     name: &'static str,
     bugs: &'static [Bug],

@@ -1,6 +1,6 @@
 //! Bugs in reads, leases and client sessions.
 
-use super::{InjectedBug, bug};
+use super::{InjectedBug, NO_PROGRESS, bug};
 use crate::base::property::Property as P;
 use seaworthy_core::injected_bug::Bug;
 
@@ -113,7 +113,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StaleRefusalEchoesRound],
         "the refusal of an old message carries the new term and the old round, so that it confirms a new read",
         "a prototype of this core",
-        &[P::Linearizability, P::LeaseExclusivity, P::BoundedResources, P::Liveness, P::Availability, P::LostDisks],
+        &[P::Linearizability, P::LeaseExclusivity, P::BoundedResources, P::Liveness, P::Availability, P::LostDisks, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     ),
     bug(
@@ -169,7 +169,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::AnswersBeforeCommit],
         "a leader answers a write when it is appended, not when it is committed",
         "the predecessor of this project",
-        &[P::Durability, P::Liveness, P::Availability, P::Linearizability],
+        &[P::Durability, P::Liveness, P::Availability, P::Linearizability, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         1,
     ),
     bug(
@@ -177,7 +177,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::NoNoop],
         "a new leader appends no no-op, so that reads and entries of earlier terms wait for the next write",
         "thesis §6.4",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         1,
     ),
     bug(
@@ -191,5 +191,13 @@ pub const BUGS: &[InjectedBug] = &[
     .shown_by(
         "injected/read-index-raises-commit",
         "the answer must arrive before the new leader has replaced the last entries of the follower",
+    ),
+    bug(
+        "sole_voter_ignores_read_index",
+        &[Bug::SoleVoterIgnoresReadIndex],
+        "the only voter never answers a learner that asks at which index it may read",
+        "etcd#10589",
+        &[P::NODE_AVAILABILITY],
+        2,
     ),
 ];

@@ -1,6 +1,6 @@
 //! Bugs in replication, commit and flow control.
 
-use super::{InjectedBug, bug};
+use super::{InjectedBug, NO_PROGRESS, bug};
 use crate::base::property::Property as P;
 use seaworthy_core::injected_bug::Bug;
 
@@ -20,7 +20,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::CommitStopsAtEarlierTerm],
         "a leader commits nothing while the first uncommitted entry is of an earlier term",
         "RaftOS#30",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         1,
     ),
     bug(
@@ -52,7 +52,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::TruncatesAlways],
         "a follower truncates its log at every append, even where the entries are the same",
         "openraft 9540c904, RaftOS#26, CCF#5991",
-        &[P::Order, P::MatchSoundness, P::Durability, P::CommitJustified, P::LogMatching, P::BoundedResources, P::Liveness, P::LostDisks],
+        &[P::Order, P::MatchSoundness, P::Durability, P::CommitJustified, P::LogMatching, P::BoundedResources, P::Liveness, P::LostDisks, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     )
     .with_known_depth(9),
@@ -114,7 +114,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StaleAckCounted],
         "a leader counts acknowledgements of any term",
         "CCF, DropStaleResponse; raft.tla",
-        &[P::MatchSoundness, P::Liveness, P::Availability, P::LeaseExclusivity],
+        &[P::MatchSoundness, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     )
     .shown_by(
@@ -135,7 +135,7 @@ pub const BUGS: &[InjectedBug] = &[
         "a leader sets the match index from every reply, even from a delayed one that lowers it",
         "PySyncObj#167, RaftOS#25",
         // With a lower match index the leader also miscounts its messages in flight.
-        &[P::Monotonicity, P::Liveness, P::Availability, P::BoundedResources, P::LostDisks],
+        &[P::Monotonicity, P::Liveness, P::Availability, P::BoundedResources, P::LostDisks, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     )
     .with_known_depth(10),
@@ -161,7 +161,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::NoBacktracking],
         "a leader does not lower the next index when a follower refuses entries",
         "openraft 6d53aa12, CCF#3723",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     )
     .shown_by(
@@ -173,7 +173,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::PacksWithGap],
         "a leader skips an entry that does not fit into a message, and adds a later one that does",
         "LogCabin#160",
-        &[P::Liveness, P::Availability, P::BoundedResources],
+        &[P::Liveness, P::Availability, P::BoundedResources, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     ),
     bug(
@@ -189,7 +189,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::UncommittedBytesLeak],
         "a leader never subtracts no-ops from its uncommitted bytes, and refuses all proposals in the end",
         "etcd a370b6f",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         1,
     ),
     bug(
@@ -226,7 +226,7 @@ pub const BUGS: &[InjectedBug] = &[
         "a follower that has voted in a new term still acknowledges entries of the old leader",
         "nats-server#6072",
         // The old leader also keeps the follower from campaigning, never learns of its term, and extends its lease.
-        &[P::LeaderCompleteness, P::CommitJustified, P::StateMachineSafety, P::Liveness, P::LeaseExclusivity],
+        &[P::LeaderCompleteness, P::CommitJustified, P::StateMachineSafety, P::Liveness, P::LeaseExclusivity, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     ),
     bug(
@@ -242,7 +242,15 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::CommitWaitsForLeadersDisk],
         "a leader whose disk hangs commits nothing, while its heartbeats prevent an election",
         "hashicorp/raft#666",
-        &[P::Availability, P::Liveness],
+        &[P::Availability, P::Liveness, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
+    ),
+    bug(
+        "replicates_in_old_term",
+        &[Bug::ReplicatesInOldTerm],
+        "a former leader goes on replicating, and sends the entries of a later leader in the term that it has left",
+        "hashicorp/raft, found by the crash test",
+        &[P::APPENDS_IN_TERM],
+        2,
     ),
 ];

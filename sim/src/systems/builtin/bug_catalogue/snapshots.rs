@@ -1,6 +1,6 @@
 //! Bugs in snapshots and log compaction.
 
-use super::{InjectedBug, bug};
+use super::{InjectedBug, NO_PROGRESS, bug};
 use crate::base::property::Property as P;
 use seaworthy_core::injected_bug::Bug;
 
@@ -11,7 +11,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::EmptyAppendAtBase],
         "a leader sends an empty message instead of a snapshot to a follower that lacks the last compacted entry",
         "WRaft#118, etcd raft#31",
-        &[P::Liveness, P::Availability, P::LostDisks],
+        &[P::Liveness, P::Availability, P::LostDisks, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     )
     .with_known_depth(20),
@@ -29,7 +29,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::ChunkSentOnce],
         "a leader does not send a lost chunk of a snapshot again, so that the follower waits for the next snapshot",
         "WRaft#3 (SandTable)",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -37,7 +37,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::HeartbeatsEndAtSnapshot],
         "a leader that sends a snapshot to a follower sends no heartbeats to the followers after it",
         "WRaft#8 (SandTable); raft_send_appendentries_all of willemt/raft returns at the first error",
-        &[P::Liveness, P::Availability, P::LeaderStability],
+        &[P::Liveness, P::Availability, P::LeaderStability, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     ),
     bug(
@@ -94,7 +94,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::ChunkOffsetIgnored],
         "a follower joins the chunks of a snapshot in the order in which they arrive",
         "openraft 2eccb9e1",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -102,7 +102,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::SnapshotsMixed],
         "a follower joins the chunks of two different snapshots",
         "LogCabin#174",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         3,
     ),
     bug(
@@ -126,7 +126,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::CompactedLogNotProbed],
         "a new leader whose whole log is compacted sends its followers neither entries nor a snapshot",
         "openraft#1828",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     )
     .shown_by(
@@ -138,7 +138,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::SnapshotSentEndlessly],
         "the answer of a follower that no longer needs a snapshot does not end the transfer",
         "rabbitmq/ra#641",
-        &[P::Liveness, P::Availability],
+        NO_PROGRESS,
         2,
     ),
     bug(
@@ -155,6 +155,14 @@ pub const BUGS: &[InjectedBug] = &[
         "a leader lowers the next index of a follower that is still receiving a snapshot",
         "NuRaft#657",
         &[P::Order],
+        2,
+    ),
+    bug(
+        "compacts_past_sent_snapshot",
+        &[Bug::CompactsPastSentSnapshot],
+        "a leader compacts the entries behind a snapshot that it is still sending, so that the follower needs another one",
+        "tikv#424",
+        &[P::CATCH_UP, P::Availability],
         2,
     ),
 ];
