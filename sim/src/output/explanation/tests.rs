@@ -89,7 +89,14 @@ fn every_injected_bug_has_a_short_explanation_in_the_notation() {
         );
         assert!(steps.is_sorted_by_key(|step| (step.at, step.line)), "{text}");
         assert!(!text.contains("{\"") || report.missed.is_some(), "{text}");
-        if !matches!(report.violated(), None | Some(Property::Liveness | Property::Availability)) {
+        let no_step_is_wrong = [
+            Property::Liveness,
+            Property::Availability,
+            Property::NODE_AVAILABILITY,
+            Property::CATCH_UP,
+            Property::ELECTION_PROGRESS,
+        ];
+        if report.violated().is_some_and(|property| !no_step_is_wrong.contains(&property)) {
             assert!(steps.last().unwrap().is_fact, "{text}");
         }
     }
