@@ -117,7 +117,13 @@ pub(crate) fn on_step(
         return failure(detail);
     }
     if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
-        return failure(format!("reports {reported} {what}, but has at least {held}"));
+        let detail = format!("reports {reported} {what}, but has at least {held}");
+        return failure(match node.last_view.snapshot.zip(view.snapshot) {
+            Some((newer, older)) if older.index < newer.index => {
+                format!("replaced its snapshot up to {newer} by an older one, up to {older}, and so {detail}")
+            }
+            _ => detail,
+        });
     }
     let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
     let limit = match before {

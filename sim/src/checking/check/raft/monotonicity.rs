@@ -1,7 +1,7 @@
 //! Monotonicity (Raft Figure 2): these values of a node never decrease.
 //!
 //! - The term, and the last index of the durable snapshot, also across crashes.
-//! - The commit index, the applied index and the last index of the snapshot in use, while the node runs.
+//! - The commit index and the applied index, while the node runs.
 //! - A leader's match index for a follower, while it stays leader and does not remove the follower.
 //!
 //! Within a term, a node neither changes its vote nor follows a second leader.
@@ -36,12 +36,6 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     }
     if view.applied < before.applied {
         return Err(went_back(view.node, &format!("applied index of {me}"), before.applied, view.applied));
-    }
-    if let Some((newer, older)) =
-        before.snapshot.zip(view.snapshot).filter(|(old, new)| new.index < old.index)
-    {
-        let detail = format!("{me} replaced its snapshot up to {newer} by an older one, up to {older}");
-        return Err(violation(Property::Monotonicity, view.node, detail));
     }
     if before.role == Role::Leader && before.term == view.term {
         for follower in &view.followers {

@@ -5,7 +5,7 @@ use crate::base::capabilities::Capabilities;
 use crate::base::observation::{Environment, Fact, HostFacts, RequestKind};
 use crate::base::property::{Property, Unchecked};
 use crate::base::time::{Span, Time};
-use crate::checking::check::{ProgressSettings, Reliability};
+use crate::checking::check::{Checkers, ProgressSettings, Reliability};
 use seaworthy_core::raft::ReadMode;
 
 const SETTINGS: ProgressSettings = ProgressSettings {
@@ -102,9 +102,10 @@ fn a_follower_must_answer_reads_if_it_is_healthy_and_keeps_up() {
 #[test]
 fn without_raft_state_the_answers_of_other_nodes_show_that_the_cluster_works() {
     let basic = || {
-        let shows_less =
-            |it: crate::checking::check::Checkers| it.for_system(&Capabilities::BASIC, Unchecked::default());
-        cluster(SETTINGS, healthy()).map_checkers(shows_less)
+        let shows_less = |it: Checkers| it.for_system(&Capabilities::BASIC, Unchecked::default());
+        let mut cluster = cluster(SETTINGS, healthy()).map_checkers(shows_less);
+        cluster.step(1);
+        cluster
     };
     assert!(refuses(basic(), 6, |cluster, at| read(cluster, at, 2, true)));
     assert!(!refuses(basic(), 9, |cluster, at| read(cluster, at, 2, false)));
@@ -147,6 +148,7 @@ fn one_snapshot_after_another_is_a_violation_only_if_they_are_slow() {
         for number in 1..=4 {
             write(&mut cluster, number * time);
             cluster.take_snapshot(1);
+            cluster.sync(1);
             cluster.install(1, 3);
         }
         is_accused(&cluster, Property::CATCH_UP)
