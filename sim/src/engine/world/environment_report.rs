@@ -37,6 +37,7 @@ pub(super) fn progress_settings(scenario: &Scenario, system: &Capabilities) -> P
         timeout_spread: by_fastest_clock(Span(
             cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
         )),
+        pre_vote: cluster.pre_vote && system.has(Feature::PreVote),
         followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
         snapshots_are_quick: LARGE_STATE <= cluster.max_chunk_bytes,
     }

@@ -9,6 +9,8 @@
 //! - Its hosts and links are reliable, and so fast that an election usually ends before another one begins (Raft §5.6).
 //! - One of its nodes **can win**: it may campaign, and the members of the group whose logs are not newer are a quorum of
 //!   its own configuration and of the committed one. Nodes that are blank or have lost their disks do not count.
+//! - Without PreVote, all nodes of the group know that node as a voter. One that does not raises its term without telling
+//!   it, so that most of its requests come in a term that is over.
 
 use super::{ProgressSettings, Reliability};
 use crate::base::capabilities::Activation;
@@ -92,7 +94,9 @@ impl ElectionProgress {
         let since =
             members(group).map(|node| self.active_at[position(node)]).fold(unchanged_since, Time::max);
         let rivals = those_of(group, |node| node != candidate && !observed.node(node).is_blank());
+        let tells_its_term = |rival| observed.node(rival).membership.voters.contains(candidate);
         if at < since + patience
+            || !self.settings.pre_vote && !members(rivals).all(tells_its_term)
             || members(group).any(|node| observed.node(node).leads())
             || !reliability.covers(group)
             || !self.is_fast_enough(reliability, rivals.count_ones())

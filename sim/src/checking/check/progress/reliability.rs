@@ -14,6 +14,8 @@ pub(crate) struct ProgressSettings {
     pub(crate) shortest_timeout: Span,
     /// By how much the election timeouts of the node with the fastest clock vary.
     pub(crate) timeout_spread: Span,
+    /// Whether nodes raise their terms only after they have won a pre-vote.
+    pub(crate) pre_vote: bool,
     /// Whether followers answer linearizable reads, and the limit of pending reads has room for those of all clients.
     pub(crate) followers_read: bool,
     /// Whether a snapshot fits into a few messages.

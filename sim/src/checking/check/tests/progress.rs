@@ -12,6 +12,7 @@ const SETTINGS: ProgressSettings = ProgressSettings {
     timeout: Span(100),
     shortest_timeout: Span(50),
     timeout_spread: Span(50),
+    pre_vote: true,
     followers_read: true,
     snapshots_are_quick: true,
 };
