@@ -81,7 +81,9 @@ fn rule_needs(system: &Capabilities, rule: &Rule) -> Option<String> {
     if let Some(kind) = raft_kind.filter(|_| !system.shows_raft_state()) {
         return Some(format!("Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"));
     }
+    let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
     fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {
+        Verdict::Delay(_) if holds_links => None,
         Verdict::Delay(_) | Verdict::Duplicate(_) if system.assumes_ordered_links => {
             Some("messages that overtake each other".into())
         }

@@ -23,6 +23,8 @@ pub struct Network {
     loss: Ppm,
     duplicate: Ppm,
     fifo: bool,
+    /// Whether the delay of a rule, too, holds up the later messages of its link.
+    holds_in_order: bool,
     capacity: u32,
     /// For each node, the owners that hold back its messages.
     clogs: Vec<Vec<Owner>>,
@@ -96,6 +98,7 @@ impl Network {
             loss: *loss,
             duplicate: *duplicate,
             fifo: *fifo,
+            holds_in_order: false,
             capacity: capacity.unwrap_or(u32::MAX),
             clogs: vec![Vec::new(); nodes],
             links: vec![Link::default(); nodes * nodes],
@@ -116,7 +119,7 @@ impl Network {
 
     /// Makes all links deliver in order, whatever the scenario says.
     pub fn order_links(&mut self) {
-        self.fifo = true;
+        (self.fifo, self.holds_in_order) = (true, true);
     }
 
     /// Decides about a message that is sent now.
@@ -126,7 +129,7 @@ impl Network {
     pub fn route(&mut self, now: Time, message: &MessageFacts, random: &mut Randomness) -> Route {
         let stream = Stream::Link(message.from, message.to);
         let (latency, loss, duplicate) = (self.latency, self.loss, self.duplicate);
-        let (fifo, capacity) = (self.fifo, self.capacity);
+        let (fifo, holds_in_order, capacity) = (self.fifo, self.holds_in_order, self.capacity);
         let verdict = self.rules.decide(now, message);
         let link = self.link(message.from, message.to);
 
@@ -146,6 +149,9 @@ impl Network {
         let route = match verdict {
             Some(Verdict::Drop) => {
                 Route { arrival: Err(LossCause::Rule), second_arrival: None, decided_by_rule }
+            }
+            Some(Verdict::Delay(delay)) if holds_in_order => {
+                Route { arrival: Ok(link.arrive(now + delay, true)), second_arrival: None, decided_by_rule }
             }
             // An exact delay ignores the order of the link's other messages.
             Some(Verdict::Delay(delay)) => {
@@ -233,7 +239,7 @@ impl Network {
             // On an ordered link, one late message delays all others.
             && (!self.fifo || link.busy_until <= now + limit)
             && self.capacity == u32::MAX
-            && !self.rules.verdicts().any(stops_messages)
+            && !self.rules.verdicts_in_effect(now).any(stops_messages)
     }
 
     /// The usual longest latency of a usable link that loses no message, and delays none beyond four times `limit`.

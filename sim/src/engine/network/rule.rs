@@ -37,10 +37,20 @@ impl Rules {
 
     /// The verdicts of the rules that apply to any number of messages, or to one that was not sent yet.
     pub fn verdicts(&self) -> impl Iterator<Item = &Verdict> {
-        self.rules
-            .iter()
-            .filter(|(rule, seen)| rule.nth.is_none_or(|nth| *seen < nth))
-            .map(|(rule, _)| &rule.verdict)
+        self.unspent().map(|rule| &rule.verdict)
+    }
+
+    /// Of those, the verdicts of the rules that can still match a message, or whose delayed messages can be under way.
+    pub(crate) fn verdicts_in_effect(&self, now: Time) -> impl Iterator<Item = &Verdict> {
+        let is_over = move |rule: &Rule| {
+            let delay = if let Verdict::Delay(delay) = rule.verdict { delay } else { Span::ZERO };
+            rule.before.is_some_and(|before| before.0 + delay.0 <= now.0)
+        };
+        self.unspent().filter(move |rule| !is_over(rule)).map(|rule| &rule.verdict)
+    }
+
+    fn unspent(&self) -> impl Iterator<Item = &Rule> {
+        self.rules.iter().filter(|(rule, seen)| rule.nth.is_none_or(|nth| *seen < nth)).map(|(rule, _)| rule)
     }
 
     /// Whether the first rule for this link and time drops every message.

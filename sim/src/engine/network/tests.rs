@@ -29,6 +29,32 @@ fn message(from: u64, to: u64) -> MessageFacts {
 }
 
 #[test]
+fn later_messages_wait_for_a_held_one_only_if_the_system_assumes_ordered_links() {
+    let arrivals = |is_assumed| {
+        let (_, mut network) = network(
+            r#", "network": {"latency": {"constant": "1ns"}, "fifo": true},
+               "rules": [{"before": "5ns", "verdict": {"delay": "100ns"}}]"#,
+        );
+        if is_assumed {
+            network.order_links();
+        }
+        [0, 10, 200].map(|now| {
+            network.route(Time(now), &message(1, 2), &mut Randomness::seeded(0)).arrival.unwrap().0
+        })
+    };
+    assert_eq!(arrivals(false), [100, 11, 201]);
+    assert_eq!(arrivals(true), [100, 100, 201]);
+}
+
+#[test]
+fn a_link_is_usable_again_when_the_last_delayed_message_has_arrived() {
+    let (_, network) = network(r#", "rules": [{"before": "1s", "verdict": {"delay": "2s"}}]"#);
+    let is_usable =
+        |seconds| network.is_usable(Time::ZERO + Span::seconds(seconds), n(1), n(2), Span::seconds(1));
+    assert_eq!([0, 2, 3].map(is_usable), [false, false, true]);
+}
+
+#[test]
 fn a_nemesis_ends_only_its_own_cuts_and_the_timeline_ends_all() {
     let (_, mut network) = network("");
     let (first, second) = (Owner::Nemesis(0), Owner::Nemesis(1));

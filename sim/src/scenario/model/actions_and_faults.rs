@@ -218,7 +218,8 @@ pub enum Verdict {
     Deliver,
     /// It is lost.
     Drop,
-    /// It arrives after exactly this time.
+    /// It arrives after exactly this time. For a system that assumes ordered links, the rule must match all messages of
+    /// its links and times, and later messages wait for them.
     Delay(Span),
     /// It arrives as usual, and again after exactly this time.
     Duplicate(Span),
