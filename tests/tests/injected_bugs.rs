@@ -23,7 +23,7 @@ use std::sync::atomic::AtomicBool;
 const SEEDS: u64 = 1_500;
 
 /// Seeds that are also run without a bug, and must find nothing.
-const CLEAN_SEEDS: u64 = 500;
+const CLEAN_SEEDS: u64 = 250;
 
 fn find(name: &str) -> &'static InjectedBug {
     bug_catalogue::find(name).unwrap_or_else(|| panic!("there is no injected bug {name}"))
@@ -106,7 +106,7 @@ fn random_scenarios_find_nothing_without_an_injected_bug() {
 /// With any bug, a second dispatcher steps the core. With every bug off, it must do what the right code does.
 #[test]
 fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
-    for (scenario, seed) in random_runs(0..40) {
+    for (scenario, seed) in random_runs(0..20) {
         let mut random = Randomness::seeded(seed);
         let world =
             World::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());

@@ -62,7 +62,7 @@ enum Scenarios {
 }
 
 impl<S: Simulated> Sweep<S> {
-    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for twenty runs.
+    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for about a hundred runs.
     pub fn random() -> Self {
         Self::of(Scenarios::Mix)
     }
@@ -423,7 +423,10 @@ mod tests {
                 ("swarm", 1, 2),
                 ("message-orders", 5, 10),
                 ("transitions", 6, 12),
-                ("staged", 7, 14),
+                ("staged", 64, 128),
+                ("leader-changes", 6, 12),
+                ("reconfigurations", 15, 30),
+                ("aftermaths", 2, 4),
                 ("storms", 1, 2)
             ]
         );

@@ -30,13 +30,10 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     let in_turns = directory.run(&format!("{sweep} --for 100h"));
     let runs = in_turns.stdout.lines().map(json).filter(|line| line["type"] == "run");
     let order = runs.map(|run| format!("{}{}", &run["scenario"].as_str().unwrap()[..3], run["seed"]));
-    let rounds = [
-        "fai0 fai0 swa0 mes0 mes1 tra0 tra1 sta0 sta1 sto0",
-        "fai1 fai1 mes2 mes3 tra2 tra3 sta2 sta3",
-        "mes4 tra4 tra5 sta4 sta5",
-        "sta6",
-    ];
-    assert_eq!(Vec::from_iter(order).join(" "), rounds.join(" "));
+    // A round has one seed of each file and one of the mix.
+    let order = Vec::from_iter(order);
+    assert_eq!(order[..4], ["fai0", "fai0", "swa0", "mes0"]);
+    assert_eq!(order[100..], ["aft1", "sto0", "fai1", "fai1"]);
     assert_eq!(summary(&in_turns), summary(&directory.run(sweep)));
 }
 

@@ -496,9 +496,9 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     // Each scenario with an injected bug is also run without it.
     let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
     let scenarios = summary["scenarios"].as_array().unwrap();
-    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 5);
-    // Each seed of the swarm stands for twenty runs.
-    assert_eq!(summary["runs"], (bundled.len() + with_bugs) as u64 + 3 * 20);
+    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 8);
+    // Each seed of the swarm stands for a hundred runs.
+    assert_eq!(summary["runs"], (bundled.len() + with_bugs) as u64 + 3 * 100);
     let control = "injected/votes-twice#without-bugs";
     assert!(scenarios.iter().any(|scenario| scenario["argument"] == control), "{scenarios:#?}");
     let result = directory.run(&format!("run {control}"));

@@ -40,7 +40,16 @@ fn a_sweep_has_all_kinds_of_random_scenarios() {
         &mistakes(),
         command,
         0,
-        &["swarm", "message-orders", "transitions", "staged", "storms", "ok: 21 runs"],
+        &[
+            "swarm",
+            "message-orders",
+            "transitions",
+            "staged",
+            "leader-changes",
+            "aftermaths",
+            "storms",
+            "ok: 86 runs",
+        ],
     );
 }
 

@@ -25,7 +25,7 @@ const BUNDLED_SEEDS: Range<u64> = 0..20;
 /// Default seeds of each scenario that is named on the command line.
 const NAMED_SEEDS: Range<u64> = 0..100;
 /// Default seeds of the swarm.
-const SWARM_SEEDS: Range<u64> = 0..2000;
+const SWARM_SEEDS: Range<u64> = 0..1000;
 /// Default seeds of everything with `--for`.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 

@@ -73,24 +73,11 @@ impl RandomScenarios {
         applies_to: |_| true,
     };
 
-    pub(crate) const STAGED: Self = Self {
-        argument: patterns::staged::NAME,
-        description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        generate: |seed| patterns::staged::generate(seed, &Capabilities::FULL_RAFT),
-        applies_to: |_| true,
-    };
-
-    pub(crate) const STORMS: Self = Self {
-        argument: patterns::storms::NAME,
-        description: "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
-        generate: |seed| patterns::storms::generate(seed, &Capabilities::FULL_RAFT),
-        applies_to: |_| true,
-    };
-
     /// All kinds.
     pub fn all() -> impl Iterator<Item = Self> {
-        [Self::SWARM, Self::MESSAGE_ORDERS, Self::TRANSITIONS, Self::STAGED, Self::STORMS]
+        [Self::SWARM, Self::MESSAGE_ORDERS, Self::TRANSITIONS]
             .into_iter()
+            .chain(patterns::Pattern::ALL.map(patterns::Pattern::random_scenarios))
             .chain(fault_classes::FAULT_CLASSES)
     }
 
@@ -183,6 +170,10 @@ impl Generator {
     fn of<T: Copy>(&mut self, weighted: &[(T, u32)]) -> T {
         let weights = weighted.iter().map(|(_, weight)| *weight).collect::<Vec<_>>();
         weighted[self.random.weighted(Stream::Swarm, &weights)].0
+    }
+
+    fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
+        values[self.below(values.len() as u64) as usize]
     }
 
     /// A probability from 0.1 % to `percent`, in steps of 0.1 %.

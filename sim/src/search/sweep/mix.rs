@@ -1,56 +1,100 @@
 //! The kinds of scenarios that a search runs, and the share of each.
 
 use super::Source;
+use super::scenario_source::kind_of;
 use crate::scenario::{Scenario, SystemDescription};
-use crate::search::swarm::patterns::staged;
-use crate::search::swarm::{RandomScenarios, random_message_order, transitions};
+use crate::search::swarm::patterns::Pattern;
+use crate::search::swarm::{random_message_order, transitions};
 use std::ops::Range;
 
-/// Each kind of random scenarios with its runs per seed of the mix. A small run takes about a tenth of the steps of a run of
-/// the swarm.
-const RANDOM: [(Source, u64); 5] = [
-    (Source::SWARM, 1),
-    (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED),
-    (Source::TRANSITIONS, transitions::PER_SWARM_SEED),
-    (Source::random(RandomScenarios::STAGED), staged::PER_SWARM_SEED),
-    (Source::random(RandomScenarios::STORMS), 1),
+/// Each kind of random scenarios with its runs per seed of the mix: for a system that shows Raft's state, and for any other.
+/// There the checkers see less, so that a mistake must go all the way to a lost entry, which takes more changes of leader.
+const RANDOM: [(Source, u64, u64); 8] = [
+    (Source::SWARM, 1, 1),
+    (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED, random_message_order::PER_SWARM_SEED),
+    (Source::TRANSITIONS, transitions::PER_SWARM_SEED, transitions::PER_SWARM_SEED),
+    (pattern(Pattern::Staged), 64, 40),
+    (pattern(Pattern::LeaderChanges), 6, 32),
+    (pattern(Pattern::Reconfigurations), 15, 4),
+    (pattern(Pattern::Aftermaths), 2, 1),
+    (pattern(Pattern::Storms), 1, 11),
 ];
+
+const fn pattern(pattern: Pattern) -> Source {
+    Source::random(pattern.random_scenarios())
+}
 
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
 #[derive(Clone, Debug)]
-pub(crate) struct Mix(Vec<(Source, u64)>);
+pub(crate) struct Mix {
+    parts: Vec<(Source, u64)>,
+    /// For each run of a seed, its part and its number in that. Each part is spread over the whole seed, so that a search
+    /// which ends early has had some of each.
+    turns: Vec<(usize, u64)>,
+}
 
 impl Mix {
     /// The runs per seed of [`Mix::random`], if every kind suits the system.
-    pub(crate) const RANDOM_RUNS_PER_SEED: u64 =
-        1 + random_message_order::PER_SWARM_SEED + transitions::PER_SWARM_SEED + staged::PER_SWARM_SEED + 1;
+    pub(crate) const RANDOM_RUNS_PER_SEED: u64 = 100;
+
+    fn new(parts: Vec<(Source, u64)>) -> Self {
+        let most = parts.iter().map(|(_, runs)| *runs).max().unwrap_or(0);
+        let mut turns = Vec::new();
+        for round in 0..most {
+            // The runs of a part that are due after this many rounds, rounded to the nearest.
+            let due = |runs: u64, rounds: u64| (2 * runs * rounds + most) / (2 * most);
+            for (part, (_, runs)) in parts.iter().enumerate() {
+                turns.extend((due(*runs, round)..due(*runs, round + 1)).map(|number| (part, number)));
+            }
+        }
+        Self { parts, turns }
+    }
+
+    /// The runs of `source` per seed of the mix; 1 if it is no part of it.
+    pub(super) fn share_of(source: &Source) -> u64 {
+        let is_raft = match source {
+            Source::Generated { system: Some(system), .. } => system.capabilities.shows_raft_state(),
+            Source::Generated { system: None, .. } | Source::Fixed { .. } => true,
+        };
+        let part = RANDOM.into_iter().find(|(part, ..)| part.argument() == kind_of(source.argument()));
+        part.map_or(1, |(_, for_raft, for_others)| if is_raft { for_raft } else { for_others })
+    }
 
     /// The random scenarios of `sweep`, of `bugs` and of `Sweep::random`.
     pub(crate) fn random(system: &SystemDescription) -> Self {
-        let mut parts = Vec::from(RANDOM.map(|(source, runs)| (source.for_system(system), runs)));
+        let with_share = |source: Source| (Self::share_of(&source), source);
+        let parts = RANDOM.map(|(source, ..)| with_share(source.for_system(system)));
+        let mut parts = Vec::from(parts.map(|(runs, source)| (source, runs)));
         // The swarm stays in any case, so that a system which nothing suits gets an error and no empty sweep.
         parts.retain(|(source, _)| source.argument() == super::SWARM || source.has_scenarios());
-        Self(parts)
+        Self::new(parts)
+    }
+
+    /// The same with only the sources that have one of these arguments; `None` if none has.
+    #[cfg(feature = "cli")]
+    pub(crate) fn restricted_to(mut self, arguments: &[String]) -> Option<Self> {
+        self.parts.retain(|(source, _)| arguments.iter().any(|argument| argument == source.argument()));
+        (!self.parts.is_empty()).then(|| Self::new(self.parts))
     }
 
     /// One run of `source` per seed.
     pub(crate) fn only(source: Source) -> Self {
-        Self(vec![(source, 1)])
+        Self::new(vec![(source, 1)])
     }
 
     /// Its sources; at least one.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &Source> {
-        self.0.iter().map(|(source, _)| source)
+        self.parts.iter().map(|(source, _)| source)
     }
 
     pub(crate) fn runs_per_seed(&self) -> u64 {
-        self.0.iter().map(|(_, runs)| runs).sum()
+        self.turns.len() as u64
     }
 
     /// Each source with its own seeds, for these seeds of the mix.
     pub(crate) fn into_parts(self, seeds: Range<u64>) -> impl Iterator<Item = (Source, Range<u64>)> {
         let scaled = move |runs| seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
-        self.0.into_iter().map(move |(source, runs)| (source, scaled(runs)))
+        self.parts.into_iter().map(move |(source, runs)| (source, scaled(runs)))
     }
 
     /// Each scenario for these seeds of the mix, with the seed of its run.
@@ -63,15 +107,9 @@ impl Mix {
 
     /// The source and the seed of a run, by its number among those from `first_seed` on. The sources take turns.
     pub(crate) fn locate(&self, first_seed: u64, number: u64) -> (&Source, u64) {
-        let per_seed = self.runs_per_seed();
-        let (seed, mut place) = (first_seed + number / per_seed, number % per_seed);
-        for (source, runs) in &self.0 {
-            if place < *runs {
-                return (source, seed.saturating_mul(*runs).saturating_add(place));
-            }
-            place -= runs;
-        }
-        unreachable!("each run of a seed belongs to a source")
+        let (part, place) = self.turns[(number % self.runs_per_seed()) as usize];
+        let (source, runs) = &self.parts[part];
+        (source, (first_seed + number / self.runs_per_seed()).saturating_mul(*runs).saturating_add(place))
     }
 }
 
@@ -99,7 +137,13 @@ mod tests {
             system.capabilities.min_voters = min_voters;
             Mix::random(&system).sources().map(|source| source.argument().to_owned()).collect::<Vec<_>>()
         };
-        assert_eq!(kinds(3), ["swarm", "message-orders", "transitions", "staged", "storms"]);
-        assert_eq!(kinds(7), ["swarm", "staged", "storms"]);
+        assert_eq!(kinds(3).len(), RANDOM.len());
+        assert_eq!(kinds(7)[..3], ["swarm", "staged", "leader-changes"]);
+    }
+
+    #[test]
+    fn each_part_is_spread_over_its_seed() {
+        let mix = Mix::new(vec![(Source::SWARM, 1), (Source::TRANSITIONS, 4), (Source::MESSAGE_ORDERS, 2)]);
+        assert_eq!(mix.turns, [(1, 0), (2, 0), (0, 0), (1, 1), (1, 2), (2, 1), (1, 3)]);
     }
 }

@@ -165,14 +165,13 @@ fn locate(batches: &[Batch], mut index: u64) -> (usize, u64) {
     unreachable!("only numbers below the total are handed out")
 }
 
-/// As [`locate`], in rounds. A round has one seed of each fixed scenario. Random scenarios find more, so each kind of them
-/// gets as many seeds as all fixed ones together.
+/// As [`locate`], in rounds. A round has one seed of each fixed scenario. Random scenarios find more, so it has a seed of
+/// their mix for every four fixed ones.
 fn locate_in_turns(batches: &[Batch], index: u64) -> (usize, u64) {
     let is_fixed = |batch: &Batch| matches!(batch.source, Source::Fixed { .. });
-    let random_per_round = batches.iter().filter(|batch| is_fixed(batch)).count().max(1) as u64;
-    let done = |batch: &Batch, rounds: u64| {
-        rounds.saturating_mul(if is_fixed(batch) { 1 } else { random_per_round }).min(batch.seeds.len())
-    };
+    let mixes = batches.iter().filter(|batch| is_fixed(batch)).count().div_ceil(4).max(1) as u64;
+    let per_round = |batch: &Batch| if is_fixed(batch) { 1 } else { mixes * Mix::share_of(&batch.source) };
+    let done = |batch: &Batch, rounds: u64| rounds.saturating_mul(per_round(batch)).min(batch.seeds.len());
     let all_done = |rounds| batches.iter().map(|batch| done(batch, rounds)).fold(0, u64::saturating_add);
     // Rounds become shorter as batches end, so the round of `index` is found by bisection.
     let (mut round, mut later) = (0, index + 1);

@@ -5,6 +5,7 @@ use super::scenario_names::{
 };
 use crate::scenario::model::Expectation;
 use crate::scenario::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
+use crate::search::swarm::patterns::Pattern;
 use crate::search::swarm::{self, RandomScenarios};
 use std::borrow::Cow;
 use std::path::Path;
@@ -335,11 +336,18 @@ impl Source {
     pub(super) fn has_scenarios(&self) -> bool {
         match self {
             Self::Generated { argument, generate, system: Some(system) } => {
-                generate_for(system, (argument, *generate), 0).is_some()
+                let applies = |random: RandomScenarios| (random.applies_to)(&system.capabilities);
+                RandomScenarios::find(kind_of(argument)).is_none_or(applies)
+                    && generate_for(system, (argument, *generate), 0).is_some()
             }
             Self::Generated { system: None, .. } | Self::Fixed { .. } => true,
         }
     }
+}
+
+/// The name of a kind of random scenarios, without the bugs that `argument` injects.
+pub(super) fn kind_of(argument: &str) -> &str {
+    argument.split_once(INJECT).map_or(argument, |(kind, _)| kind)
 }
 
 fn inject(scenario: &mut Scenario, bug: &str) {
@@ -355,9 +363,9 @@ fn generate_for(
     (argument, generate): (&str, fn(u64) -> Scenario),
     seed: u64,
 ) -> Option<Scenario> {
-    let pattern = argument.split(INJECT).next().and_then(swarm::patterns::find);
+    let pattern = Pattern::find(kind_of(argument));
     let generate =
-        |seed| pattern.map_or_else(|| generate(seed), |pattern| pattern(seed, &system.capabilities));
+        |seed| pattern.map_or_else(|| generate(seed), |pattern| pattern.generate(seed, &system.capabilities));
     let drawn = generate(seed);
     let again = |attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed);
     let adapted = system.adapt(drawn.clone(), seed).or_else(|| (1..1_000).find_map(again))?;

@@ -3,46 +3,95 @@
 //! A deep bug needs three to six events in one order, which independent random times hardly ever give. A pattern fixes the
 //! order, and draws everything else.
 
+mod schedule;
+mod script;
 mod moves;
-pub(crate) mod staged;
-pub(super) mod storms;
+mod staged;
+mod leader_changes;
+mod reconfigurations;
+mod aftermaths;
+mod storms;
 
 #[cfg(test)]
 mod tests;
 
-use super::Generator;
+use super::{Generator, RandomScenarios};
 use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::time::Span;
 use crate::scenario::Scenario;
-use crate::scenario::model::Cluster;
 
-/// The generator that `argument` names, if it draws for the capabilities of a system.
-pub(crate) fn find(argument: &str) -> Option<fn(u64, &Capabilities) -> Scenario> {
-    match argument {
-        staged::NAME => Some(staged::generate),
-        storms::NAME => Some(storms::generate),
-        _ => None,
-    }
+/// A kind of random scenarios that needs nothing taken from it for any system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pattern {
+    Staged,
+    LeaderChanges,
+    Reconfigurations,
+    Aftermaths,
+    Storms,
 }
 
-impl Generator {
-    /// A cluster of this size, or of the smallest that the system allows. It may have a learner, which is its last node.
-    fn cluster_for(&mut self, system: &Capabilities, nodes: u64, timeout: Span) -> Cluster {
-        let nodes = nodes.max(system.min_voters);
-        let has_learner = system.has(Feature::Learners) && system.min_voters.max(2) < nodes && self.one_in(4);
-        Cluster {
-            nodes,
-            learners: has_learner.then_some(nodes).into_iter().collect(),
-            election_timeout_min: timeout,
-            election_timeout_max: Span(2 * timeout.0),
-            heartbeat_interval: Span(timeout.0 / self.of(&[(4, 2), (5, 1)])),
-            pre_vote: self.one_in(3),
-            check_quorum: self.one_in(4),
-            max_batch_entries: self.of(&[(1, 1), (2, 1), (64, 1)]),
-            max_inflight_messages: self.of(&[(64, 2), (1, 1)]),
-            snapshot_interval: self.of(&[(1_000, 3), (1, 1), (2, 1)]),
-            trailing_entries: self.of(&[(0, 2), (1, 1), (3, 1)]),
-            ..Cluster::default()
+impl Pattern {
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Staged, Self::LeaderChanges, Self::Reconfigurations, Self::Aftermaths, Self::Storms];
+
+    /// Its name and description, and its scenarios for a Raft with all features.
+    pub(crate) const fn random_scenarios(self) -> RandomScenarios {
+        const fn kind(
+            argument: &'static str,
+            description: &'static str,
+            generate: fn(u64) -> Scenario,
+        ) -> RandomScenarios {
+            RandomScenarios { argument, description, generate, applies_to: |_| true }
         }
+        match self {
+            Self::Staged => kind(
+                "staged",
+                "Small random scenarios, in which messages and writes are held until the leader has changed.",
+                |seed| Self::Staged.for_full_raft(seed),
+            ),
+            Self::LeaderChanges => kind(
+                "leader-changes",
+                "Small random scenarios, in which one leader after the other is interrupted.",
+                |seed| Self::LeaderChanges.for_full_raft(seed),
+            ),
+            Self::Reconfigurations => RandomScenarios {
+                applies_to: |system| system.has(Feature::MembershipChanges),
+                ..kind(
+                    "reconfigurations",
+                    "Small random scenarios, in which nodes miss changes of the membership.",
+                    |seed| Self::Reconfigurations.for_full_raft(seed),
+                )
+            },
+            Self::Aftermaths => kind(
+                "aftermaths",
+                "Random scenarios of few nodes, in which one fault lasts until a standstill is noticed.",
+                |seed| Self::Aftermaths.for_full_raft(seed),
+            ),
+            Self::Storms => kind(
+                "storms",
+                "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
+                |seed| Self::Storms.for_full_raft(seed),
+            ),
+        }
+    }
+
+    /// The pattern that `argument` names.
+    pub(crate) fn find(argument: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|pattern| pattern.random_scenarios().argument == argument)
+    }
+
+    /// The scenario of `seed`, named after the pattern and the seed.
+    pub(crate) fn generate(self, seed: u64, system: &Capabilities) -> Scenario {
+        let (name, draw) = (self.random_scenarios().argument, Generator::seeded(seed));
+        match self {
+            Self::Staged => staged::script(draw, system).finish(name, seed),
+            Self::LeaderChanges => leader_changes::script(draw, system).finish(name, seed),
+            Self::Reconfigurations => reconfigurations::script(draw, system).finish(name, seed),
+            Self::Aftermaths => aftermaths::script(draw, system).finish(name, seed),
+            Self::Storms => storms::generate(name, seed, system),
+        }
+    }
+
+    fn for_full_raft(self, seed: u64) -> Scenario {
+        self.generate(seed, &Capabilities::FULL_RAFT)
     }
 }

@@ -1,301 +1,346 @@
 //! The staged pattern: impair a node or a link; act; change the leader; write at the new one and read at the old one; release
-//! what was held; act and write again.
+//! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
+//! which a client looks.
 //!
-//! So messages and unsynced writes of one leadership take effect in the next, at a moment at which a client looks.
+//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of five plots, each of which
+//! leads to a situation that every protocol with a leader has to handle.
 
-use super::moves::{Impairment, Messages, SYNC, Schedule};
+use super::moves::Act;
+use super::schedule::{Impairment, Messages};
+use super::script::{LEASE_DRIFT, ROUNDS, Script};
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenario::Scenario;
-use crate::scenario::model::{
-    Action, Cluster, Disks, Distribution, InitialDisk, Liveness, Network, ReadModeName,
-};
+use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
-use crate::search::swarm::{Generator, describe};
+use crate::search::swarm::Generator;
 
-pub(crate) const NAME: &str = "staged";
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Plot {
+    DeposedLeader,
+    LaggingFollower,
+    MinorityWrite,
+    ForgottenWrite,
+    TroubledTransfer,
+    Free,
+}
 
-/// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
-pub(crate) const PER_SWARM_SEED: u64 = 7;
-
-/// The time that a message takes.
-const LATENCY: Span = Span::millis(5);
-
-/// Enough for an election or a write: three round trips with their syncs.
-const ROUNDS: Span = Span::millis(35);
-
-/// All nodes are alike at first, so a fixed number leaves out no schedule.
-const FIRST_LEADER: u64 = 1;
-
-/// The scenario of `seed`, named `staged-<seed>`.
-pub(crate) fn generate(seed: u64, system: &Capabilities) -> Scenario {
-    let mut draw = Generator::seeded(seed);
-    let nodes = draw.of(&[(2, 1), (3, 5), (4, 3), (5, 2)]);
+pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
+    let transfers = if system.has(Feature::LeadershipTransfer) { 3 } else { 0 };
+    let plot = draw.of(&[
+        (Plot::DeposedLeader, 3),
+        (Plot::LaggingFollower, 5),
+        (Plot::MinorityWrite, 4),
+        (Plot::ForgottenWrite, 4),
+        (Plot::TroubledTransfer, transfers),
+        (Plot::Free, 3),
+    ]);
+    let nodes = draw.of(match plot {
+        // A minority of two needs five nodes.
+        Plot::MinorityWrite => &[(3, 2), (5, 3)],
+        Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite => &[(3, 6), (4, 1), (5, 1)],
+        Plot::TroubledTransfer | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
+    });
     // With the longer timeout, the leader mostly changes when the schedule says so.
-    let timeout = Span::millis(draw.of(&[(100, 1), (600, 1)]));
+    let timeout = Span::millis(draw.of(&[(100, if plot == Plot::Free { 4 } else { 1 }), (600, 4)]));
     let mut cluster = draw.cluster_for(system, nodes, timeout);
-    if system.has(Feature::InitialLogs) && cluster.learners.is_empty() && draw.one_in(3) {
-        cluster.initial = electable_first(draw.diverged_logs(&cluster));
+    // A transfer is the one way to a new leader that does not wait for a lease to end.
+    if plot == Plot::TroubledTransfer && system.has(Feature::Leases) && draw.one_in(2) {
+        (cluster.check_quorum, cluster.lease_drift) = (true, Some(LEASE_DRIFT));
     }
-    let learner = cluster.learners.first().copied().filter(|_| draw.one_in(2));
-    let victim = learner.unwrap_or_else(|| draw.between(2, cluster.nodes));
-    let network = Network {
-        latency: Distribution::Constant(LATENCY),
-        client_latency: Distribution::Constant(Span::millis(1)),
-        fifo: system.assumes_ordered_links || draw.one_in(2),
-        ..Network::default()
-    };
-    let surviving_quorum = system.has(Feature::MinorityDown) && draw.one_in(3);
-    let schedule = Schedule::new(system);
-    let stages = Stages { draw, system, cluster: &cluster, schedule, leader: FIRST_LEADER, victim };
-    let (timeline, rules, duration) = stages.run().finish();
-    // Messages that were held arrive for as long as they were held.
-    let within = Span(duration.0 + 80 * timeout.0 + Span::seconds(8).0);
-    let scenario = Scenario {
-        duration,
-        network,
-        disk: Disks { sync: Distribution::Constant(SYNC), files: false, ..Disks::default() },
-        cluster,
-        timeline,
-        rules,
-        liveness: Liveness { check: true, within, surviving_quorum, recovery_check: false },
-        ..Scenario::named(&format!("{NAME}-{seed}"), "")
-    };
-    Scenario { claim: format!("All properties hold with {}.", describe(&scenario)), ..scenario }
-}
-
-/// The same disks, of which the first leader has the most recent log and term.
-fn electable_first(mut disks: Vec<InitialDisk>) -> Vec<InitialDisk> {
-    let term = disks.iter().map(|disk| disk.term).max();
-    let best = (0..disks.len()).max_by_key(|place| (disks[*place].log.last(), disks[*place].log.len()));
-    if let (Some(best), Some(term)) = (best, term) {
-        disks.swap(0, best);
-        disks[0].term = term;
+    let mut script = Script::new(draw, system, cluster);
+    let is_diverged = matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.one_in(4);
+    if is_diverged {
+        script.diverge_logs();
     }
-    disks.into_iter().zip(1..).map(|(disk, node)| InitialDisk { node, ..disk }).collect()
-}
-
-struct Stages<'a> {
-    draw: Generator,
-    system: &'a Capabilities,
-    cluster: &'a Cluster,
-    schedule: Schedule<'a>,
-    /// The node that is meant to lead.
-    leader: u64,
-    /// The follower or learner at which most moves aim.
-    victim: u64,
-}
-
-impl<'a> Stages<'a> {
-    fn run(mut self) -> Schedule<'a> {
-        self.schedule.wait(Span::millis(1));
-        if self.system.shows_raft_state() {
-            self.schedule.act(Action::Campaign(Target::Node(FIRST_LEADER)));
-        }
-        // The first impairment hits the election, the first entry, or a settled cluster.
-        self.wait_one_of(&[Span::millis(1), Span(4 * LATENCY.0), Span(2 * ROUNDS.0), Span(2 * ROUNDS.0)]);
-        self.impair();
-        for _ in 0..self.draw.between(1, 4) {
-            if self.draw.one_in(5) {
-                self.impair()
-            } else {
-                self.act()
+    if plot == Plot::ForgottenWrite && script.draw.one_in(4) {
+        // Even the first election may be forgotten.
+        script.forgotten_write(script.leader);
+        return script;
+    }
+    script.start();
+    // The first impairment hits the election, the first entry, or a settled cluster.
+    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite) && (is_diverged || script.draw.one_in(3)) {
+        script.wait_up_to(3);
+    } else {
+        script.settle();
+    }
+    match plot {
+        Plot::DeposedLeader => script.deposed_leader(),
+        Plot::LaggingFollower => script.lagging_follower(),
+        Plot::MinorityWrite => script.minority_write(),
+        Plot::ForgottenWrite => {
+            let next = if script.draw.one_in(2) { script.leader } else { script.bystander() };
+            if script.draw.one_in(2) {
+                // The victim has something to catch up with.
+                script.reach_only(next);
+                script.write();
+                script.schedule.wait(ROUNDS);
+                script.release(100);
             }
-            self.release(10);
+            script.forgotten_write(next);
         }
-        if !self.draw.one_in(3) {
-            self.change_and_probe();
+        Plot::TroubledTransfer => script.troubled_transfer(),
+        Plot::Free => script.free_stages(),
+    }
+    script
+}
+
+impl Script<'_> {
+    /// A leader is replaced without learning of it. While clients still ask it, it hears what was sent in its own time.
+    fn deposed_leader(&mut self) {
+        if !self.draw.one_in(8) {
+            let from = self.draw.of(&[(Some(self.victim), 2), (None, 1)]);
+            self.delay(Messages { from, ..Messages::to(self.leader) }, self.victim);
         }
+        for act in [Act::Read, Act::Write] {
+            if !self.draw.one_in(4) {
+                self.act(act);
+            }
+        }
+        self.wait_one_of(&[Span(ROUNDS.0 / 4), ROUNDS, ROUNDS, self.heartbeat()]);
+        let old = self.leader;
+        let next = self.bystander();
+        self.depose(next);
+        self.probe(old);
+        self.schedule.release_messages();
+        self.schedule.wait_for_released();
+        if self.draw.one_in(3) {
+            self.recover();
+        }
+    }
+
+    /// A node falls behind, or keeps entries that no other has. The others go on and compact their logs. It returns, and is
+    /// disturbed while it catches up.
+    fn lagging_follower(&mut self) {
+        match self.draw.below(8) {
+            0 | 1 => {
+                // It has led, and taken writes to the last.
+                let old = self.leader;
+                let next = self.bystander();
+                self.schedule.wait(ROUNDS);
+                self.schedule.impair(&[Impairment::Separate(old, old)]);
+                (0..self.draw.of(&[(1, 1), (3, 1), (10, 2)]))
+                    .for_each(|_| self.schedule.write(Target::Node(old)));
+                self.wait_for_election(next);
+                self.victim = old;
+            }
+            // The leader only takes it to be behind.
+            2 | 3 => self.impair_messages(Messages::of_link(self.victim, self.leader), self.victim),
+            4 => self.impair_disk(self.victim),
+            _ => self.impair_victim(),
+        }
+        self.schedule.wait(ROUNDS);
+        self.write();
+        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+        self.act(Act::Snapshot);
+        self.wait_up_to(2);
+        self.acts(0, 1);
         if self.draw.one_in(4) {
-            // Long enough for timeouts and retries.
-            self.wait_one_of(&[self.timeouts(3), self.timeouts(5)]);
-            self.schedule.write(Target::Leader);
-            self.schedule.wait(ROUNDS);
-        }
-        self.release(85);
-        self.wait_one_of(&[ROUNDS, Span(self.timeouts(1).0 / 2)]);
-        for _ in 0..self.draw.below(3) {
-            self.act();
-        }
-        if self.draw.one_in(4) {
-            // What the victim has kept or lost decides the next recovery.
-            let next = if self.draw.one_in(2) { self.victim } else { self.bystander() };
+            let next = self.bystander();
             self.change_leader(next);
         }
-        self.schedule.write(Target::Leader);
-        self.schedule.wait(Span(4 * LATENCY.0));
-        self.schedule
-    }
-
-    fn change_and_probe(&mut self) {
-        let old = self.leader;
-        let next = if self.draw.one_in(4) { self.victim } else { self.bystander() };
-        self.change_leader(next);
-        self.schedule.write(Target::Node(self.leader));
-        self.schedule.wait(ROUNDS);
-        self.release(10);
-        if self.draw.one_in(4) {
-            self.change_leader(old);
+        self.release(100);
+        if self.draw.one_in(2) {
+            self.wait_up_to(3);
+            match self.draw.below(4) {
+                0 => self.impair(),
+                1 => self.impair_disk(self.victim),
+                _ => self.delay(
+                    Messages {
+                        within: Some(self.heartbeat()),
+                        ..Messages::of_link(self.leader, self.victim)
+                    },
+                    self.victim,
+                ),
+            }
+            // Perhaps long enough for retries.
+            self.wait_one_of(&[ROUNDS, self.heartbeat(), self.timeouts(2), self.timeouts(4)]);
+            self.write();
+            self.wait_one_of(&[ROUNDS, self.heartbeat()]);
         }
-        self.schedule.read(Target::Node(old), ReadModeName::Leader);
-        self.schedule.wait(Span(3 * LATENCY.0 / 2));
+        self.recover();
     }
 
-    fn impair(&mut self) {
-        let (leader, victim) = (self.leader, self.victim);
-        let node = self.draw.of(&[(victim, 2), (leader, 1)]);
-        let messages = self.messages();
-        match self.draw.below(16) {
-            0..3 => self.impair_by(&[Impairment::Drop(messages), Impairment::Separate(victim, victim)]),
-            3..7 => self.impair_by(&[Impairment::Hold(messages), Impairment::Clog(victim)]),
-            7 | 8 => self.impair_by(&[
-                Impairment::Repeat(messages),
-                Impairment::Hold(messages),
-                Impairment::Clog(victim),
-            ]),
-            9 | 10 => self.impair_by(&[Impairment::StallDisk(node)]),
-            11 | 12 => self.impair_by(&[Impairment::LoseWrites(node)]),
-            13 => self.impair_by(&[Impairment::Down(victim)]),
-            _ => {
-                // What the leader sends reaches at most the victim.
-                let reached = self.draw.of(&[(victim, 1), (leader, 1)]);
-                for to in (1..=self.cluster.nodes).filter(|node| ![leader, reached].contains(node)) {
-                    self.schedule.impair(Impairment::Drop(Messages::of_link(leader, to)));
+    /// An entry reaches only one follower, whose write or acknowledgement ends under a later leader.
+    fn minority_write(&mut self) {
+        let (old, victim) = (self.leader, self.victim);
+        self.reach_only(victim);
+        if self.draw.one_in(2) {
+            self.impair_disk(victim);
+        } else {
+            self.delay(Messages::of_link(victim, old), victim);
+        }
+        (0..self.draw.between(1, 3)).for_each(|_| self.write());
+        self.wait_up_to(2);
+        self.schedule.wait(Span(ROUNDS.0 / 5));
+        let next = self.bystander();
+        if self.draw.one_in(2) {
+            self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, victim))]);
+        }
+        if self.draw.one_in(3) {
+            // The old leader goes on with the victim, unaware of the election.
+            self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, old))]);
+            self.wait_for_election(next);
+            return self.recover();
+        }
+        self.schedule.release_drops_from(old);
+        self.elect(next);
+        if self.draw.one_in(2) {
+            self.write();
+            self.wait_up_to(6);
+        }
+        self.act(Act::Read);
+        if self.draw.one_in(2) {
+            // The same node leads again, with another log.
+            self.schedule.wait(ROUNDS);
+            if !self.system.shows_raft_state() && self.draw.one_in(2) {
+                // Where leaders take turns, all others come first.
+                for _ in 2..self.voters.len() {
+                    let next = self.bystander();
+                    self.elect(next);
                 }
             }
+            self.elect(old);
+            if self.draw.one_in(2) {
+                let reached = self.draw.any_of(&[old, victim, next]);
+                self.reach_only(reached);
+            }
+            self.write();
+            self.wait_up_to(3);
+            if self.draw.one_in(2) {
+                self.schedule.release_messages();
+                self.schedule.wait_for_released();
+                self.schedule.wait(ROUNDS);
+                let next = self.bystander();
+                self.change_leader(next);
+            }
         }
-        self.wait_one_of(&[Span::ZERO, Span::millis(1), ROUNDS]);
+        self.recover();
     }
 
-    /// Begins the first of these that the system supports.
-    fn impair_by(&mut self, choices: &[Impairment]) {
-        choices.iter().find(|impairment| self.schedule.impair(**impairment));
+    /// `first` is elected and takes a write, with a bare majority. A member of that crashes before its writes are durable. It
+    /// is the only member that the next majority has in common with this one.
+    fn forgotten_write(&mut self, first: u64) {
+        let is_new = first != self.leader || self.schedule.now == Span::ZERO;
+        self.make_leader(first);
+        let forgetful = self.draw.of(&[(self.victim, 3), (first, 2)]);
+        let mut others = self.voters.clone();
+        others.retain(|node| ![first, self.victim].contains(node));
+        let spare = (self.voters.len().max(1) - 1) / 2;
+        let mut majority = others.split_off(spare.min(others.len()));
+        majority.extend([first, self.victim]);
+        if !self.draw.one_in(4) {
+            self.schedule.cut_off(&others);
+        }
+        // The disk stalls before the election, during it, or after it.
+        let stalls_first = self.draw.one_in(2);
+        if is_new && !stalls_first {
+            self.schedule.act(Action::Campaign(Target::Node(first)));
+            self.wait_up_to(6);
+        }
+        self.schedule.impair(&[Impairment::LoseWrites(forgetful), Impairment::Down(forgetful)]);
+        if is_new && stalls_first {
+            self.campaign(first);
+        }
+        self.schedule.wait(ROUNDS);
+        if forgetful == first && self.draw.one_in(2) {
+            self.limit_reach();
+        }
+        self.write();
+        self.wait_one_of(&[Span(ROUNDS.0 / 4), ROUNDS, ROUNDS]);
+        self.release(100);
+        majority.retain(|node| *node != forgetful);
+        if !self.draw.one_in(4) {
+            self.schedule.cut_off(&majority);
+        }
+        others.push(forgetful);
+        let next = self.draw.any_of(&others);
+        self.wait_for_election(next);
+        self.probe(first);
+        self.recover();
     }
 
-    /// Messages between the leader and a follower, which mostly is the victim.
-    fn messages(&mut self) -> Messages {
-        use MessageKind::*;
-        let (link, kinds) = if self.draw.one_in(2) {
-            ((self.leader, self.victim), [AppendEntries, InstallSnapshot, RequestVote])
-        } else {
-            let from = if self.draw.one_in(3) { self.bystander() } else { self.victim };
-            ((from, self.leader), [AppendReply, ReadIndex, RequestVote])
-        };
-        let kind = (self.system.shows_raft_state() && self.draw.one_in(3)).then(|| self.any_of(&kinds));
-        let within = self.any_of(&[Some(ROUNDS), Some(Span(self.timeouts(1).0 / 2)), None]);
-        Messages { kind, within, ..Messages::of_link(link.0, link.1) }
-    }
-
-    /// A request of a client or an operator, or a restart.
-    fn act(&mut self) {
-        let [leader, victim, any] =
-            [self.leader, self.victim, self.draw.between(1, self.cluster.nodes)].map(Target::Node);
-        let if_has = |feature, weight| if self.system.has(feature) { weight } else { 0 };
-        let weights = [
-            8,
-            2,
-            if_has(Feature::Snapshots, 6),
-            if_has(Feature::MembershipChanges, 4),
-            if_has(Feature::LeadershipTransfer, 1),
-            2,
-        ];
-        match self.draw.of(&Vec::from_iter(weights.into_iter().enumerate())) {
-            0 => self.schedule.write(leader),
-            1 => self.schedule.read(any, ReadModeName::Follower),
+    /// A transfer of leadership meets a slow target, a rival, or another transfer. Later the first leader may lead again.
+    fn troubled_transfer(&mut self) {
+        let old = self.leader;
+        match self.draw.below(7) {
+            0 => self.impair_victim(),
+            1 | 2 => self
+                .delay(Messages { within: Some(ROUNDS), ..Messages::of_link(old, self.victim) }, self.victim),
+            3 | 4 => self.impair_replies(),
+            _ => {}
+        }
+        if self.draw.one_in(2) {
+            self.write();
+            self.wait_up_to(5);
+        }
+        self.act(Act::Transfer);
+        match self.draw.below(5) {
+            0 | 4 => {
+                let rival = self.bystander();
+                self.schedule.act(Action::Campaign(Target::Node(rival)));
+                if !self.draw.one_in(3) {
+                    // The old leader hears the candidates only when their election is over.
+                    for candidate in [rival, self.victim] {
+                        self.schedule.impair(&[Impairment::Hold(Messages::of_link(candidate, old))]);
+                    }
+                    self.schedule.wait(self.heartbeat());
+                    self.schedule.release_messages();
+                }
+            }
+            1 => {
+                self.wait_one_of(&[ROUNDS, Span(self.timeouts(1).0 + ROUNDS.0)]);
+                self.act(Act::Transfer);
+            }
             2 => {
-                let node = self.any_of(&[leader, leader, victim, victim, any]);
-                self.schedule.act(Action::TakeSnapshot(node));
+                self.wait_up_to(2);
+                self.acts(1, 1);
             }
-            3 => self.change_membership(leader, any),
-            4 => self.schedule.act(Action::TransferLeadership(victim)),
-            _ => {
-                let node = self.any_of(&[leader, victim, any]);
-                self.schedule.act(Action::Crash(vec![node]));
-                self.schedule.act(Action::Restart(vec![node]));
+            _ => {}
+        }
+        self.wait_one_of(&[Span::ZERO, ROUNDS, self.timeouts(2)]);
+        if self.draw.one_in(2) {
+            if self.draw.one_in(2) {
+                let next = self.bystander();
+                self.change_leader(next);
+            }
+            self.schedule.release_all_but_messages();
+            self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+            self.elect(old);
+            self.schedule.wait(ROUNDS);
+            self.schedule.release_messages();
+            if self.draw.one_in(2) {
+                self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
+                self.schedule.wait_for_released();
+                self.make_leader(self.victim);
+                self.probe(old);
             }
         }
-        self.wait_one_of(&[
-            Span::millis(1),
-            Span(LATENCY.0 + SYNC.0),
-            ROUNDS,
-            ROUNDS,
-            Span(self.timeouts(1).0 / 3),
-        ]);
     }
 
-    /// Promotes the learner or removes a voter: with one request to the leader, or with retries.
-    fn change_membership(&mut self, leader: Target, any: Target) {
-        let promoted = self.cluster.learners.first().filter(|_| !self.draw.one_in(3));
-        let (add, remove) = match promoted {
-            Some(learner) => (vec![Target::Node(*learner)], Vec::new()),
-            None => (Vec::new(), vec![self.any_of(&[leader, any])]),
-        };
-        let node = self.any_of(&[Some(leader), None]);
-        self.schedule.act(Action::ChangeMembership { add, learn: Vec::new(), remove, node });
-    }
-
-    /// Tries to make `next` the leader, often so that the old one does not learn of it.
-    fn change_leader(&mut self, next: u64) {
-        let (old, rival) = (self.leader, Target::Node(next));
-        if old == next {
-            return;
+    /// The stages with every move drawn freely.
+    fn free_stages(&mut self) {
+        self.impair();
+        self.wait_one_of(&[Span::ZERO, Span::ZERO, ROUNDS]);
+        self.acts(1, 3);
+        if self.draw.one_in(4) {
+            // The victim is impaired again while it recovers.
+            self.release(70);
+            self.wait_up_to(3);
+            self.impair();
+            self.acts(1, 2);
         }
-        let transfers = self.system.has(Feature::LeadershipTransfer) && self.draw.one_in(2);
-        let deaf = Impairment::Drop(Messages { from: None, ..Messages::of_link(old, old) });
-        let companion = if self.victim == next || self.cluster.nodes < 4 { old } else { self.victim };
-        let choices =
-            [Impairment::Down(old), Impairment::Pause(old), Impairment::Separate(old, companion), deaf, deaf];
-        let blinding = self.any_of(&choices);
-        if !self.system.shows_raft_state() {
-            // Such a system need not obey `campaign`, and chooses its next leader itself.
-            self.impair_by(&[blinding, Impairment::Separate(old, old), Impairment::Down(old)]);
-            self.wait_one_of(&[self.timeouts(1), self.timeouts(2), self.timeouts(3)]);
-        } else {
-            if transfers {
-                self.schedule.act(Action::TransferLeadership(rival));
-                self.schedule.wait(Span(LATENCY.0 + SYNC.0 / 2));
-            }
-            if !self.draw.one_in(3) {
-                self.schedule.impair(blinding);
-            }
-            if !transfers {
-                self.schedule.act(Action::Campaign(rival));
-            } else if self.draw.one_in(3) {
-                let other = self.draw.between(1, self.cluster.nodes);
-                self.schedule.act(Action::Campaign(Target::Node(other)));
-            }
+        if !self.draw.one_in(3) {
+            let old = self.leader;
+            let next = if self.draw.one_in(5) { self.victim } else { self.bystander() };
+            self.change_leader(next);
+            self.probe(old);
         }
-        self.leader = next;
-        if self.victim == next {
-            self.victim = old;
+        if self.draw.one_in(6) {
+            // Long enough for timeouts and retries.
+            self.wait_one_of(&[self.timeouts(2), self.timeouts(4)]);
+            self.acts(1, 1);
         }
-        self.wait_one_of(&[Span(6 * LATENCY.0), Span(9 * LATENCY.0)]);
-    }
-
-    /// Ends each impairment with a probability of `percent`.
-    fn release(&mut self, percent: u64) {
-        self.schedule.release(|| self.draw.below(100) < percent);
-    }
-
-    /// A node that is neither the leader nor the victim; the victim if there is none.
-    fn bystander(&mut self) -> u64 {
-        let others = Vec::from_iter(
-            (1..=self.cluster.nodes).filter(|node| ![self.leader, self.victim].contains(node)),
-        );
-        if others.is_empty() { self.victim } else { self.any_of(&others) }
-    }
-
-    fn timeouts(&self, count: u64) -> Span {
-        Span(count * self.cluster.election_timeout_min.0)
-    }
-
-    fn wait_one_of(&mut self, spans: &[Span]) {
-        let span = self.any_of(spans);
-        self.schedule.wait(span);
-    }
-
-    fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
-        values[self.draw.below(values.len() as u64) as usize]
+        self.recover();
     }
 }

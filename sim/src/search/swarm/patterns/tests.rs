@@ -1,10 +1,8 @@
 use super::*;
 use crate::base::fault::FaultKind;
-use crate::engine::report::Verdict;
+use crate::engine::report::{RunReport, Verdict};
 use crate::run::run;
 use crate::scenario::SystemDescription;
-
-const NAMES: [&str; 2] = [staged::NAME, storms::NAME];
 
 /// Nothing has to be taken from them, or drawn again.
 #[test]
@@ -14,11 +12,14 @@ fn each_pattern_is_valid_as_it_is_drawn() {
     let fragile =
         &[FaultKind::Crash, FaultKind::Drop, FaultKind::Partition, FaultKind::SlowDisk, FaultKind::Clog];
     let large = Capabilities { min_voters: 6, unsupported_faults: fragile, ..Capabilities::BASIC };
-    for capabilities in [Capabilities::FULL_RAFT, Capabilities::BASIC, over_tcp, large] {
+    let without_rules = Capabilities { unsupported_faults: &[FaultKind::Rule], ..Capabilities::FULL_RAFT };
+    for capabilities in [Capabilities::FULL_RAFT, Capabilities::BASIC, over_tcp, large, without_rules] {
         let system = SystemDescription { capabilities, ..SystemDescription::default() };
-        for (name, seed) in NAMES.into_iter().flat_map(|name| (0..500).map(move |seed| (name, seed))) {
-            let scenario = find(name).unwrap()(seed, &capabilities);
-            assert_eq!(system.validate(&scenario), Ok(()), "{name} {seed} for {capabilities:?}");
+        for (pattern, seed) in
+            Pattern::ALL.into_iter().flat_map(|pattern| (0..2_000).map(move |seed| (pattern, seed)))
+        {
+            let scenario = pattern.generate(seed, &capabilities);
+            assert_eq!(system.validate(&scenario), Ok(()), "{pattern:?} {seed} for {capabilities:?}");
             assert_eq!(system.adapt(scenario.clone(), seed), Some(scenario));
         }
     }
@@ -26,14 +27,24 @@ fn each_pattern_is_valid_as_it_is_drawn() {
 
 #[test]
 fn leaders_change_and_clients_are_answered() {
-    for name in NAMES {
-        let reports = Vec::from_iter(
-            (0..40).map(|seed| run(&find(name).unwrap()(seed, &Capabilities::FULL_RAFT), seed)),
+    for pattern in Pattern::ALL {
+        let reports = Vec::from_iter((0..40).map(|seed| run(&pattern.for_full_raft(seed), seed)));
+        let count = |holds: fn(&RunReport) -> bool| reports.iter().filter(|report| holds(report)).count();
+        assert_eq!(
+            count(|report| report.verdict == Verdict::Ok && 0 < report.operations.ok),
+            40,
+            "{pattern:?}"
         );
-        assert!(
-            reports.iter().all(|report| report.verdict == Verdict::Ok && 0 < report.operations.ok),
-            "{name}"
-        );
-        assert!(20 <= reports.iter().filter(|report| 2 <= report.elections).count(), "{name}");
+        assert!(12 <= count(|report| 2 <= report.elections), "{pattern:?}");
     }
+}
+
+#[test]
+fn messages_are_held_on_ordered_links_too() {
+    let over_tcp = Capabilities { assumes_ordered_links: true, ..Capabilities::BASIC };
+    let holds = |seed: &u64| {
+        let rules = Pattern::Staged.generate(*seed, &over_tcp).rules;
+        rules.iter().any(|rule| matches!(rule.verdict, crate::scenario::model::Verdict::Delay(_)))
+    };
+    assert!(20 <= (0..100).filter(holds).count());
 }

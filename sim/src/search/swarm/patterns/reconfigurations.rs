@@ -1,0 +1,90 @@
+//! Changes of the membership, of which some nodes learn late or never. Then only a quorum survives, whose members may disagree
+//! on who has a vote.
+
+use super::moves::Act;
+use super::schedule::{Impairment, Messages};
+use super::script::{ROUNDS, Script};
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::time::Span;
+use crate::scenario::scalar::Target;
+use crate::search::swarm::Generator;
+
+pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
+    let nodes = draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
+    let mut cluster = draw.cluster_for(system, nodes, Span::millis(100));
+    cluster.check_quorum |= draw.one_in(2);
+    if nodes == 3 && system.has(Feature::Learners) && system.min_voters < nodes && draw.one_in(3) {
+        cluster.learners = vec![nodes];
+    }
+    if cluster.learners.is_empty() && system.has(Feature::MembershipChanges) && nodes < 5 {
+        cluster.spares = draw.of(&[(0, 1), (1, if nodes < 4 { 3 } else { 1 })]);
+    }
+    let mut script = Script::new(draw, system, cluster);
+    if 1 < script.voters.len() && script.draw.one_in(2) {
+        script.victim = script.draw.any_of(&script.voters[1..]);
+    }
+    script.scenario.liveness.surviving_quorum = system.has(Feature::MinorityDown) && !script.draw.one_in(4);
+    script.start();
+    script.schedule.wait(Span(2 * ROUNDS.0));
+    let changes = script.draw.of(&[(1, 3), (2, 2), (3, 2)]);
+    let missed_from = script.draw.of(&[(0, 2), (changes - 1, 1)]);
+    for number in 0..changes {
+        let is_last = number + 1 == changes;
+        let once = is_last && script.draw.one_in(2);
+        // An entry may be missed, or only that it is committed.
+        let misses_entry = !script.draw.one_in(3);
+        if number == missed_from && misses_entry {
+            script.cut_off(is_last);
+        }
+        if is_last && missed_from < number && !script.scenario.cluster.pre_vote && script.draw.one_in(2) {
+            // The term of a node that campaigns alone rises far above the others.
+            script.schedule.wait(script.timeouts(8));
+        }
+        let voters = script.voters.len();
+        script.change_membership(once);
+        if number == missed_from && !misses_entry {
+            script.wait_up_to(2);
+            script.cut_off(is_last);
+        }
+        // An operator looks once per timeout. A new voter takes two changes, and a removed leader an election.
+        let steps =
+            1 + u64::from(voters < script.voters.len()) + u64::from(!script.voters.contains(&script.leader));
+        let done = Span(script.timeouts(steps).0 + ROUNDS.0);
+        if is_last {
+            script.wait_one_of(&[Span::millis(3), ROUNDS, done])
+        } else {
+            script.schedule.wait(done)
+        }
+    }
+    for _ in 0..script.draw.below(3) {
+        match script.draw.below(6) {
+            0 | 1 => script.restart(Target::Node(script.leader)),
+            2 => script.act(Act::Campaign),
+            3 => {
+                let node = script.any_node();
+                script.schedule.impair(&[Impairment::Pause(node)]);
+                script.schedule.wait(script.timeouts(3));
+            }
+            _ => script.acts(1, 1),
+        }
+    }
+    if script.draw.one_in(4) {
+        script.recover();
+    }
+    script
+}
+
+impl Script<'_> {
+    /// The victim, or before the last change perhaps all nodes but the leader, no longer learn of its entries.
+    fn cut_off(&mut self, is_last: bool) {
+        let (leader, victim) = (self.leader, self.victim);
+        match self.draw.below(if is_last { 8 } else { 4 }) {
+            0 | 1 => self.schedule.impair(&[Impairment::Separate(victim, victim), Impairment::Down(victim)]),
+            2 => self.schedule.impair(&[Impairment::Drop(Messages::of_link(leader, victim))]),
+            3 => self.impair(),
+            4 => self.limit_reach(),
+            5 => self.impair_disk(victim),
+            _ => self.schedule.impair(&[Impairment::Separate(leader, leader)]),
+        }
+    }
+}
