@@ -303,8 +303,8 @@ fn the_run_that_finds_a_bug_can_be_shrunk() {
 #[test]
 fn a_study_has_three_levels_of_visibility_and_runs_without_a_bug() {
     let study = search(&["--seeds", "0..3", "--study"]);
-    // Two searches with three seeds, each of which stands for twenty runs.
-    assert_eq!(study["control"]["runs"], 120);
+    // Two searches with three seeds, each of which stands for a hundred runs.
+    assert_eq!(study["control"]["runs"], 600);
     assert_eq!(study["control"]["failed"], 0);
     let [all, nodes, clients] = ["all", "nodes", "clients"].map(|visibility| {
         let results = study["bugs"][1]["results"].as_array().unwrap();
@@ -314,6 +314,27 @@ fn a_study_has_three_levels_of_visibility_and_runs_without_a_bug() {
     assert_eq!((&sight["sight"], &sight["found"]), (&"all".into(), &all.into()));
     assert_eq!(all, 2, "checkers that see disks find a vote that is not written");
     assert!(nodes < all && clients < all, "other checkers rarely do: {nodes} and {clients}");
+}
+
+#[test]
+fn a_search_can_keep_to_some_kinds_of_scenarios() {
+    let report = search(&["--in", "storms,leader-changes"]);
+    for bug in report["bugs"].as_array().unwrap() {
+        assert!(["storms", "leader-changes"].contains(&bug["first_source"].as_str().unwrap()), "{bug}");
+    }
+    let output = as_text(&in_empty_dir(&["bugs", "votes_twice", "--in", "storm"]));
+    assert!(
+        output.starts_with("exit 2") && output.contains("no random scenarios \"storm\"; it has: swarm,"),
+        "{output}"
+    );
+}
+
+/// No random run restores a backup, so this search would not end by itself.
+#[test]
+fn a_search_ends_when_its_time_is_up() {
+    let output =
+        as_text(&in_empty_dir(&["bugs", "lost_acknowledgement_ignored", "--swarm-only", "--for", "10ms"]));
+    assert!(output.starts_with("exit 1") && output.contains("was not found"), "{output}");
 }
 
 #[test]

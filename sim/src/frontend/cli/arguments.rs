@@ -62,8 +62,7 @@ Examples:
 
 const SWEEP_EXAMPLES: &str = "\
 Without arguments, a sweep runs all bundled scenarios over 20 seeds each, and
-40000 random ones: of the kinds swarm, message-orders, transitions, staged and
-storms, which `seaworthy list scenarios` describes.
+100000 random ones, of eight kinds that `seaworthy list scenarios` describes.
 A scenario that expects an injected bug to be found is also run without the bug,
 as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
 run as NAME#inject=BUG, which all commands accept.
@@ -104,7 +103,7 @@ const BUGS_EXAMPLES: &str = "\
 This tests the checkers. Each bug of the system is injected, and seed after seed
 is run until a checker finds it. A run counts only if it passes without the bug.
 The search is repeated with other seeds.
-Each seed stands for twenty random scenarios, of the same kinds as in a sweep.
+Each seed stands for about 100 random scenarios, of the kinds of a sweep.
 Most bugs are searched for in random scenarios. A bug that is too rare there has
 a scenario of its own, and is marked with * in the table.
 
@@ -115,6 +114,7 @@ Columns of the table:
   worst     the same, for the worst search
   step      the step of the first search's run at which the bug was found
   cpu       CPU time until the bug was found, median of the searches
+  first in  the kind of random scenarios to which the seed in `first` belongs
 Exits with 1 if a bug is not found, or is found by the wrong checker.
 
 With --study each search is made three times: with all checkers, without those
@@ -287,7 +287,7 @@ pub(super) struct SweepArguments {
     /// Seeds for each scenario: N for the first N, or A..B for A to B-1 [default: 20, or 100 if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
     pub(super) seeds: Option<Range<u64>>,
-    /// Seeds of the swarm, each with 19 other random scenarios [default: 2000, or none if scenarios are named]
+    /// Seeds of the swarm, each with about 100 other random scenarios [default: 1000, or none if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(super) swarm_seeds: Option<Range<u64>>,
     /// Run seed after seed for this real time, such as 10min, or until --seeds ends; the scenarios take turns
@@ -331,9 +331,15 @@ pub(super) struct BugsArguments {
     /// Names of injected bugs [default: all]
     #[arg(value_name = "NAME")]
     pub(super) names: Vec<String>,
-    /// Seeds for the first search, as A..B or N; each further search uses the next seeds
-    #[arg(long, value_name = "SEEDS", value_parser = seeds, default_value = "0..1000")]
-    pub(super) seeds: Range<u64>,
+    /// Seeds for the first search, as A..B or N; each further search uses the next seeds [default: 1000, or no end with --for]
+    #[arg(long, value_name = "SEEDS", value_parser = seeds)]
+    pub(super) seeds: Option<Range<u64>>,
+    /// End each search after this real time, such as 15s
+    #[arg(long = "for", value_name = "T", conflicts_with = "study")]
+    pub(super) time_limit: Option<Span>,
+    /// Search only in these kinds of random scenarios, such as staged,storms
+    #[arg(long = "in", value_name = "KINDS", value_delimiter = ',', conflicts_with = "study")]
+    pub(super) kinds: Vec<String>,
     /// Number of searches for each bug
     #[arg(long, alias = "hunts", value_name = "N", default_value = "3", value_parser = positive::<NonZeroUsize>)]
     pub(super) searches: NonZeroUsize,

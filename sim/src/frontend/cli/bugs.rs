@@ -4,7 +4,7 @@ use super::arguments::{BugsArguments, HumanOrJson};
 use super::failure::{advise, process_outcome};
 use super::human_output::{counted, grouped};
 use super::output::{BAD, FAINT, GOOD, UNSURE, is_quiet};
-use super::parallel_bug_searches::search_all;
+use super::parallel_bug_searches::{SearchWatch, search_all};
 use super::{
     Error, Exit, Output, bugs_detection_study, bugs_shrink, find_bug, interrupt, json_output, threads,
 };
@@ -15,7 +15,7 @@ use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{out_of_environment, shell_quoted};
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
-use crate::search::sweep::{Batch, SWARM, Seeds, Source, Summary, run_seed};
+use crate::search::sweep::{Batch, Mix, SWARM, Seeds, Source, Summary, run_seed};
 use anstyle::Style;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -26,22 +26,22 @@ use std::ops::Range;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+/// Default seeds of the first search.
+const SEEDS: Range<u64> = 0..1_000;
+/// With `--for`, more than any search can run.
+const SEEDS_WITH_TIME_LIMIT: Range<u64> = 0..1_000_000_000;
+
 /// Searches for the named bugs, or for all, and prints the results.
 pub(super) fn bugs(
     simulator: &Simulator,
     arguments: &BugsArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let search = |bug| {
-        if arguments.swarm_only || arguments.study {
-            Ok(BugSearch::at_random(simulator, bug))
-        } else {
-            BugSearch::as_declared(simulator, bug)
-        }
-    };
+    let search = |bug| search_for(simulator, bug, arguments);
     let searches =
         all_named(simulator, &arguments.names)?.iter().map(search).collect::<Result<Vec<_>, _>>()?;
-    let ranges = ranges(&arguments.seeds, arguments.searches)?;
+    let default_seeds = if arguments.time_limit.is_some() { SEEDS_WITH_TIME_LIMIT } else { SEEDS };
+    let ranges = ranges(arguments.seeds.as_ref().unwrap_or(&default_seeds), arguments.searches)?;
     if ranges.iter().all(Range::is_empty) {
         anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds is empty");
         return Ok(Exit::NothingRan);
@@ -53,7 +53,8 @@ pub(super) fn bugs(
     let interrupt = interrupt::watch();
     let run = |search: &BugSearch, seeds: &Range<u64>| {
         let start = ThreadTime::now();
-        let result = search.run(seeds.clone(), interrupt);
+        let mut watch = SearchWatch::new(search.bug().name, arguments.time_limit);
+        let result = search.run_while(seeds.clone(), interrupt, &mut |runs| watch.has_time(runs));
         (result, start.elapsed())
     };
     let jobs = threads(arguments.jobs);
@@ -76,6 +77,28 @@ pub(super) fn bugs(
     }
     output.flush()?;
     Ok(if report.interrupted { Exit::Interrupted } else { Exit::from(report.verdict()) })
+}
+
+/// The search for a bug in the scenarios that the arguments select.
+fn search_for(
+    simulator: &Simulator,
+    bug: &'static InjectedBug,
+    arguments: &BugsArguments,
+) -> Result<BugSearch, Error> {
+    let mix = Mix::random(simulator.system());
+    let known = Vec::from_iter(mix.sources().map(Source::argument));
+    if let Some(kind) = arguments.kinds.iter().find(|kind| !known.contains(&kind.as_str())) {
+        let system = simulator.system().name();
+        return Err(Error::Input(format!(
+            "{system} has no random scenarios {kind:?}; it has: {}",
+            known.join(", ")
+        )));
+    }
+    Ok(match BugSearch::in_kinds(simulator, bug, &arguments.kinds) {
+        Some(search) => search,
+        None if arguments.swarm_only || arguments.study => BugSearch::at_random(simulator, bug),
+        None => BugSearch::as_declared(simulator, bug)?,
+    })
 }
 
 /// Number of bugs that were not found, or found by the wrong checker.
@@ -190,7 +213,7 @@ fn catchers(bug: &BugResult) -> String {
 fn table(report: &BugsReport) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING);
-    let mut header = vec!["bug", "found by", "first", "median", "worst", "step", "cpu"];
+    let mut header = vec!["bug", "found by", "first", "median", "worst", "step", "cpu", "first in"];
     header.extend(report.shrunk.iter().flat_map(|_| bugs_shrink::COLUMNS));
     table.set_header(header);
     for bug in &report.bugs {
@@ -205,7 +228,9 @@ fn table(report: &BugsReport) -> String {
         let MedianAndWorst { median, worst } = bug.runs;
         let cpu = bug.cpu_seconds.median.map_or_else(|| "-".to_owned(), |cpu| format!("{cpu:.1}s"));
         let (first, step) = (number(bug.first_seed), number(bug.step));
-        let mut row = vec![name, found_by, first, number(median), number(worst), step, cpu];
+        let kind =
+            bug.first_source.clone().filter(|_| bug.searched_in == SWARM).unwrap_or_else(|| "-".to_owned());
+        let mut row = vec![name, found_by, first, number(median), number(worst), step, cpu, kind];
         row.extend(report.shrunk.iter().flat_map(|_| bugs_shrink::cells(bug)));
         table.add_row(row);
     }

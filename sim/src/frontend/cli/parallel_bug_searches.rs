@@ -1,13 +1,16 @@
 //! Runs several searches for injected bugs in parallel.
 
-use super::progress::Progress;
+use super::human_output::grouped;
+use super::output::note;
+use super::progress::{LOG_INTERVAL, Progress};
 use crate::base::interleaving;
+use crate::base::time::Span;
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::sweep::run_parallel_ordered;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Calls `run` with every search and every range of seeds. `consume` receives all results of a search, in the order of
 /// `searches`, and returns the number of failures so far. Returns the time that it all took.
@@ -38,4 +41,33 @@ pub(super) fn search_all<T: Send>(
         ControlFlow::Continue(())
     });
     progress.finish()
+}
+
+/// Ends a search when its time is up, and tells of one that takes long.
+pub(super) struct SearchWatch {
+    bug: &'static str,
+    started: Instant,
+    limit: Option<Duration>,
+    next_note: Duration,
+}
+
+impl SearchWatch {
+    pub(super) fn new(bug: &'static str, limit: Option<Span>) -> Self {
+        Self { bug, started: Instant::now(), limit: limit.map(Into::into), next_note: LOG_INTERVAL }
+    }
+
+    /// Whether the search may go on after these runs.
+    pub(super) fn has_time(&mut self, runs: u64) -> bool {
+        let elapsed = self.started.elapsed();
+        if self.next_note <= elapsed {
+            self.next_note = elapsed + LOG_INTERVAL;
+            note(format_args!(
+                "{}: not found in {} runs and {}s",
+                self.bug,
+                grouped(runs),
+                elapsed.as_secs()
+            ));
+        }
+        self.limit.is_none_or(|limit| elapsed < limit)
+    }
 }

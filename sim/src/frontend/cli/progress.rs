@@ -8,7 +8,7 @@ use std::io::{IsTerminal, stderr};
 use std::time::{Duration, Instant};
 
 /// Time between two lines, if stderr is not a terminal.
-const LOG_INTERVAL: Duration = Duration::from_secs(10);
+pub(super) const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 const TEMPLATE: &str = "{bar:30} {human_pos}/{human_len} {prefix}  {rate}  ETA {eta}  {msg}";
 

@@ -4,6 +4,7 @@ pub mod results;
 pub mod shrunk_sizes;
 pub mod detection_study;
 
+use crate::base::interleaving::run_tasks;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::check::Visibility;
@@ -12,9 +13,10 @@ use crate::engine::run::Simulator;
 use crate::engine::world::Options;
 use crate::interface::replica::InjectedBug;
 use crate::scenario::Scenario;
-use crate::search::sweep::{Mix, Panic, Source, SourceError, catch_panic};
+use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
 use std::fmt;
 use std::ops::Range;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The most steps of a run. No run of the swarm without a bug takes as many; with one, nodes may send messages forever.
@@ -22,6 +24,9 @@ pub const MAX_STEPS: u64 = 300_000;
 
 /// The number of random scenarios that a search runs for each seed.
 pub const RANDOM_RUNS_PER_SEED: u64 = Mix::RANDOM_RUNS_PER_SEED;
+
+/// Gets the number of runs so far, and says whether a search has time for one more.
+type GoesOn<'a> = &'a mut (dyn FnMut(u64) -> bool + Send);
 
 /// Which bug to search for, in which system and in which scenarios.
 #[derive(Clone)]
@@ -100,14 +105,28 @@ impl BugSearch {
         Self { simulator: simulator.clone(), bug, mix: Mix::only(source) }
     }
 
+    /// Searches a system in some kinds of its random scenarios; `None` if it has none of them.
+    #[cfg(feature = "cli")]
+    pub(crate) fn in_kinds(
+        simulator: &Simulator,
+        bug: &'static InjectedBug,
+        kinds: &[String],
+    ) -> Option<Self> {
+        let mix = Mix::random(simulator.system()).restricted_to(kinds)?;
+        Some(Self { simulator: simulator.clone(), bug, mix })
+    }
+
     /// The bug to search for.
     pub fn bug(&self) -> &'static InjectedBug {
         self.bug
     }
 
-    /// Where it is searched for: `"swarm"`, or the name of a bundled scenario.
+    /// Where it is searched for: `"swarm"` for all kinds of random scenarios, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
-        self.first_source().argument()
+        match self.first_source() {
+            Source::Fixed { argument, .. } => argument,
+            Source::Generated { .. } => SWARM,
+        }
     }
 
     fn first_source(&self) -> &Source {
@@ -136,6 +155,17 @@ impl BugSearch {
         self.run_with_visibility(Visibility::All, 0, seeds, interrupt)
     }
 
+    /// As [`Self::run`], but the bug is missed when `goes_on` says no.
+    #[cfg(feature = "cli")]
+    pub(crate) fn run_while(
+        &self,
+        seeds: Range<u64>,
+        interrupt: &AtomicBool,
+        goes_on: GoesOn<'_>,
+    ) -> SearchResult {
+        self.search(&self.simulator, 0, seeds, interrupt, goes_on)
+    }
+
     /// The number of seeds until a run violates `property`; `None` if none of `seeds` does. Runs that end in another
     /// way count as runs that found nothing.
     pub fn seeds_until(&self, property: Property, visibility: Visibility, seeds: Range<u64>) -> Option<u64> {
@@ -157,22 +187,43 @@ impl BugSearch {
         seeds: Range<u64>,
         interrupt: &AtomicBool,
     ) -> SearchResult {
-        let simulator = self.simulator.with_visibility(visibility);
-        let mut result = SearchResult { runs: clean, end: SearchEnd::Missed, found_in: String::new() };
-        for number in clean..self.runs(&seeds) {
+        self.search(&self.simulator.with_visibility(visibility), clean, seeds, interrupt, &mut |_| true)
+    }
+
+    fn search(
+        &self,
+        simulator: &Simulator,
+        clean: u64,
+        seeds: Range<u64>,
+        interrupt: &AtomicBool,
+        goes_on: GoesOn<'_>,
+    ) -> SearchResult {
+        // Runs may be interleaved and end in any order. The first that finds the bug counts, as if there were no others.
+        let missed = SearchResult { runs: clean, end: SearchEnd::Missed, found_in: String::new() };
+        let state = Mutex::new((missed, goes_on));
+        let lock = || state.lock().expect("nothing panics while it holds the lock");
+        let next = |_| {
+            let (result, goes_on) = &mut *lock();
+            if result.end != SearchEnd::Missed || self.runs(&seeds) <= result.runs || !goes_on(result.runs) {
+                return None;
+            }
             if interrupt.load(Ordering::Relaxed) {
                 result.end = SearchEnd::Interrupted;
-                break;
+                return None;
             }
             result.runs += 1;
+            Some(result.runs - 1)
+        };
+        run_tasks(&next, &|number| {
             let (source, seed) = self.mix.locate(seeds.start, number);
-            if let Some(end) = self.check_seed(&simulator, source, seed) {
-                result.end = end;
-                source.argument().clone_into(&mut result.found_in);
-                break;
+            if let Some(end) = self.check_seed(simulator, source, seed) {
+                let (result, _) = &mut *lock();
+                if number < result.runs {
+                    *result = SearchResult { runs: number + 1, end, found_in: source.argument().to_owned() };
+                }
             }
-        }
-        result
+        });
+        lock().0.clone()
     }
 
     /// Runs one seed. `None` if it finds nothing.
@@ -248,6 +299,8 @@ mod tests {
     fn a_failure_counts_only_if_the_run_passes_without_the_bug() {
         assert_eq!(search(|_| true).end, SearchEnd::Missed);
         let found = search(|scenario| scenario.injected == ["mine"] && scenario.name == "transitions-7");
-        assert_eq!((found.runs, found.found_in.as_str()), (RANDOM_RUNS_PER_SEED + 1 + 5 + 2, "transitions"));
+        let mix = Mix::random(&Default::default());
+        let (source, seed) = mix.locate(0, found.runs - 1);
+        assert_eq!((found.found_in.as_str(), source.argument(), seed), ("transitions", "transitions", 7));
     }
 }
