@@ -28,7 +28,8 @@ jobs:
         run: |
           seeds=100000000
           first=$((GITHUB_RUN_NUMBER * seeds))
-          .ci/nightly swarm message-orders transitions staged storms --for 1h --seeds "$first..$((first + seeds))"
+          .ci/nightly swarm message-orders transitions staged leader-changes reconfigurations aftermaths storms \
+            --for 1h --seeds "$first..$((first + seeds))"
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
@@ -68,7 +69,7 @@ jobs:
   search:
     runs-on: ubuntu-24.04
     container: docker.io/library/rust:1.95-bookworm
-    timeout-minutes: 120
+    timeout-minutes: 180
     permissions:
       contents: read
     steps:
@@ -76,5 +77,6 @@ jobs:
         with:
           persist-credentials: false
       - run: adapters/crash-test/run --install --check
-      - run: adapters/crash-test/rediscover.py
+      - run: cargo build --locked --release -p seaworthy-examples
+      - run: adapters/crash-test/search_benchmark.py
       - run: target/release/seaworthy bugs

@@ -1,11 +1,9 @@
-#!/usr/bin/env python3
-"""Measures how many defects of the crash test the default search finds, with one workaround off at a time.
+"""Searches for the defects of the crash test with the default search, with one workaround off at a time.
 
 A failure counts only if the same run passes with the workaround. A defect without one counts if a failure has its
-symptom. Defects that share a workaround count once. `adapters/crash-test/run` builds the programs.
+symptom. Defects that share a workaround count once.
 """
 
-import argparse
 import json
 import os
 import re
@@ -83,7 +81,7 @@ def try_seeds(defect: Defect, seeds: str) -> str | None:
 
 def search(defect: Defect, first: int, budget: float) -> Result:
     """Tries more and more seeds at once, because each start of a process has its cost."""
-    start, seed, count = cpu_seconds(), first, 8
+    start, seed, count = cpu_seconds(), first, 1
     while True:
         found_in = try_seeds(defect, f"{seed}..{seed + count}")
         seed, seconds = seed + count, cpu_seconds() - start
@@ -92,31 +90,13 @@ def search(defect: Defect, first: int, budget: float) -> Result:
         if found_in:
             return Result(seconds, found_in)
         that_fit = int((budget - seconds) / seconds * (seed - first))
-        count = max(1, min(2 * (seed - first), that_fit + 1))
+        count = max(1, min(8 * (seed - first), that_fit + 1))
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--budget", type=float, default=15, help="CPU seconds per search [15]")
-    parser.add_argument("--searches", type=int, default=3, help="searches per defect; the median counts [3]")
-    parser.add_argument("--only", default="", help="regular expression for SYSTEM/DEFECT")
-    parser.add_argument("--built", default="release", help="the folder below target/ that has the programs [release]")
-    arguments = parser.parse_args()
-    if arguments.searches < 1 or arguments.budget <= 0:
-        parser.error("--searches and --budget must be above 0")
-    wanted = [defect for defect in defects(arguments.built) if re.search(arguments.only, defect.name)]
-    if not wanted:
-        parser.error(f"no defect matches {arguments.only}")
-    if missing := [defect.command[0] for defect in wanted if not (ROOT / defect.command[0]).exists()]:
-        sys.exit(f"{missing[0]} is not built: run adapters/crash-test/run --install --check")
-    found = 0
-    for defect in wanted:
-        results = [search(defect, number * SEEDS_PER_SEARCH, arguments.budget) for number in range(arguments.searches)]
-        median = sorted(results, key=lambda result: result.seconds)[len(results) // 2]
-        found += median.found_in is not None
-        print(f"{defect.name:55} {median.seconds:5.1f} CPU-s  {median.found_in or 'MISSED'}", flush=True)
-    print(f"{found} of {len(wanted)} defects found")
-
-
-if __name__ == "__main__":
-    main()
+def median(defect: Defect, searches: int, budget: float) -> Result:
+    results: list[Result] = []
+    for number in range(searches):
+        results.append(search(defect, number * SEEDS_PER_SEARCH, budget))
+        if searches // 2 < sum(result.found_in is None for result in results):
+            return results[-1]
+    return sorted(results, key=lambda result: result.seconds)[searches // 2]
