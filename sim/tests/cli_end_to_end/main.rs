@@ -497,8 +497,16 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
     let scenarios = summary["scenarios"].as_array().unwrap();
     assert_eq!(scenarios.len(), bundled.len() + with_bugs + 8);
+    let listed = |entry: &seaworthy_sim::scenario::Bundled| {
+        seaworthy_sim::scenario::parse(entry.path, entry.text)
+            .unwrap()
+            .seeds
+            .into_iter()
+            .filter(|seed| *seed != 0)
+    };
+    let listed_seeds = bundled.iter().flat_map(listed).count();
     // Each seed of the swarm stands for a hundred runs.
-    assert_eq!(summary["runs"], (bundled.len() + with_bugs) as u64 + 3 * 100);
+    assert_eq!(summary["runs"], (bundled.len() + with_bugs + listed_seeds) as u64 + 3 * 100);
     let control = "injected/votes-twice#without-bugs";
     assert!(scenarios.iter().any(|scenario| scenario["argument"] == control), "{scenarios:#?}");
     let result = directory.run(&format!("run {control}"));

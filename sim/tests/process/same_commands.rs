@@ -21,7 +21,7 @@ fn bugs_prints_the_table_and_obeys_its_options() {
         &mistakes(),
         "bugs votes_twice --searches 1 --seeds 1 --study",
         0,
-        &["20 runs", "| votes_twice |"],
+        &["85 runs", "| votes_twice |"],
     );
 
     let lines =

@@ -82,6 +82,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // Let the runs of a thread share a process. A test shows that no result depends on it.
         "sim/src/base/interleaving.rs: thread_local!",
         "sim/src/systems/process/batch.rs: thread_local!",
+        // Only tests count with it.
+        "sim/src/base/work_counter.rs: thread_local!",
         // Names the application in reports. No run sees it.
         "sim/src/frontend/system.rs: type_name",
     ];

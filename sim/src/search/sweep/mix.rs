@@ -20,6 +20,10 @@ const RANDOM: [(Source, u64, u64); 8] = [
     (pattern(Pattern::Storms), 1, 11),
 ];
 
+/// A part with at most so many runs per seed has long ones. They begin in this round, because a few short runs find most bugs.
+const LONG_RUNS_MAX: u64 = 2;
+const FIRST_LONG_ROUND: u64 = 5;
+
 const fn pattern(pattern: Pattern) -> Source {
     Source::random(pattern.random_scenarios())
 }
@@ -28,8 +32,8 @@ const fn pattern(pattern: Pattern) -> Source {
 #[derive(Clone, Debug)]
 pub(crate) struct Mix {
     parts: Vec<(Source, u64)>,
-    /// For each run of a seed, its part and its number in that. Each part is spread over the whole seed, so that a search
-    /// which ends early has had some of each.
+    /// For each run of a seed, its part and its number in that. The parts take turns, so that a search which ends early has
+    /// had some of each.
     turns: Vec<(usize, u64)>,
 }
 
@@ -38,13 +42,13 @@ impl Mix {
     pub(crate) const RANDOM_RUNS_PER_SEED: u64 = 100;
 
     fn new(parts: Vec<(Source, u64)>) -> Self {
-        let most = parts.iter().map(|(_, runs)| *runs).max().unwrap_or(0);
         let mut turns = Vec::new();
-        for round in 0..most {
-            // The runs of a part that are due after this many rounds, rounded to the nearest.
-            let due = |runs: u64, rounds: u64| (2 * runs * rounds + most) / (2 * most);
+        for round in 0..parts.iter().map(|(_, runs)| FIRST_LONG_ROUND + runs).max().unwrap_or(0) {
             for (part, (_, runs)) in parts.iter().enumerate() {
-                turns.extend((due(*runs, round)..due(*runs, round + 1)).map(|number| (part, number)));
+                let first = if *runs <= LONG_RUNS_MAX { FIRST_LONG_ROUND } else { 0 };
+                turns.extend(
+                    round.checked_sub(first).filter(|number| number < runs).map(|number| (part, number)),
+                );
             }
         }
         Self { parts, turns }
@@ -142,8 +146,9 @@ mod tests {
     }
 
     #[test]
-    fn each_part_is_spread_over_its_seed() {
-        let mix = Mix::new(vec![(Source::SWARM, 1), (Source::TRANSITIONS, 4), (Source::MESSAGE_ORDERS, 2)]);
-        assert_eq!(mix.turns, [(1, 0), (2, 0), (0, 0), (1, 1), (1, 2), (2, 1), (1, 3)]);
+    fn the_parts_take_turns_and_long_runs_come_late() {
+        let mix = Mix::new(vec![(Source::SWARM, 1), (Source::TRANSITIONS, 7), (Source::MESSAGE_ORDERS, 3)]);
+        let parts = Vec::from_iter(mix.turns.iter().map(|(part, _)| *part));
+        assert_eq!(parts, [1, 2, 1, 2, 1, 2, 1, 1, 0, 1, 1]);
     }
 }

@@ -95,6 +95,8 @@ impl Impairment {
         let all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
         let reorders = !system.assumes_ordered_links;
         match self {
+            // In a small cluster, one node may have two roles.
+            Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.from == link.to => false,
             Self::Drop(_) => all(&[FaultKind::Rule, FaultKind::Drop]),
             Self::Hold(messages) => (reorders || messages.kind.is_none()) && all(&[FaultKind::Rule]),
             Self::Repeat(_) => reorders && all(&[FaultKind::Rule, FaultKind::Duplicate]),

@@ -3,7 +3,7 @@
 //! No recovery has the time to finish, so that each one begins with what the one before has left half done.
 
 use super::schedule::Schedule;
-use crate::base::capabilities::Capabilities;
+use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::scenario::Scenario;
@@ -26,6 +26,8 @@ const OF_LINKS: [(Fault, u32); 5] = [
 const OF_HOSTS: [(Fault, u32); 4] =
     [(Fault::Crash, 4), (Fault::CrashMidStep, 1), (Fault::CrashLeader, 1), (Fault::CrashMajority, 1)];
 
+const OF_FILES: [(Fault, u32); 2] = [(Fault::CrashAt, 1), (Fault::KillAt, 1)];
+
 pub(super) fn generate(name: &str, seed: u64, system: &Capabilities) -> Scenario {
     let mut draw = Generator::seeded(seed);
     let nodes = draw.of(&[(3, 8), (4, 1), (5, 1)]);
@@ -47,7 +49,8 @@ pub(super) fn generate(name: &str, seed: u64, system: &Capabilities) -> Scenario
         ..Workload::default()
     };
     let campaigns: &[(Fault, u32)] = if is_fast { &[(Fault::Campaign, 1)] } else { &[] };
-    let nemesis = [&OF_LINKS, &OF_HOSTS[..], campaigns];
+    let files = system.has(Feature::Files) && draw.one_in(2);
+    let nemesis: [&[_]; 3] = [&OF_LINKS, if files { &OF_FILES } else { &OF_HOSTS }, campaigns];
     let nemesis = nemesis.iter().filter_map(|faults| overlapping(&mut draw, system, faults, unit)).collect();
     let (timeline, ..) = slow_environment(&mut draw, system).finish();
     let within = liveness_limit(&cluster, duration, &workload);
@@ -55,7 +58,7 @@ pub(super) fn generate(name: &str, seed: u64, system: &Capabilities) -> Scenario
         duration,
         cluster,
         network: Network { loss, fifo: system.assumes_ordered_links, ..Network::default() },
-        disk: Disks { sync, files: false, ..Disks::default() },
+        disk: Disks { sync, files, segment_size: 300, ..Disks::default() },
         workload: Some(workload),
         timeline,
         nemesis,

@@ -109,10 +109,6 @@ pub const BUGS: &[InjectedBug] = &[
         "sofa-jraft#882",
         &[P::LeaderCompleteness],
         3,
-    )
-    .shown_by(
-        "injected/vote-ignores-unsynced-entries",
-        "the vote request must arrive while the one entry that decides is being written",
     ),
     bug(
         "stale_vote_counted",

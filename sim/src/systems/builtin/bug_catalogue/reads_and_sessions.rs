@@ -113,7 +113,17 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StaleRefusalEchoesRound],
         "the refusal of an old message carries the new term and the old round, so that it confirms a new read",
         "a prototype of this core",
-        &[P::Linearizability, P::LeaseExclusivity, P::BoundedResources, P::Liveness, P::Availability, P::LostDisks, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[
+            P::Linearizability,
+            P::LeaseExclusivity,
+            P::BoundedResources,
+            P::Liveness,
+            P::Availability,
+            P::LostDisks,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         3,
     ),
     bug(
@@ -169,7 +179,15 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::AnswersBeforeCommit],
         "a leader answers a write when it is appended, not when it is committed",
         "the predecessor of this project",
-        &[P::Durability, P::Liveness, P::Availability, P::Linearizability, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[
+            P::Durability,
+            P::Liveness,
+            P::Availability,
+            P::Linearizability,
+            P::NODE_AVAILABILITY,
+            P::CATCH_UP,
+            P::ELECTION_PROGRESS,
+        ],
         1,
     ),
     bug(
@@ -187,10 +205,6 @@ pub const BUGS: &[InjectedBug] = &[
         "scylladb#29216",
         &[P::StateMachineSafety],
         3,
-    )
-    .shown_by(
-        "injected/read-index-raises-commit",
-        "the answer must arrive before the new leader has replaced the last entries of the follower",
     ),
     bug(
         "sole_voter_ignores_read_index",

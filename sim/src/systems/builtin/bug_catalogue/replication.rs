@@ -114,12 +114,8 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StaleAckCounted],
         "a leader counts acknowledgements of any term",
         "CCF, DropStaleResponse; raft.tla",
-        &[P::MatchSoundness, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::MatchSoundness, P::LostDisks, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
-    )
-    .shown_by(
-        "injected/stale-ack-counted",
-        "the swarm needs up to 2,000 seeds: a reply must arrive in a later term and be wrong by then",
     ),
     bug(
         "late_refusal_means_loss",
@@ -161,12 +157,8 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::NoBacktracking],
         "a leader does not lower the next index when a follower refuses entries",
         "openraft 6d53aa12, CCF#3723",
-        NO_PROGRESS,
+        &[P::Liveness, P::Availability, P::BoundedResources, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
-    )
-    .shown_by(
-        "injected/no-backtracking",
-        "the swarm finds it too, but in runs that take forty times as long, full of repeated messages",
     ),
     bug(
         "packs_with_gap",

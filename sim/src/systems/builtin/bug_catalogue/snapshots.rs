@@ -128,10 +128,6 @@ pub const BUGS: &[InjectedBug] = &[
         "openraft#1828",
         NO_PROGRESS,
         2,
-    )
-    .shown_by(
-        "injected/leader-with-compacted-log-sends-nothing",
-        "a snapshot must cover the whole log when the leader changes",
     ),
     bug(
         "snapshot_sent_endlessly",
