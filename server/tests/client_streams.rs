@@ -1,14 +1,19 @@
-//! Clients that share a connection also share its streams.
+//! Clients that share a connection also share its streams, and their retries give no wrong answer.
 
+mod lossy_proxy;
 mod start_single_server;
 
+use lossy_proxy::{Fault, Proxy};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
-use seaworthy_server::client::{Client, Settings};
+use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
+use seaworthy_history::{Budget, Outcome, Recorder, Value, Verdict, check};
+use seaworthy_server::client::{Client, ClientError, Settings};
 use seaworthy_server::grpc::Endpoints;
 use start_single_server::server_of;
 use std::time::Duration;
 use tokio::task::{JoinSet, yield_now};
+use tonic::Code;
 
 /// There are more clients than streams, and some values end their stream or are too large for one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -37,4 +42,62 @@ async fn each_client_gets_its_own_answers_while_others_stop_waiting() {
         });
     }
     clients.join_all().await;
+}
+
+/// Appends to a new key through the proxy, and reads the key. Returns the outcome of the write, and whether the history is
+/// linearizable.
+async fn append_and_read(proxy: &Proxy, key: Bytes, text: &str) -> (Outcome<RegisterAnswer>, bool) {
+    let minute = Duration::from_secs(60);
+    let settings = Settings { operation_timeout: minute, attempt_timeout: minute };
+    let mut client = Client::new(Endpoints::new(vec![proxy.address.clone()], None), settings);
+    let (mut history, valid) = (Recorder::new(), "each process has one operation");
+    history.call(1, RegisterCommand::Append(text.into())).expect(valid);
+    let outcome = match client.execute(Command::Append { key: key.clone(), value: Bytes::from(text) }).await {
+        Ok(_) => Outcome::Ok(RegisterAnswer::Ok),
+        Err(ClientError::Unavailable { .. } | ClientError::Refused { .. }) => Outcome::Failed,
+        Err(ClientError::Unknown { .. }) => Outcome::Unknown,
+    };
+    history.end(1, outcome.clone()).expect(valid);
+    history.call(2, RegisterCommand::Read).expect(valid);
+    let value = match client.execute(Command::Get { key }).await.expect("reads pass the proxy") {
+        Answer::Value(value) => Value::Text(String::from_utf8_lossy(&value).as_ref().into()),
+        _ => Value::Nil,
+    };
+    history.end(2, Outcome::Ok(RegisterAnswer::Value(value))).expect(valid);
+    let verdict = check(&Register::new(Value::Nil), &history.finish(), Budget::default());
+    (outcome, matches!(verdict, Ok(Verdict::Linearizable(_))))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn retries_behind_a_proxy_that_loses_replies_leave_a_linearizable_history() {
+    let (_server, address) = server_of(7, 1, None).await;
+    let proxy = Proxy::start(&address).await;
+    let done = Outcome::Ok(RegisterAnswer::Ok);
+    let mut cases = vec![(vec![Fault::Damage], Outcome::Failed)];
+    for code in (1..=16).map(Code::from_i32) {
+        cases.extend([
+            (vec![Fault::LoseReply(code)], done.clone()),
+            // After UNIMPLEMENTED, one attempt sends the request twice: on a stream, and as a single call.
+            (vec![Fault::LoseReply(code), Fault::Damage, Fault::Damage], Outcome::Unknown),
+            (vec![Fault::LoseReply(Code::Unavailable), Fault::Reject(code)], done.clone()),
+        ]);
+    }
+    let mut violations = Vec::new();
+    let mut outcomes = Vec::new();
+    // A small request uses a stream, and a large one a single call.
+    for length in [1, 4 << 10] {
+        for (number, (faults, expected)) in cases.iter().enumerate() {
+            proxy.set_faults(faults);
+            let key = Bytes::from(format!("{length}/{number}").as_str());
+            let (outcome, linearizable) = append_and_read(&proxy, key, &"x".repeat(length)).await;
+            if !linearizable {
+                violations.push((length, faults));
+            }
+            outcomes.push((faults, outcome, expected));
+        }
+    }
+    assert!(violations.is_empty(), "{} histories are not linearizable: {violations:?}", violations.len());
+    for (faults, outcome, expected) in outcomes {
+        assert_eq!(outcome, *expected, "{faults:?}");
+    }
 }

@@ -117,3 +117,20 @@ async fn a_backup_from_a_server_without_backups_fails_with_the_reason() -> Resul
     assert_eq!(error, format!("{address} does not know this request: it may run an earlier version"));
     Ok(())
 }
+
+/// A client of any language needs the mark to tell the server's status from that of a proxy.
+#[tokio::test]
+async fn a_status_within_a_stream_is_marked_as_that_of_the_server() -> Result {
+    let root = tempfile::tempdir()?;
+    let server = ServerProcess::start(&root.path().join("data"), "1", &[]);
+    let mut client = proto::store_client::StoreClient::connect(format!("http://{}", server.address)).await?;
+    // The first request is so large that the stream has no room for the second.
+    let request = proto::ExecuteRequest { command: Some("x".repeat(16 << 10)), ..Default::default() };
+    let mut replies =
+        client.execute_stream(tokio_stream::iter([request.clone(), request])).await?.into_inner();
+    assert!(replies.message().await?.is_some_and(|reply| reply.last));
+    let status = replies.message().await.expect_err("the stream has ended");
+    assert_eq!(status.code(), tonic::Code::ResourceExhausted);
+    assert!(status.metadata().contains_key("seaworthy-own-status"), "{status:?}");
+    Ok(())
+}

@@ -290,17 +290,20 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
                     self.believed_leader = Some(server);
                     return Ok((outcome, may_have_run));
                 }
-                Ok(Err(Failure::Invalid(reason))) => return Err(ClientError::Refused { reason }),
                 Ok(Err(failure)) => failure,
                 Err(_) => {
                     Failure::Unknown { reason: format!("{server} did not answer in time"), leader: None }
                 }
             };
             may_have_run |= !reads && matches!(failure, Failure::Unknown { .. });
-            let hopeless = matches!(failure, Failure::ProtocolMismatch(_)) && {
-                mismatched.insert(server.clone());
-                // Another attempt is useless only if no server speaks the client's protocol.
-                self.transport.servers().iter().all(|server| mismatched.contains(server))
+            let hopeless = match failure {
+                Failure::Invalid(_) => true,
+                Failure::ProtocolMismatch(_) => {
+                    mismatched.insert(server.clone());
+                    // Another attempt is useless only if no server speaks the client's protocol.
+                    self.transport.servers().iter().all(|server| mismatched.contains(server))
+                }
+                _ => false,
             };
             let hinted = self.redirect(&failure, &server, attempts);
             // Follow the first hint at once. If servers keep redirecting the client, wait for an election to end.
@@ -310,6 +313,7 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
             let shortest_attempt = self.settings.operation_timeout / 20;
             if hopeless || deadline <= Instant::now() + pause + shortest_attempt {
                 let reason = failure.to_string();
+                // A failure describes its own attempt, and says nothing about earlier ones.
                 return Err(if may_have_run {
                     ClientError::Unknown { reason }
                 } else if hopeless {

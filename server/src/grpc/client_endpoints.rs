@@ -4,7 +4,7 @@ use super::application_codec::Codec;
 use super::client_stream_pool::RequestStreams;
 use super::peer_connections::{describe, endpoint, tls_mismatch};
 use super::proto::{self, admin_client, store_client};
-use super::{REPLY_MAX, Tls, client_codec};
+use super::{OWN_STATUS, REPLY_MAX, Tls, client_codec};
 use crate::application_name::ApplicationName;
 use crate::backup::{Backup, BackupError, BackupFile};
 use crate::client::{Client, ClientError, Failure, Transport};
@@ -154,7 +154,17 @@ impl Endpoints {
         server: &str,
         request: proto::ExecuteRequest,
     ) -> Result<proto::ExecuteReply, Failure> {
-        self.channel(server).await?.execute(request).await.map_err(|status| self.failure(server, &status))
+        let writes = request.session != 0;
+        let reply = self.channel(server).await?.execute(request).await;
+        reply.map_err(|status| match self.failure(server, &status) {
+            // Only the server knows that a write did not run: a proxy may have passed it on before it answered.
+            Failure::RetryLater(reason) | Failure::Invalid(reason)
+                if writes && !status.metadata().contains_key(OWN_STATUS) =>
+            {
+                Failure::Unknown { reason, leader: None }
+            }
+            failure => failure,
+        })
     }
 
     /// Without the box, the crate of each application would compile the gRPC client again.
@@ -210,9 +220,13 @@ impl Endpoints {
             }
             code => format!("{server}: {}", code.description()),
         };
+        // This side also gives such codes to errors of HTTP/2, such as ENHANCE_YOUR_CALM, which can follow a request that ran.
+        let received = status.source().is_none();
         match status.code() {
-            Code::ResourceExhausted => Failure::RetryLater(text),
-            Code::PermissionDenied | Code::InvalidArgument | Code::Unimplemented | Code::OutOfRange => {
+            Code::ResourceExhausted if received => Failure::RetryLater(text),
+            Code::PermissionDenied | Code::InvalidArgument | Code::Unimplemented | Code::OutOfRange
+                if received =>
+            {
                 Failure::Invalid(text)
             }
             _ => {

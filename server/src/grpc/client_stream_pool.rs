@@ -2,6 +2,7 @@
 //! the next request.
 
 use super::REPLY_MAX;
+use super::proto::execute_reply::Reply;
 use super::proto::store_client::StoreClient;
 use super::proto::{ExecuteReply, ExecuteRequest, ExecuteStreamReply};
 use super::whole_answer::READS_PIECES;
@@ -60,7 +61,7 @@ impl RequestStreams {
         self.channel.clone()
     }
 
-    /// Sends a request once, and waits for its reply.
+    /// Sends a request, and waits for its reply. Sends it a second time only to a server without streams.
     pub(super) async fn execute(&self, request: ExecuteRequest) -> Result<ExecuteReply, Status> {
         let fits = request.encoded_len() <= REQUEST_BYTES_MAX && !self.unsupported.load(Ordering::Relaxed);
         let (true, Ok(_permit)) = (fits, self.in_use.try_acquire()) else { return self.call(request).await };
@@ -73,7 +74,11 @@ impl RequestStreams {
             None => match self.open(request.clone()).await {
                 Err(status) if status.code() == Code::Unimplemented => {
                     self.unsupported.store(true, Ordering::Relaxed);
-                    return self.call(request).await;
+                    let writes = request.session != 0;
+                    let second = self.call(request).await;
+                    // A proxy may have passed the first attempt on, so the second cannot show that a write had no effect.
+                    let answered = matches!(second, Ok(ExecuteReply { reply: Some(Reply::Answer(_)) }));
+                    return if writes && !answered { Err(status) } else { second };
                 }
                 opened => opened?,
             },

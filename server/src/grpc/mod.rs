@@ -55,6 +55,10 @@ const REQUEST_MAX: usize = 9 << 20;
 /// Bytes of the largest reply: more than [`ANSWER_MAX`](seaworthy_core::kv::ANSWER_MAX), and the overhead of the encoding.
 const REPLY_MAX: usize = 8 << 20;
 
+/// The metadata with which a server marks each status that it sends. A status without it may come from a proxy or from the
+/// client's own transport, after the request has run.
+const OWN_STATUS: &str = "seaworthy-own-status";
+
 // Names of the release 6d33db6, see `old_names`.
 #[doc(hidden)]
 pub use tls::CertificateRole as Role;

@@ -1,6 +1,7 @@
 //! Limits what requests in progress may hold: the bytes that were received of them, and the time until they are
 //! complete. It applies before a request is decoded, and therefore also to those that never end.
 
+use super::OWN_STATUS;
 use super::connections::{Connection, RequestInProgress};
 use super::http_middleware::{HttpAnswer, HttpService};
 use super::listen::Caller;
@@ -113,11 +114,19 @@ pub(super) fn limit_request(
     let answered = service.call(request);
     Box::pin(async move {
         let mut response = answered.await?;
+        mark_status(response.headers_mut());
         let until_delivered = response.extensions_mut().remove::<UntilDelivered>();
         Ok(response.map(|body| {
             Body::new(ResponseBody { body, _in_progress: in_progress, _until_delivered: until_delivered })
         }))
     })
+}
+
+/// Adds [`OWN_STATUS`] to headers or trailers that have a status.
+fn mark_status(headers: &mut http::HeaderMap) {
+    if headers.contains_key(Status::GRPC_STATUS) {
+        headers.insert(OWN_STATUS, http::HeaderValue::from_static("true"));
+    }
 }
 
 /// The body of a request, whose bytes count until it is dropped.
@@ -173,7 +182,13 @@ impl tonic::codegen::Body for ResponseBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<http_body::Frame<Bytes>, Status>>> {
-        Pin::new(&mut self.body).poll_frame(context)
+        let mut frame = ready!(Pin::new(&mut self.body).poll_frame(context));
+        if let Some(Ok(frame)) = &mut frame
+            && let Some(trailers) = frame.trailers_mut()
+        {
+            mark_status(trailers);
+        }
+        Poll::Ready(frame)
     }
 
     /// Otherwise an error would lack the mark that it has no body, and some clients would not understand it.

@@ -162,6 +162,7 @@ impl Backend {
         }
         let deadline = Instant::now() + COMMAND_TIMEOUT;
         let mut failure = "the leader did not answer".to_owned();
+        let mut may_have_run = false;
         loop {
             let attempt = async {
                 let statuses = self.statuses().await;
@@ -170,8 +171,17 @@ impl Backend {
             };
             match time::timeout_at(deadline, attempt).await {
                 Ok(Ok(())) => return Ok("OK".to_owned()),
-                Ok(Err(Failure::Invalid(reason) | Failure::ProtocolMismatch(reason))) => return Err(reason),
-                Ok(Err(other)) => failure = other.to_string(),
+                Ok(Err(Failure::Invalid(reason) | Failure::ProtocolMismatch(reason))) => {
+                    return Err(if may_have_run {
+                        ClientError::Unknown { reason }.to_string()
+                    } else {
+                        reason
+                    });
+                }
+                Ok(Err(other)) => {
+                    may_have_run |= matches!(other, Failure::Unknown { .. });
+                    failure = other.to_string();
+                }
                 // The previous failure says more than a timeout.
                 Err(_) => {}
             }
