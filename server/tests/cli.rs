@@ -224,6 +224,16 @@ fn options_that_found_a_cluster_without_asking_never_run_one_of_several_servers(
 }
 
 #[test]
+fn a_server_without_tls_survives_sighup() {
+    let root = tempfile::tempdir().expect("the directory can be created");
+    let server = ServerProcess::start(&root.path().join("data"), "1", &[]);
+    let sent = std::process::Command::new("kill").args(["-HUP", &server.child.id().to_string()]).status();
+    assert!(sent.expect("`kill` is installed").success());
+    assert_eq!(stdout(&run(&["client", "--endpoints", &server.address, "--command", "SET a 1"])), "OK\n");
+    assert_eq!(server.terminate(), Some(0));
+}
+
+#[test]
 fn an_impossible_membership_change_is_refused_with_the_reason() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let only = found_and_restart_with_join(&root.path().join("one"));

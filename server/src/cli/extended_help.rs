@@ -27,8 +27,8 @@ as {\"id\": 1, \"listen\": \"127.0.0.1:7101\", \"join\": true}. The command line
 overrides the file, and the file overrides the environment variables.
 
 Logs go to stderr; SEAWORTHY_LOG=debug shows more. SIGHUP reloads the
-certificates. On SIGTERM or SIGINT a leader transfers its leadership, and the
-server exits.
+certificates, and does nothing without TLS. On SIGTERM or SIGINT a leader
+transfers its leadership, and the server exits.
 
 With TLS, the names of a certificate (subject alternative names of type DNS) say
 what its owner may do. In a cluster with the name demo (--cluster demo):

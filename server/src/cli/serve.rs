@@ -173,10 +173,9 @@ async fn open_resources(
         Some(address) => Some(bind(address).await?),
         None => None,
     };
-    if let Some(tls) = &tls {
-        let hangups = signal(SignalKind::hangup())?;
-        tokio::spawn(reload_certificates_at_sighup(Arc::clone(serve), tls.clone(), hangups));
-    }
+    // Also without TLS: SIGHUP would end the process, and systemd would take that for a clean stop.
+    let hangups = signal(SignalKind::hangup())?;
+    tokio::spawn(reload_certificates_at_sighup(Arc::clone(serve), tls.clone(), hangups));
     let mut stop_request = Box::pin(stop_request(serve.until_stdin_ends)?);
     let (founding_listener, listener) = duplicate(listener)?;
     let others = addresses.clone().into_iter().filter(|(node, _)| *node != serve.id).collect();
@@ -301,8 +300,12 @@ fn explain_storage_error(error: StorageError) -> String {
 }
 
 /// Reloads the certificates from their files at each SIGHUP. If they are not usable, the old ones stay in use.
-async fn reload_certificates_at_sighup(serve: Arc<Serve>, tls: Tls, mut hangups: Signal) {
+async fn reload_certificates_at_sighup(serve: Arc<Serve>, tls: Option<Tls>, mut hangups: Signal) {
     while hangups.recv().await.is_some() {
+        let Some(tls) = &tls else {
+            tracing::info!("ignored SIGHUP: there are no certificates to reload");
+            continue;
+        };
         let renewed = match serve.read_certificates() {
             Ok(Some(newer)) => {
                 newer.check(serve.id).and_then(|()| tls.renew(&newer)).map_err(|error| error.to_string())
