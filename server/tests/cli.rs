@@ -234,6 +234,48 @@ fn a_server_without_tls_survives_sighup() {
 }
 
 #[test]
+fn a_server_starts_in_a_directory_whose_parent_it_cannot_read() -> std::io::Result<()> {
+    use std::fs::{self, Permissions};
+    use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+    use std::os::unix::process::CommandExt;
+    use std::process::Command;
+    const NOBODY: u32 = 65_534;
+
+    let root = tempfile::tempdir()?;
+    let (copy, data) = (root.path().join("server"), root.path().join("data"));
+    // Another user may not reach the program where it was built.
+    assert!(Command::new("cp").arg(program().get_program()).arg(&copy).status()?.success());
+    fs::set_permissions(&copy, Permissions::from_mode(0o755))?;
+    fs::create_dir(&data)?;
+    let mut command = Command::new(copy);
+    // Root can read every directory.
+    if data.metadata()?.uid() == 0 {
+        chown(&data, Some(NOBODY), Some(NOBODY))?;
+        command.uid(NOBODY).gid(NOBODY);
+    }
+    fs::set_permissions(root.path(), Permissions::from_mode(0o111))?;
+    command.env_clear().args([
+        "serve",
+        "--id",
+        "1",
+        "--listen",
+        "127.0.0.1:0",
+        "--until-stdin-ends",
+        "--data",
+    ]);
+    let started = command.arg(data).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+    let mut line = String::new();
+    let ended = started.and_then(|mut child| {
+        let mut stdout = std::io::BufReader::new(child.stdout.take().expect("stdout is piped"));
+        std::io::BufRead::read_line(&mut stdout, &mut line)?;
+        child.wait()
+    });
+    fs::set_permissions(root.path(), Permissions::from_mode(0o700))?;
+    assert!(ended?.success() && line.starts_with("n1 listens on"), "{line}");
+    Ok(())
+}
+
+#[test]
 fn an_impossible_membership_change_is_refused_with_the_reason() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let only = found_and_restart_with_join(&root.path().join("one"));

@@ -13,11 +13,12 @@ use seaworthy_core::types::{Bytes, EntryId, NodeId, SessionId, Term};
 use seaworthy_server::client::{Client, ClientError, Failure, Settings, Transport};
 use seaworthy_server::driver::Network;
 use seaworthy_server::driver::Server;
-use seaworthy_server::grpc::{CertificateRole, Endpoints, Peers, Tls};
+use seaworthy_server::grpc::{CertificateRole, Endpoints, Peers, Tls, TlsError};
 use start_single_server::{ONE, listener, server_of};
-use std::process;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use std::{fs, io, process};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::spawn_blocking;
@@ -169,6 +170,23 @@ async fn clients_reject_a_server_without_a_server_certificate() {
     let (_server, address) = server(1, Some(impostor)).await;
     let refused = register(&address, Some(authority.tls(CertificateRole::Client))).await;
     assert!(matches!(refused, Err(Failure::Unreachable(_))), "{refused:?}");
+}
+
+/// Kubernetes mounts each file of a Secret as a link, and lets the group of the pod read it.
+#[test]
+fn a_private_key_may_be_shared_only_with_its_group() -> io::Result<()> {
+    let root = tempfile::tempdir()?;
+    let (file, link) = (root.path().join("file"), root.path().join("link"));
+    fs::write(&file, "")?;
+    symlink(&file, &link)?;
+    for (mode, refused) in [(0o600, false), (0o440, false), (0o660, false), (0o644, true), (0o602, true)] {
+        fs::set_permissions(&file, fs::Permissions::from_mode(mode))?;
+        match Tls::read(CLUSTER, &link, &link, &link) {
+            Ok(_) => assert!(!refused, "{mode:o}"),
+            Err(error) => assert!(refused && matches!(error, TlsError::InsecurePermissions(_)), "{mode:o}"),
+        }
+    }
+    Ok(())
 }
 
 /// Otherwise the server would run, but reject all connections or be rejected.

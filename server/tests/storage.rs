@@ -127,7 +127,7 @@ fn a_directory_with_another_storage_format_is_not_overwritten() {
 }
 
 #[test]
-fn a_directory_is_private_and_not_a_symbolic_link() {
+fn a_new_directory_is_private_and_may_be_shared_only_with_its_group() {
     let (parent, path) = new_path();
     FileStorage::create(&path, IDENTITY, founding()).expect("the directory is new");
     let mode = |path: &Path| fs::metadata(path).expect("the file exists").permissions().mode() & 0o777;
@@ -137,7 +137,12 @@ fn a_directory_is_private_and_not_a_symbolic_link() {
     }
     let link = parent.path().join("link");
     symlink(&path, &link).expect("the link can be created");
-    assert!(error(FileStorage::open(&link, IDENTITY)).contains("is not a directory"));
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o2770)).expect("the test owns the directory");
+    let mut storage = FileStorage::open(&link, IDENTITY).expect("the link leads to the directory");
+    storage.recover().expect("the files are whole");
+    assert!(error(FileStorage::open(&path, IDENTITY)).contains("in use by another process"));
+    drop(storage);
+    assert!(error(FileStorage::open(&path.join("LOCK"), IDENTITY)).contains("is not a directory"));
     fs::set_permissions(&path, fs::Permissions::from_mode(0o777)).expect("the test owns the directory");
     assert!(error(FileStorage::open(&path, IDENTITY)).contains("other users can write"));
 }

@@ -66,8 +66,10 @@ pub enum TlsError {
         /// The error of the operating system.
         source: std::io::Error,
     },
-    /// Other users can read the private key.
-    #[error("other users can read the private key {0}: run `chmod 600` on it")]
+    /// Users outside the group can read the private key.
+    #[error(
+        "other users can read the private key {0}: run `chmod 600` on it, or mount it with the mode 0440"
+    )]
     InsecurePermissions(String),
     /// A certificate or key is invalid, or not suitable.
     #[error("{part}: {reason}")]
@@ -108,7 +110,7 @@ impl Tls {
     /// Reads the same from files.
     ///
     /// # Errors
-    /// A file cannot be read, or other users can read the private key.
+    /// A file cannot be read, or users outside its group can read the private key.
     pub fn read(
         cluster: &str,
         authority: &Path,
@@ -122,7 +124,8 @@ impl Tls {
         };
         let key = read(key_file)?;
         let mode = std::fs::metadata(key_file).map(|metadata| metadata.permissions().mode());
-        if mode.is_ok_and(|mode| mode & 0o077 != 0) {
+        // The group may read: Kubernetes gives a Secret to a pod that way.
+        if mode.is_ok_and(|mode| mode & 0o007 != 0) {
             return Err(TlsError::InsecurePermissions(key_file.display().to_string()));
         }
         Ok(Self::new(cluster, read(authority)?, read(certificate)?, key))

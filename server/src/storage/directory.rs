@@ -1,4 +1,4 @@
-//! The data directory of a server: private to its user, and locked while it is open.
+//! The data directory of a server: not writable outside its user and group, and locked while it is open.
 
 use super::StorageError;
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
@@ -29,15 +29,18 @@ impl Directory {
         let directory = Self::open(path)?;
         directory.sync()?;
         for parent in directory.path.ancestors().skip(1).take(created.max(1)) {
-            let synced = File::open(parent).and_then(|parent| parent.sync_all());
-            synced.map_err(StorageError::io("sync", parent))?;
+            match File::open(parent).and_then(|parent| parent.sync_all()) {
+                // An administrator has made the directory, in a parent that this user may only pass through.
+                Err(error) if created == 0 && error.kind() == io::ErrorKind::PermissionDenied => {}
+                synced => synced.map_err(StorageError::io("sync", parent))?,
+            }
         }
         Ok(directory)
     }
 
-    /// Opens an existing directory.
+    /// Opens an existing directory, or the one that a symbolic link names.
     pub(super) fn open(path: &Path) -> Result<Self, StorageError> {
-        let metadata = match fs::symlink_metadata(path) {
+        let metadata = match fs::metadata(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 return Err(StorageError::Vacant(path.to_owned()));
             }
@@ -46,7 +49,8 @@ impl Directory {
         if !metadata.is_dir() {
             return Err(StorageError::NoDirectory(path.to_owned()));
         }
-        if metadata.permissions().mode() & 0o022 != 0 {
+        // The group may write: Kubernetes gives a volume to a pod that way.
+        if metadata.permissions().mode() & 0o002 != 0 {
             return Err(StorageError::InsecurePermissions(path.to_owned()));
         }
         // An absolute path stays valid if the process changes its working directory.

@@ -109,10 +109,10 @@ pub enum StorageError {
     /// Another process has locked the directory.
     #[error("{} is in use by another process: stop that one, or choose another directory", .0.display())]
     InUse(PathBuf),
-    /// Other users could change the files.
-    #[error("other users can write to {}: run `chmod 700` on it", .0.display())]
+    /// Users outside the group could change the files.
+    #[error("other users can write to {}: run `chmod 700` on it, or name a new directory inside it", .0.display())]
     InsecurePermissions(PathBuf),
-    /// The path is a file or a symbolic link.
+    /// The path is neither a directory nor a symbolic link to one.
     #[error("{} is not a directory", .0.display())]
     NoDirectory(PathBuf),
     /// A new server cannot be created here: the existing one would lose its vote and its log, which can lose committed
