@@ -1,8 +1,11 @@
 //! Unauthorized and malformed input: servers refuse callers without a valid certificate, and everything that a
 //! certificate does not permit.
 
+#[expect(dead_code, reason = "these tests need only a single server")]
+mod server_process;
 mod start_single_server;
 
+use rcgen::ExtendedKeyUsagePurpose::{self, ClientAuth, ServerAuth};
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair, date_time_ymd};
 use seaworthy_core::journal::Identity;
 use seaworthy_core::kv::Command;
@@ -14,7 +17,9 @@ use seaworthy_server::client::{Client, ClientError, Failure, Settings, Transport
 use seaworthy_server::driver::Network;
 use seaworthy_server::driver::Server;
 use seaworthy_server::grpc::{CertificateRole, Endpoints, Peers, Tls, TlsError};
+use server_process::{ServerProcess, program};
 use start_single_server::{ONE, listener, server_of};
+use std::io::BufRead;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -58,6 +63,18 @@ impl Authority {
         if expired {
             params.not_after = date_time_ymd(2020, 1, 1);
         }
+        self.sign(&params)
+    }
+
+    /// As [`credentials`](Self::credentials), for server 1 and with these extended key usages.
+    fn server_credentials(&self, usages: &[ExtendedKeyUsagePurpose]) -> (String, String) {
+        let names = [CertificateRole::Node(ONE).name(CLUSTER), format!("server.{CLUSTER}")];
+        let mut params = CertificateParams::new(names).expect("the names are valid");
+        params.extended_key_usages = usages.to_vec();
+        self.sign(&params)
+    }
+
+    fn sign(&self, params: &CertificateParams) -> (String, String) {
         let key = KeyPair::generate().expect("the key can be generated");
         let certificate = params.signed_by(&key, &self.issuer).expect("the certificate can be signed").pem();
         (certificate, key.serialize_pem())
@@ -197,7 +214,13 @@ fn a_server_detects_that_its_own_certificate_is_not_usable() {
     let names = [CertificateRole::Node(ONE).name(CLUSTER), format!("server.{CLUSTER}")];
     let (certificate, _) = authority.credentials(&names, false);
     let (_, key) = authority.credentials(&names, false);
+    let only_for = |usage| {
+        let (certificate, key) = authority.server_credentials(&[usage]);
+        Tls::new(CLUSTER, authority.certificate.clone(), certificate, key)
+    };
     for (tls, why) in [
+        (only_for(ClientAuth), "nobody could connect to a server with it"),
+        (only_for(ServerAuth), "other servers and clients would reject it"),
         (authority.certify(&names, true, &authority), "other servers and clients would reject it"),
         (authority.certify(&names, false, &foreign), "other servers and clients would reject it"),
         (authority.tls(CertificateRole::Node(NodeId::new(2))), "it lacks the name node-1.demo"),
@@ -337,6 +360,34 @@ async fn renewed_certificates_apply_to_new_connections() {
     tls.renew(&new.tls(CertificateRole::Node(ONE))).expect("the new certificates are valid");
     assert!(register(&address, Some(old.tls(CertificateRole::Client))).await.is_err());
     assert_eq!(execute(&address, Some(new.tls(CertificateRole::Client)), "GET a").await, "\"1\"");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sighup_does_not_install_a_certificate_that_nobody_can_connect_to() -> io::Result<()> {
+    let (authority, root) = (Authority::new(), tempfile::tempdir()?);
+    let install = |usages: &[ExtendedKeyUsagePurpose]| {
+        let (certificate, key) = authority.server_credentials(usages);
+        for (name, text) in [("ca", &authority.certificate), ("cert", &certificate), ("key", &key)] {
+            fs::write(root.path().join(name), text)?;
+        }
+        fs::set_permissions(root.path().join("key"), fs::Permissions::from_mode(0o640))
+    };
+    install(&[ServerAuth, ClientAuth])?;
+    let mut command = program();
+    command.args(["serve", "--id", "1", "--listen", "127.0.0.1:0", "--data", "data", "--cluster", CLUSTER]);
+    command.args(["--tls-ca", "ca", "--tls-cert", "cert", "--tls-key", "key"]).current_dir(root.path());
+    let child = command.stdout(process::Stdio::piped()).stderr(process::Stdio::piped()).spawn()?;
+    let mut server = ServerProcess { child, address: String::new() };
+    let mut stdout = io::BufReader::new(server.child.stdout.take().expect("stdout is piped")).lines();
+    let mut log = io::BufReader::new(server.child.stderr.take().expect("stderr is piped")).lines();
+    let listens = stdout.next().expect("the server starts")?;
+    let address = listens.rsplit(' ').next().expect("the line ends with the address");
+    install(&[ClientAuth])?;
+    assert!(process::Command::new("kill").args(["-HUP", &server.child.id().to_string()]).status()?.success());
+    let reload = log.by_ref().map_while(Result::ok).find(|line| line.contains("the certificates"));
+    assert!(reload.as_ref().is_some_and(|line| line.contains("nobody could connect")), "{reload:?}");
+    assert_eq!(execute(address, Some(authority.tls(CertificateRole::Client)), "SET a 1").await, "OK");
+    Ok(())
 }
 
 /// The bytes that were sent on each connection.

@@ -35,7 +35,9 @@ what its owner may do. In a cluster with the name demo (--cluster demo):
   node-3.demo   exchange messages with other servers as server 3
   server.demo   accept connections; each server needs this and its node name
   client.demo   run commands
-  admin.demo    read the status, change members, take snapshots";
+  admin.demo    read the status, change members, take snapshots
+If a certificate has an extended key usage, that of a server needs serverAuth
+and clientAuth, and that of a client or operator needs clientAuth.";
 
 /// After the help of `backup`.
 pub(super) const BACKUP: &str = "\

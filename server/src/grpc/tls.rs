@@ -20,6 +20,8 @@ use seaworthy_core::types::NodeId;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::client::WebPkiServerVerifier;
+use tokio_rustls::rustls::client::danger::ServerCertVerifier;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::server::danger::ClientCertVerifier;
@@ -134,7 +136,7 @@ impl Tls {
     /// Checks that other servers and clients with the same authority accept the certificate as that of this node.
     ///
     /// # Errors
-    /// The certificate is invalid, expired, from another authority, or lacks a name.
+    /// The certificate is invalid, expired, from another authority, or lacks a name or a key usage.
     pub fn check(&self, node: NodeId) -> Result<(), TlsError> {
         self.acceptor()?;
         let names = [CertificateRole::Node(node).name(&self.cluster), self.server_name()];
@@ -215,7 +217,8 @@ impl Credentials {
         Ok(TlsAcceptor::from(Arc::new(config)))
     }
 
-    /// Checks that the authority signed the own certificate, and that it has all of these names.
+    /// Checks that the authority signed the own certificate, that it has all of these names, and that it is valid
+    /// at both ends of a connection.
     fn check(&self, names: &[String]) -> Result<(), TlsError> {
         let invalid = invalid("the certificate");
         let chain = self.chain()?;
@@ -223,22 +226,36 @@ impl Credentials {
         self.verifier()?
             .verify_client_cert(own, intermediates, UnixTime::now())
             .map_err(|error| invalid(&format!("other servers and clients would reject it: {error}")))?;
-        match names.iter().find(|name| !has_name(own, name)) {
-            Some(name) => Err(invalid(&format!("it lacks the name {name} (subject alternative name)"))),
-            None => Ok(()),
+        let provider = Arc::new(ring::default_provider());
+        let callers = WebPkiServerVerifier::builder_with_provider(self.roots()?, provider).build();
+        let callers = callers.map_err(|error| invalid(&error))?;
+        for name in names {
+            if !has_name(own, name) {
+                return Err(invalid(&format!("it lacks the name {name} (subject alternative name)")));
+            }
+            let name = ServerName::try_from(name.as_str()).map_err(|error| invalid(&error))?;
+            callers
+                .verify_server_cert(own, intermediates, &name, &[], UnixTime::now())
+                .map_err(|error| invalid(&format!("nobody could connect to a server with it: {error}")))?;
         }
+        Ok(())
     }
 
     /// Accepts certificates that the authority has signed.
     fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
+        let provider = Arc::new(ring::default_provider());
+        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider).build();
+        verifier.map_err(|error| invalid("the certificate of the authority")(&error))
+    }
+
+    /// The certificates of the authority.
+    fn roots(&self) -> Result<Arc<RootCertStore>, TlsError> {
         let invalid = invalid("the certificate of the authority");
         let mut roots = RootCertStore::empty();
         for certificate in CertificateDer::pem_slice_iter(self.authority.as_bytes()) {
             roots.add(certificate.map_err(|error| invalid(&error))?).map_err(|error| invalid(&error))?;
         }
-        let provider = Arc::new(ring::default_provider());
-        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(roots), provider).build();
-        verifier.map_err(|error| invalid(&error))
+        Ok(Arc::new(roots))
     }
 
     /// The own certificate, followed by the intermediate ones up to the authority.
