@@ -8,8 +8,8 @@ use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
 use seaworthy_server::client::{Client, Settings};
 use seaworthy_server::driver::Server;
-use seaworthy_server::grpc::Endpoints;
-use seaworthy_server::metrics;
+use seaworthy_server::grpc::{Endpoints, Founder};
+use seaworthy_server::{ApplicationName, metrics};
 use start_single_server::{ONE, listener, server_of, server_with_peers};
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -68,10 +68,45 @@ async fn the_store_is_healthy_while_the_server_runs_and_knows_a_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_server_that_waits_for_the_other_founders_is_not_serving() {
+    let ((first, one), (second, two)) = (listener().await, listener().await);
+    let founder = |node, address: &str, other, other_address: &str| Founder {
+        application: ApplicationName::STORE,
+        identity: Identity { cluster: 7, node: NodeId::new(node) },
+        directory: node,
+        address: address.to_owned(),
+        others: [(NodeId::new(other), other_address.to_owned())].into(),
+        tls: None,
+    };
+    tokio::spawn(founder(1, &one, 2, &two).found(first));
+    let mut client = HealthClient::new(channel(&one).await);
+    for service in ["", "seaworthy.v1.Store"] {
+        let reply = client.check(HealthCheckRequest { service: service.to_owned() }).await;
+        assert_eq!(reply.expect("the server answers").into_inner().status(), ServingStatus::NotServing);
+    }
+    assert!(definition(&one, "grpc.health.v1.Health").await.contains("HealthCheckRequest"));
+    let mut watch =
+        client.watch(HealthCheckRequest::default()).await.expect("the server answers").into_inner();
+    assert!(matches!(watch.message().await, Ok(Some(_))));
+    // The second founder gets no answer at this address, and so it keeps answering the first.
+    let (_silent, silent) = listener().await;
+    tokio::spawn(founder(2, &two, 1, &silent).found(second));
+    let ended = timeout(TIMEOUT, watch.message()).await.expect("the watch ends with the founding");
+    assert!(!matches!(ended, Ok(Some(_))), "{ended:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn reflection_returns_the_protocol_definition() {
     let (_server, address) = server(1).await;
-    let mut client = ServerReflectionClient::new(channel(&address).await);
-    let request = MessageRequest::FileContainingSymbol("seaworthy.v1.Store".to_owned());
+    let text = definition(&address, "seaworthy.v1.Store").await;
+    assert!(text.contains("ExecuteRequest") && text.contains("TransferLeadership"));
+    assert!(definition(&address, "grpc.health.v1.Health").await.contains("HealthCheckRequest"));
+}
+
+/// The file that defines a service, as reflection returns it.
+async fn definition(address: &str, service: &str) -> String {
+    let mut client = ServerReflectionClient::new(channel(address).await);
+    let request = MessageRequest::FileContainingSymbol(service.to_owned());
     let request = ServerReflectionRequest { host: String::new(), message_request: Some(request) };
     let replies =
         client.server_reflection_info(tokio_stream::once(request)).await.expect("the server answers");
@@ -79,8 +114,7 @@ async fn reflection_returns_the_protocol_definition() {
     let Some(MessageResponse::FileDescriptorResponse(files)) = reply.message_response else {
         panic!("{reply:?}")
     };
-    let text = String::from_utf8_lossy(&files.file_descriptor_proto[0]).into_owned();
-    assert!(text.contains("ExecuteRequest") && text.contains("TransferLeadership"));
+    String::from_utf8_lossy(&files.file_descriptor_proto[0]).into_owned()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,6 +16,7 @@ use super::http_middleware::{Filtered, HttpAnswer, HttpService};
 use super::listen::accept;
 use super::peer_connections::{describe, endpoint};
 use super::proto::{self, founding_client, founding_server, introduce_reply::Answer};
+use super::reflection::reflection;
 use super::tls::Tls;
 use crate::application_name::ApplicationName;
 use seaworthy_core::journal::Identity;
@@ -31,6 +32,7 @@ use tonic::body::Body;
 use tonic::codegen::http;
 use tonic::transport::Server;
 use tonic::{Code, Request, Response, Status};
+use tonic_health::ServingStatus;
 use tower_layer::layer_fn;
 
 /// How long a server has to answer.
@@ -38,6 +40,9 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The pause before a server is asked again.
 const PAUSE: Duration = Duration::from_millis(200);
+
+/// The names under which a server reports its health: as a whole, and for clients.
+const HEALTH_NAMES: [&str; 2] = ["", proto::store_server::SERVICE_NAME];
 
 /// The version of the state with which a founder begins. Each founder writes that state itself, so that founders with
 /// different versions would have different states forever.
@@ -80,9 +85,15 @@ impl Founder {
             access,
             reply: Reply::New { directory: self.directory, members: self.members() },
         };
+        let (mut reporter, health) = tonic_health::server::health_reporter();
+        for name in HEALTH_NAMES {
+            reporter.set_service_status(name, ServingStatus::NotServing).await;
+        }
         let (stop, stopped) = oneshot::channel::<()>();
         let serving = Server::builder()
             .layer(layer_fn(|inner| Filtered { inner, filter: only_founding }))
+            .add_routes(reflection())
+            .add_service(health)
             .add_service(founding_server::FoundingServer::new(service))
             .serve_with_incoming_shutdown(accept(listener, self.tls.clone()), async { drop(stopped.await) });
         let serving = tokio::spawn(serving);
@@ -98,6 +109,10 @@ impl Founder {
         }
         // Do not accept connections any more that are meant for the server.
         drop(stop);
+        // This ends the calls of `Health/Watch`, which would otherwise never hear that the server serves.
+        for name in HEALTH_NAMES {
+            reporter.clear_service_status(name).await;
+        }
         let _ = time::timeout(ANSWER_TIMEOUT, serving).await;
         Ok(directories)
     }
@@ -161,9 +176,10 @@ impl Founder {
     }
 }
 
-/// Asks all callers to try again later, except those of the service `Founding`.
+/// Asks all callers to try again later, except those of the services for founding, health and reflection.
 fn only_founding(service: &mut impl HttpService, request: http::Request<Body>) -> HttpAnswer {
-    if request.uri().path().starts_with("/seaworthy.v1.Founding/") {
+    let open = ["/seaworthy.v1.Founding/", "/grpc.health.", "/grpc.reflection."];
+    if open.iter().any(|prefix| request.uri().path().starts_with(prefix)) {
         return Box::pin(service.call(request));
     }
     let waits = "the cluster is new, and begins when all its servers have started: try again later";

@@ -6,7 +6,7 @@
 //! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
 //! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
 //! `take_backup` takes backups. `answer_pieces` divides large answers, and `whole_answer` joins them.
-//! `client_stream_pool` and `reply_stream` are the two sides of a client's streams.
+//! `client_stream_pool` and `reply_stream` are the two sides of a client's streams. `reflection` describes the services.
 //!
 //! `application_codec` and `application_service` know the types of the application. The gRPC stack around them does not,
 //! so that it is compiled only once.
@@ -21,6 +21,7 @@ mod listen;
 mod http_middleware;
 mod request_limits;
 mod access;
+mod reflection;
 mod founding;
 mod take_backup;
 mod answer_pieces;

@@ -6,6 +6,7 @@ use super::founding::{Introductions, Reply};
 use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
 use super::proto::{self, admin_server, founding_server, item, peer_server, store_server};
+use super::reflection::reflection;
 use super::reply_stream::ReplyStream;
 use super::request_limits::{DeliveryTimeout, ReceivedBytes, limit_request};
 use super::take_backup;
@@ -85,14 +86,6 @@ pub async fn serve(
     let (reporter, health) = tonic_health::server::health_reporter();
     tokio::spawn(report_health(Arc::clone(&service.server), reporter));
     tokio::spawn(watch_peers(Arc::clone(&service.server), service.peers.clone()));
-    let reflection = || {
-        tonic_reflection::server::Builder::configure()
-            .register_encoded_file_descriptor_set(tonic::include_file_descriptor_set!("seaworthy"))
-    };
-    let valid = "build.rs writes a valid descriptor set";
-    // Python's and older clients ask for the service under its former name.
-    let (reflection, reflection_alpha) =
-        (reflection().build_v1().expect(valid), reflection().build_v1alpha().expect(valid));
     let introductions =
         Introductions { access: service.access.clone(), reply: Reply::Member(Arc::clone(&service.founders)) };
     let peer = peer_server::PeerServer::new(service.clone()).max_decoding_message_size(PEER_MESSAGE_MAX);
@@ -111,13 +104,12 @@ pub async fn serve(
                 filter: move |service: &mut _, request| limit_request(service, request, &budget),
             }
         }))
+        .add_routes(reflection())
         .add_service(peer)
         .add_service(founding_server::FoundingServer::new(introductions))
         .add_service(store)
         .add_service(admin)
         .add_service(health)
-        .add_service(reflection)
-        .add_service(reflection_alpha)
         .serve_with_incoming_shutdown(accept(listener, tls), shutdown)
         .await?;
     Ok(())
