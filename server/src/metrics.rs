@@ -25,7 +25,7 @@ const REQUEST_MAX: usize = 8 << 10;
 /// How long a connection may last.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Answers `GET /metrics` on `listener` until the server stops.
+/// Answers `GET /metrics` and `HEAD /metrics` on `listener` until the server stops.
 pub async fn serve<A: Application>(handle: ServerHandle<A>, listener: TcpListener) {
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
@@ -55,7 +55,9 @@ async fn answer<A: Application>(handle: &ServerHandle<A>, mut stream: TcpStream)
             return Ok(());
         }
     }
-    let (code, body) = match request.strip_prefix(b"GET /metrics") {
+    let only_head = request.starts_with(b"HEAD ");
+    let (code, body) = match request.strip_prefix(b"GET /metrics").or(request.strip_prefix(b"HEAD /metrics"))
+    {
         Some([b' ' | b'?', ..]) => match handle.status().await {
             Ok(status) => ("200 OK", text(&status, handle.counters())),
             Err(_) => ("503 Service Unavailable", String::new()),
@@ -67,7 +69,9 @@ async fn answer<A: Application>(handle: &ServerHandle<A>, mut stream: TcpStream)
         body.len()
     );
     stream.write_all(head.as_bytes()).await?;
-    stream.write_all(body.as_bytes()).await?;
+    if !only_head {
+        stream.write_all(body.as_bytes()).await?;
+    }
     stream.shutdown().await
 }
 

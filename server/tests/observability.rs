@@ -207,6 +207,9 @@ async fn metrics_count_operations_and_contain_no_data() {
     assert_eq!(value(&page, "seaworthy_applied_index"), value(&page, "seaworthy_commit_index"));
     assert!(!page.contains("secret"));
     assert!(fetch(&address, "GET / HTTP/1.1\r\n\r\n").await.starts_with("HTTP/1.1 404 "));
+    let head = fetch(&address, "HEAD /metrics HTTP/1.1\r\nHost: here\r\n\r\n").await;
+    assert!(head.starts_with("HTTP/1.1 200 OK\r\n") && head.ends_with("\r\n\r\n"), "{head}");
+    assert!(!head.contains("Content-Length: 0") && !head.contains("seaworthy_"), "{head}");
     let endless = format!("GET /metrics{}", "x".repeat(64 << 10));
     let mut stream = TcpStream::connect(&address).await.expect("the server listens");
     // Fails if the server closes the connection before it has read everything.
