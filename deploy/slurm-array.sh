@@ -8,6 +8,8 @@
 #SBATCH --job-name=seaworthy
 #SBATCH --array=1-16
 set -eu
+# The file has the number of the shard, as `--shard auto/N` counts it, so that a repeated shard replaces only its own result.
+shard=$((SLURM_ARRAY_TASK_ID + (SLURM_ARRAY_TASK_MIN == 0)))
 mkdir -p results
 exec "${SEAWORTHY:-seaworthy}" ${SYSTEM:+--system "$SYSTEM"} sweep "$@" --format json \
-    --shard "auto/${SHARDS:-$SLURM_ARRAY_TASK_COUNT}" --jobs "${SLURM_CPUS_PER_TASK:-1}" >"results/$SLURM_ARRAY_TASK_ID.json"
+    --shard "auto/${SHARDS:-$SLURM_ARRAY_TASK_COUNT}" --jobs "${SLURM_CPUS_PER_TASK:-1}" >"results/$shard.json"
