@@ -23,16 +23,16 @@ jobs:
         with:
           persist-credentials: false
       # For wasm-opt and mdBook.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: rustup target add wasm32-unknown-unknown
+      - run: rustup default 1.95 && rustup target add wasm32-unknown-unknown
       - run: cargo build --profile quick
       - run: playground/build
       - run: playground/test target/quick/seaworthy
       - run: docs/build
       - run: cp -R target/book target/site/book
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: target/site
 
@@ -48,4 +48,4 @@ jobs:
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
           # The checks of compatibility and of new files read the last release.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Install tools
