@@ -101,3 +101,22 @@ async fn retries_behind_a_proxy_that_loses_replies_leave_a_linearizable_history(
         assert_eq!(outcome, *expected, "{faults:?}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_operator_learns_that_a_refused_retry_leaves_the_outcome_unknown() {
+    let (_server, address) = server_of(7, 1, None).await;
+    let proxy = Proxy::start(&address).await;
+    // Wait until the server leads.
+    append_and_read(&proxy, Bytes::from("a"), "x").await;
+    let denied = Fault::Reject(Code::PermissionDenied);
+    for (faults, unknown) in
+        [(vec![denied], ""), (vec![Fault::LoseReply(Code::Unavailable), denied], "unknown outcome: ")]
+    {
+        proxy.set_faults(&faults);
+        let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_seaworthy-server"));
+        command.env_clear().args(["member", "--endpoints", &proxy.address, "add", "2"]);
+        let output = command.output().await.expect("the program starts");
+        let expected = format!("(error) {unknown}{}: rejected by the proxy\n", proxy.address);
+        assert_eq!(String::from_utf8_lossy(&output.stdout), expected);
+    }
+}
