@@ -312,6 +312,8 @@ class Node {
 
     // `set_term` and `set_vote` are synchronous, so messages wait for them. For all else the library must wait itself.
     void send(raft_message message) {
+        // A write that ends during an election is acknowledged to "no leader". A real transport finds no such server.
+        if (message.server_id == 0) return;
         if (message.server_id == ABSENT_VOTER) return;
         workarounds.before_send(message);
         write_message(sends.begin_object(), message);
