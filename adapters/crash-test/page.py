@@ -75,7 +75,7 @@ class Row:
             f'<a id="finding-{number}"></a>**{label(number, finding)}** {finding["summary"]}',
             f"- Checker: `` {self.results['findings'][finding['scenario']]} ``",
             f"- Workaround: {finding['workaround'] or 'none.'}",
-            "- " + " · ".join(f"[{words}]({link(target)})" for words, target in links.items()),
+            "- " + " · ".join(f"[{words}]({link(target)})" for words, target in links.items() if target),
             "",
         ]
 
