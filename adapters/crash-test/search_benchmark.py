@@ -76,7 +76,7 @@ def crash_test(options: argparse.Namespace) -> None:
 def times(command: list[str], budget: float, searches: int) -> dict[str, float | None]:
     """For each injected bug, the median CPU seconds until random runs find it; `None` above the budget."""
     # The limit is in real time, which passes faster on a busy machine.
-    limit = f"--for={int(1500 * budget)}ms"
+    limit = f"--for={int(3000 * budget)}ms"
     bugs: list[dict[str, Any]] = last_object([*command, "--swarm-only", limit, f"--searches={searches}"])["bugs"]
     medians = {bug["bug"]: bug["cpu_seconds"]["median"] for bug in bugs}
     return {name: None if seconds is None or budget < seconds else seconds for name, seconds in medians.items()}
