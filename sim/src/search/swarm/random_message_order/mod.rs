@@ -22,8 +22,8 @@ use crate::scenario::model::{
 use crate::scenario::scalar::Ppm;
 use std::collections::BTreeMap;
 
-/// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. With five, they take
-/// about a quarter of the steps. More would find bugs in orders even sooner, but all others later.
+/// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. More would find bugs in
+/// orders even sooner, but all others later.
 pub const PER_SWARM_SEED: u64 = 5;
 
 /// The number of clients in the few scenarios in which many operations overlap.

@@ -10,8 +10,8 @@ use super::Generator;
 use super::description::describe;
 use crate::scenario::Scenario;
 
-/// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. With six, they take
-/// about a third of the steps. More would find bugs in transitions even sooner, but all others later.
+/// The number of these scenarios that a sweep or a search runs for each scenario of the swarm. More would find bugs in
+/// transitions even sooner, but all others later.
 pub const PER_SWARM_SEED: u64 = 6;
 
 /// The scenario of `seed`, valid and named `transitions-<seed>`.
