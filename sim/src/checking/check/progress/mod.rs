@@ -1,7 +1,7 @@
 //! Progress of single nodes and of elections, while faults last. `availability` is content if any node answers, and
 //! `liveness` looks only at a cluster whose faults and writes have ended. These checkers see what both miss.
 //!
-//! They accuse only hosts and links that are reliable: nothing is lost there, and nothing is late. So bad luck is no
+//! They accuse only hosts and links that are reliable: nothing is lost there, and nothing is late. So chance is no
 //! excuse, and a few attempts that fail are evidence.
 
 mod reliability;
