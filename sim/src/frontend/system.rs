@@ -183,6 +183,8 @@ impl<S: Simulated> System<S> {
         let description = SystemDescription {
             properties: properties.iter().map(|custom| (custom.property, custom.when)).collect(),
             unchecked: unchecked.clone(),
+            marks: S::Replica::MARKS,
+            fault_points: S::Replica::FAULT_POINTS,
             type_in_tests: Some(short_name::<S>()),
             ..SystemDescription::new(name, S::Replica::CAPABILITIES, bugs, commands)
         };

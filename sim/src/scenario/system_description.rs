@@ -1,6 +1,6 @@
 //! What scenarios need to know about the system for which they are read or generated.
 
-use super::model::{Action, HoldsFor, Scenario};
+use super::model::{Action, FaultPointRule, HoldsFor, Scenario};
 use super::restrictions::restrict;
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::nearest_name::nearest;
@@ -23,6 +23,10 @@ pub struct SystemDescription {
     /// The narrowest class of bundled scenarios that it must pass.
     pub(crate) class: HoldsFor,
     pub(crate) bugs: Arc<[InjectedBug]>,
+    /// The declared marks.
+    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
+    pub(crate) marks: &'static [&'static str],
+    pub(crate) fault_points: &'static [&'static str],
     pub(crate) commands: Arc<dyn CommandText>,
     pub(crate) properties: Vec<(Property, When)>,
     /// Properties that the user has switched off, besides those that the capabilities name.
@@ -68,6 +72,8 @@ impl SystemDescription {
             capabilities,
             class: if capabilities.shows_raft_state() { HoldsFor::AnyRaft } else { HoldsFor::AnySystem },
             bugs: bugs.into(),
+            marks: &[],
+            fault_points: &[],
             commands,
             properties: Vec::new(),
             unchecked: Vec::new(),
@@ -133,7 +139,8 @@ impl SystemDescription {
             && !self.unchecked.iter().any(|property| scenario.expects_violation_of(*property))
     }
 
-    /// Takes from a random scenario what this system does not support; `None` if the rest is not valid.
+    /// Takes from a random scenario what this system does not support, and switches on the fault points of `seed`.
+    /// `None` if the result is not valid.
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.capabilities);
         for (number, event) in (0_u64..).zip(&mut scenario.timeline) {
@@ -142,6 +149,10 @@ impl SystemDescription {
             {
                 *command = own;
             }
+        }
+        if scenario.fault_points.is_empty() {
+            let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
+            scenario.fault_points.extend(rules);
         }
         self.validate(&scenario).is_ok().then_some(scenario)
     }

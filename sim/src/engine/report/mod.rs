@@ -1,6 +1,7 @@
 //! The result of a run: verdict and figures, as data, as JSON and as text.
 
 mod json;
+mod reached;
 mod text;
 
 #[cfg(test)]
@@ -11,6 +12,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::time::{Span, Time};
 pub(crate) use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
+pub use reached::Reached;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,6 +91,8 @@ pub struct RunReport {
     pub faults: BTreeMap<&'static str, u64>,
     /// The kinds of faults that the scenario enables, whether they happened or not.
     pub enabled_faults: BTreeSet<FaultKind>,
+    /// The marks and the fault points of the system.
+    pub reached: Reached,
 }
 
 impl RunReport {

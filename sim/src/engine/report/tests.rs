@@ -27,6 +27,7 @@ pub(crate) fn sample(seed: u64, verdict: Verdict) -> RunReport {
         elections: 3,
         faults: BTreeMap::from([("crash", 2), ("partition", 1)]),
         enabled_faults: BTreeSet::from([FaultKind::Partition, FaultKind::Crash, FaultKind::Wipe]),
+        reached: Reached::default(),
     }
 }
 

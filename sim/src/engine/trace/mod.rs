@@ -7,6 +7,7 @@
 pub mod fingerprint_hasher;
 mod trace_event;
 mod line;
+mod marks_and_firings;
 mod recorded_run;
 mod details;
 mod written_log;

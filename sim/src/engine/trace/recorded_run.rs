@@ -5,6 +5,7 @@ use crate::base::history::RecordedEvent;
 use crate::base::time::Time;
 use crate::checking::linearizability::Contradiction;
 use crate::engine::network::Owner;
+use crate::interface::replica::Firing;
 use crate::scenario::model::{Action, Expectation};
 
 /// All events of a run. Empty unless recording was requested.
@@ -18,6 +19,8 @@ pub struct Recording {
     pub actions: Vec<AppliedAction>,
     /// The expectation that was not met.
     pub missed: Option<Expectation>,
+    /// The firings of fault points, in order.
+    pub(crate) firings: Vec<Firing>,
     pub(crate) details: Vec<PlacedDetail>,
     /// The operations for which a search has found no order.
     pub(crate) contradiction: Option<Contradiction>,

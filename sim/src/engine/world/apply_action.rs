@@ -252,6 +252,7 @@ impl<R: Replica> World<'_, R> {
     /// Ends all faults, and begins the liveness phase.
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
         self.phase = Phase::Healed;
+        self.effects.fault_points.ended = true;
         self.disturb();
         self.network.end_faults(self.scenario);
         self.release_clogged();

@@ -14,6 +14,7 @@ mod environment_report;
 mod operator_requests_after_faults;
 mod interactive;
 mod link_actions;
+mod marks_and_fault_points;
 mod node_events;
 mod membership_operator;
 mod step_facts;
@@ -264,6 +265,7 @@ impl<'a, R: Replica> World<'a, R> {
         if declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
         }
+        world.arm_fault_points();
         world.schedule_scenario();
         world
     }

@@ -160,9 +160,9 @@ impl<R: Replica> World<'_, R> {
     /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow.
     pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
         self.observers.steps += 1;
+        self.begin_effects(node);
         let host = &mut self.hosts[node];
         let local = host.clock.read(self.observers.now);
-        self.effects.written = host.disk.written();
         let replica = host.replica.as_mut().expect("only a node that is up takes steps");
         if host.cpu.takes_time() {
             let received =
@@ -172,6 +172,7 @@ impl<R: Replica> World<'_, R> {
         } else {
             replica.step(local, input, &mut self.effects);
         }
+        self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)
     }
@@ -351,6 +352,7 @@ impl<R: Replica> World<'_, R> {
                 }
             }
         }
+        self.begin_effects(node);
         let drawn = self.random.word(Stream::Timers(self.hosts[node].id));
         let host = &mut self.hosts[node];
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
@@ -371,7 +373,6 @@ impl<R: Replica> World<'_, R> {
         self.observers.note(Record::Booted { node: host.id, hard_state, last });
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);
-        self.effects.written = host.disk.written();
         host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
         if host.cpu.takes_time() {
             host.busy_until =
@@ -380,6 +381,7 @@ impl<R: Replica> World<'_, R> {
         host.incarnation += 1;
         // The state of the last incarnation must not count as the state before this step.
         reset_view(&mut host.view);
+        self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)
     }

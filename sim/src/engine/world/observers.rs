@@ -9,6 +9,7 @@ use crate::checking::check::Checkers;
 use crate::engine::network::Owner;
 use crate::engine::specification::{Specification, TextForm};
 use crate::engine::trace::{AppliedAction, Detail, PlacedDetail, Record, Trace};
+use crate::interface::replica::Firing;
 use crate::scenario::model::Action;
 use seaworthy_core::Application;
 
@@ -25,6 +26,8 @@ pub(super) struct Observers<A: Application> {
     pub(super) history: Option<Vec<RecordedEvent>>,
     /// The applied actions; `None` unless the run is recorded.
     pub(super) actions: Option<Vec<AppliedAction>>,
+    /// The firings of fault points; empty unless the run is recorded.
+    pub(super) firings: Vec<Firing>,
     /// The details for explanations; `None` unless the run is recorded.
     pub(super) details: Option<Vec<PlacedDetail>>,
     /// The position in the scenario of the expectation that was not met.
@@ -49,6 +52,7 @@ impl<A: Application> Observers<A> {
             history: record.then(Vec::new),
             actions: record.then(Vec::new),
             details: (record && details).then(Vec::new),
+            firings: Vec::new(),
             missed: None,
         }
     }

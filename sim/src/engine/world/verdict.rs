@@ -92,6 +92,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Makes the report of a run that ended with `stop`.
     pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
+        // A step that has panicked was not observed.
+        self.observe_marks_and_firings();
         let stop = until_panic(|| match stop {
             Stop::Ended => self.end(),
             Stop::Violation(violation) => {
@@ -127,6 +129,7 @@ impl<R: Replica> World<'_, R> {
             elections: self.counts.elections,
             faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
             enabled_faults: self.scenario.enabled_faults(),
+            reached: self.take_reached(),
         };
         let checkers = &self.observers.operations.checkers;
         let recording = Recording {
@@ -134,6 +137,7 @@ impl<R: Replica> World<'_, R> {
             history: self.observers.history.unwrap_or_default(),
             actions: self.observers.actions.unwrap_or_default(),
             missed: self.observers.missed.map(|position| self.scenario.expect[position].clone()),
+            firings: self.observers.firings,
             details: self.observers.details.unwrap_or_default(),
             contradiction: checkers
                 .iter()

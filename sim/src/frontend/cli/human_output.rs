@@ -318,6 +318,7 @@ pub(super) mod tests {
                 .map(|name| (name, 1_234))
                 .into(),
             enabled_faults: BTreeSet::from([FaultKind::Partition, FaultKind::Wipe, FaultKind::ClockJump]),
+            reached: Default::default(),
         }
     }
 

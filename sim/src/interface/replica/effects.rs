@@ -1,6 +1,8 @@
 //! The effects of a step.
 
 use super::Replica;
+use super::fault_points::{FaultPoints, Firing};
+use super::marks::Marks;
 use crate::base::observation::View;
 use crate::base::property::Violation;
 use seaworthy_core::Application;
@@ -32,6 +34,18 @@ pub struct Effects<R: Replica> {
     pub(crate) violation: Option<Violation>,
     /// The last write of the node before this step.
     pub(crate) written: WriteSeq,
+    /// The marks of the whole run.
+    pub(crate) marks: Marks,
+    /// The fault points of the whole run.
+    pub(crate) fault_points: FaultPoints,
+    /// Those of this step, in order, for the trace.
+    pub(crate) marks_and_firings: Vec<MarkOrFiring>,
+}
+
+pub(crate) enum MarkOrFiring {
+    /// The position of a mark in [`Marks`].
+    Mark(usize),
+    Firing(Firing),
 }
 
 impl<R: Replica> Effects<R> {
@@ -84,6 +98,47 @@ impl<R: Replica> Effects<R> {
         self.logged.push(line.into());
     }
 
+    /// Says that something has happened, such as a rare path. Sweeps count marks, tests and scenarios can demand them, and
+    /// the trace shows them. A mark changes nothing in the run, not even its fingerprint.
+    ///
+    /// A sweep lists the marks in [`Replica::MARKS`] that it has not reached. Others are only counted.
+    pub fn mark(&mut self, name: &'static str) {
+        self.mark_by_text(name);
+    }
+
+    /// As [`Effects::mark`], with a name that is only known at run time.
+    pub(crate) fn mark_by_text(&mut self, name: &str) {
+        let position = self.marks.count(name);
+        self.marks_and_firings.push(MarkOrFiring::Mark(position));
+    }
+
+    /// Asks whether something unusual but legal shall happen here, such as a batch that is cut short.
+    ///
+    /// In a random scenario each point is off for the whole run, or fires now and then. Any other scenario says in
+    /// `fault_points` when a point fires. None fires after all faults have ended.
+    ///
+    /// # Panics
+    /// If `name` is not in [`Replica::FAULT_POINTS`], so that it could never fire.
+    #[must_use]
+    #[track_caller]
+    pub fn fault_point(&mut self, name: &'static str) -> bool {
+        assert!(
+            self.fault_points.knows(name) || R::FAULT_POINTS.contains(&name),
+            "the fault point {name:?} is not declared: add it to `Replica::FAULT_POINTS`"
+        );
+        self.fault_point_by_text(name)
+    }
+
+    /// As [`Effects::fault_point`], with a name that is only known at run time. The caller checks that it is declared.
+    ///
+    /// A process cannot ask in the middle of a step. It is told with its input the points for which
+    /// [`FaultPoints::would_fire`] holds, and each point that it has asked is passed here, once per step.
+    pub(crate) fn fault_point_by_text(&mut self, name: &str) -> bool {
+        let Some(firing) = self.fault_points.ask(name) else { return false };
+        self.marks_and_firings.push(MarkOrFiring::Firing(firing));
+        true
+    }
+
     pub(crate) fn counts(&self) -> [usize; 3] {
         [self.writes.len(), self.applied.len(), self.replies.len()]
     }
@@ -101,6 +156,9 @@ impl<R: Replica> Default for Effects<R> {
             logged: Vec::new(),
             violation: None,
             written: WriteSeq::ZERO,
+            marks: Marks::default(),
+            fault_points: FaultPoints::default(),
+            marks_and_firings: Vec::new(),
         }
     }
 }

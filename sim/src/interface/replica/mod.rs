@@ -1,6 +1,8 @@
 //! The trait that a system under test implements. [`crate::raft_replica`] implements it for `seaworthy-core`.
 
 mod effects;
+mod fault_points;
+mod marks;
 mod service;
 mod injected_bug;
 mod message_facts;
@@ -9,7 +11,9 @@ mod storage_format;
 pub mod disk_content;
 pub mod kv_service;
 
+pub(crate) use effects::MarkOrFiring;
 pub use effects::{BackgroundWork, Effects, ReplyOf};
+pub(crate) use fault_points::{Firing, Trigger};
 pub(crate) use injected_bug::deviations;
 pub use injected_bug::{DirectedScenario, InjectedBug};
 pub use message_facts::{MessageFacts, MessageKind};
@@ -48,6 +52,10 @@ pub trait Replica: Sized + 'static {
     const CAPABILITIES: Capabilities = Capabilities::BASIC;
     /// The names of the bugs that a scenario can inject: see [`Boot::has_bug`].
     const BUGS: &'static [&'static str] = &[];
+    /// The names of [`Effects::mark`] that a sweep lists if no run reaches them.
+    const MARKS: &'static [&'static str] = &[];
+    /// The names of all [`Effects::fault_point`]s.
+    const FAULT_POINTS: &'static [&'static str] = &[];
 
     /// The state that it replicates. [`Store`](seaworthy_core::kv::Store) has a ready workload and model.
     type Application: Application;

@@ -6,11 +6,13 @@ mod expectations;
 mod actions_and_faults;
 mod disk_crash_point;
 mod environment;
+mod fault_points;
 
 pub use actions_and_faults::{Action, Nemesis, Rule, TimelineEvent, Verdict};
 pub use disk_crash_point::{CRASH_POINTS, CrashPoint};
 pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, Network};
 pub use expectations::{Expectation, Liveness, Predicate};
+pub use fault_points::FaultPointRule;
 
 #[doc(hidden)]
 pub use crate::released::items::model::*;
@@ -78,6 +80,10 @@ pub struct Scenario {
     /// Faults at random times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nemesis: Vec<Nemesis>,
+    /// When the fault points in the code of the system fire. A point fires if any of its rules says so, and is off
+    /// without one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fault_points: Vec<FaultPointRule>,
     /// The check after `duration`: all faults are healed, and the cluster must make progress in time.
     #[serde(default)]
     pub liveness: Liveness,
@@ -321,6 +327,7 @@ impl Scenario {
             timeline: Vec::new(),
             rules: Vec::new(),
             nemesis: Vec::new(),
+            fault_points: Vec::new(),
             liveness: Liveness::default(),
             expect: Vec::new(),
             needs_properties: Vec::new(),

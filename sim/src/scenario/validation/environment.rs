@@ -145,15 +145,7 @@ impl Validator<'_> {
             let help = "only `AppendEntries` carries entries";
             self.report("E0215", &path.key("with_entries"), "messages of this kind have no entries", help);
         }
-        if let Some(after) = after {
-            self.within_run(&path.key("after"), *after, "use a time within `duration`");
-        }
-        if let Some(before) = before
-            && *before <= after.unwrap_or_default()
-        {
-            let message = format!("no time is both after {} and before {before}", after.unwrap_or_default());
-            self.report("E0215", &path.key("before"), message, "`after` must be earlier than `before`");
-        }
+        self.time_window(path, *after, *before);
         match verdict {
             Verdict::Delay(span) => self.bounded(&path.key("verdict").key("delay"), *span),
             Verdict::Duplicate(span) => self.bounded(&path.key("verdict").key("duplicate"), *span),

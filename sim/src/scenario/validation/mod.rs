@@ -6,6 +6,7 @@ mod expectations;
 mod actions_and_faults;
 mod workload;
 mod environment;
+mod fault_points;
 
 use super::SystemDescription;
 use super::diagnostic::{LIMIT, Problem};
@@ -72,6 +73,7 @@ pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<
     validator.timeline();
     validator.rules();
     validator.nemesis();
+    validator.fault_points();
     validator.expectations();
     validator.injected();
     validator.seeds();
@@ -204,6 +206,19 @@ impl Validator<'_> {
         if at > duration {
             let message = format!("{at} is after the end of the run, which lasts {duration}");
             self.report("E0204", path, message, help);
+        }
+    }
+
+    /// Refuses the `after` and `before` of a rule if no time of the run lies between them.
+    fn time_window(&mut self, rule: &Path<'_>, after: Option<Span>, before: Option<Span>) {
+        if let Some(after) = after {
+            self.within_run(&rule.key("after"), after, "use a time within `duration`");
+        }
+        if let Some(before) = before
+            && before <= after.unwrap_or_default()
+        {
+            let message = format!("no time is both after {} and before {before}", after.unwrap_or_default());
+            self.report("E0215", &rule.key("before"), message, "`after` must be earlier than `before`");
         }
     }
 

@@ -295,6 +295,8 @@ pub(super) fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
     fewer.clocks.iter_mut().try_for_each(|clock| moved(clock.node).map(|node| clock.node = node))?;
     fewer.cpu.nodes.retain(|cpu| cpu.node != gone);
     fewer.cpu.nodes.iter_mut().try_for_each(|cpu| moved(cpu.node).map(|node| cpu.node = node))?;
+    fewer.fault_points.retain(|rule| rule.node != Some(gone));
+    fewer.fault_points.iter_mut().for_each(|rule| rule.node = rule.node.and_then(moved));
     fewer.rules = scenario.rules.iter().filter_map(|rule| moved_rule(rule, &moved)).collect();
     let aim = &mut |target| match target {
         Target::Node(node) => moved(node).map(Target::Node).into_iter().collect(),

@@ -124,6 +124,7 @@ pub fn generate(seed: u64) -> Scenario {
         liveness: Liveness { check: true, within, surviving_quorum: false, recovery_check: false },
         expect: Vec::new(),
         needs_properties: Vec::new(),
+        fault_points: Vec::new(),
         injected: Vec::new(),
     };
     generator.extend(&mut scenario);

@@ -1,0 +1,28 @@
+//! The lines of a trace for marks and fault points.
+
+use super::{LOGGED_LENGTH_MAX, LOGGED_LINES_MAX, Trace, TraceLine};
+use crate::base::short_text::printable;
+use crate::base::time::Time;
+use crate::interface::replica::Firing;
+use seaworthy_core::types::NodeId;
+
+impl Trace {
+    /// Adds a mark. It is not a part of the fingerprint.
+    pub(crate) fn note_mark(&mut self, at: Time, step: u64, node: NodeId, name: &str) {
+        if self.lines.is_some() && self.logged_lines + 1 < LOGGED_LINES_MAX {
+            self.logged_lines += 1;
+            let text = format!("{node} marks: {}", printable(name, LOGGED_LENGTH_MAX));
+            self.line(TraceLine { at, step, node: Some(node), text, record: None });
+        }
+    }
+
+    /// Adds the firing of a fault point.
+    pub(crate) fn note_firing(&mut self, step: u64, Firing { name, node, nth, at }: &Firing) {
+        self.fingerprint.bytes(name.as_bytes());
+        self.fingerprint.word(nth << 8 | node.get());
+        if self.lines.is_some() {
+            let text = format!("{node} fault point fires: {}", printable(name, LOGGED_LENGTH_MAX));
+            self.line(TraceLine { at: *at, step, node: Some(*node), text, record: None });
+        }
+    }
+}

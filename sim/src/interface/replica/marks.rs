@@ -1,0 +1,45 @@
+//! The marks of a run: how often its nodes have said that something happened.
+
+use std::collections::BTreeMap;
+
+/// The most different marks of a run.
+pub(crate) const MARKS_MAX: usize = 1_000;
+
+/// The count of each mark that was reached, in the order of first use. A system has few, so a search is quick.
+#[derive(Debug, Default)]
+pub(crate) struct Marks(Vec<(String, u64)>);
+
+impl Marks {
+    /// Counts a mark, and returns its position.
+    ///
+    /// # Panics
+    /// If it is one more than [`MARKS_MAX`].
+    pub(crate) fn count(&mut self, name: &str) -> usize {
+        let position = self.0.iter().position(|(known, _)| known == name).unwrap_or_else(|| self.add(name));
+        self.0[position].1 += 1;
+        position
+    }
+
+    #[cold]
+    fn add(&mut self, name: &str) -> usize {
+        assert!(
+            self.0.len() < MARKS_MAX,
+            "a run has at most {MARKS_MAX} different marks: put no values in a name"
+        );
+        self.0.push((name.to_owned(), 0));
+        self.0.len() - 1
+    }
+
+    pub(crate) fn name(&self, position: usize) -> &str {
+        &self.0[position].0
+    }
+
+    #[allow(dead_code)]
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|(name, _)| name.as_str())
+    }
+
+    pub(crate) fn into_counts(self) -> BTreeMap<String, u64> {
+        self.0.into_iter().collect()
+    }
+}
