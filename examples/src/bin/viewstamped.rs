@@ -377,6 +377,16 @@ impl Replica for Viewstamped {
     fn service(&self) -> Option<&Service<Store>> {
         Some(&self.service)
     }
+
+    fn state_text(&self) -> Option<String> {
+        let status = match (self.is_normal(), self.is_primary()) {
+            (true, true) => "primary",
+            (true, false) => "backup",
+            (false, _) => "changing the view",
+        };
+        let State { view, normal_view, log } = &self.state;
+        Some(format!("view {view}, {status}, normal view {normal_view}, log length {}", log.len()))
+    }
 }
 
 fn main() -> ExitCode {

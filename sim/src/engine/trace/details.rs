@@ -1,6 +1,8 @@
 //! Details of a recorded run that the lines of its trace leave out: writes, states of nodes, and which request a reply
 //! belongs to. They are not part of the fingerprint, and are not saved.
 
+use super::bracketed_text::RequestId;
+use super::own_words::guarded;
 use crate::base::history::ClientId;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, RequestKind, View};
 use crate::base::short_text::debug_up_to;
@@ -35,6 +37,23 @@ pub(crate) enum Detail {
     Wrote(NodeId, Write),
     /// A write is on the disk.
     Durable(NodeId, Write),
+    /// A node has queued a write, which contains these requests.
+    WriteText {
+        node: NodeId,
+        text: String,
+        requests: Vec<RequestId>,
+    },
+    /// The state of a node in the words of its system has changed.
+    StateText(NodeId, String),
+    /// A node that is no Raft starts from its disk, or the oldest of its pending writes becomes durable.
+    Disk {
+        node: NodeId,
+        is_write: bool,
+        /// The durable state; `None` if the system does not describe it, or if that would take too long.
+        text: Option<String>,
+        /// The requests that the write has removed from the durable state.
+        removed: Vec<RequestId>,
+    },
     /// A message waits until a write is durable.
     Held(MessageFacts),
     /// Sending this message violates a property, so the trace has no line for it.
@@ -71,7 +90,7 @@ pub(crate) enum Write {
 impl Detail {
     pub(crate) fn content(message: &impl std::fmt::Debug) -> Self {
         const LENGTH_MAX: usize = 260;
-        Self::Content(debug_up_to(message, LENGTH_MAX))
+        Self::Content(guarded(&|| Some(debug_up_to(message, LENGTH_MAX))).unwrap_or_default())
     }
 
     /// What a fact adds to the trace, if anything.

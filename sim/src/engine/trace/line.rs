@@ -17,20 +17,50 @@ pub struct TraceLine {
     pub node: Option<NodeId>,
     /// The event in the notation of the trace, as in `n1@3 ⇨ leader`.
     pub text: String,
-    /// The same as data. `None` for events of clients, which are in the history, for logged lines, and for lines
-    /// that were read from a file.
+    /// The same as data. `None` for events of clients, which are in the history, for notes, writes and
+    /// states in the words of the system, and for lines that were read from a file.
     pub record: Option<Record>,
+}
+
+/// The kind of a line in the words of the system.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Description {
+    Note,
+    Write,
+    /// The state of a node after a step that has changed it.
+    State,
+    /// A node when the run has ended.
+    End,
+}
+
+impl Description {
+    /// The words between the node and the text.
+    pub(super) fn words(self) -> &'static str {
+        match self {
+            Self::Note => "logs:",
+            Self::Write => "writes",
+            Self::State => "state:",
+            Self::End => "at the end:",
+        }
+    }
 }
 
 impl TraceLine {
     /// Whether a node changed its role.
     pub fn is_role_change(&self) -> bool {
-        self.node.is_some() && self.text.contains('⇨') && !self.is_logged()
+        self.node.is_some() && self.text.split(' ').nth(1) == Some("⇨")
     }
 
     /// Whether a node has logged it.
     pub fn is_logged(&self) -> bool {
-        self.node.is_some() && self.text.split(' ').nth(1) == Some("logs:")
+        matches!(self.description(), Some((Description::Note, _)))
+    }
+
+    /// The kind and the text of a line in the words of the system.
+    pub(crate) fn description(&self) -> Option<(Description, &str)> {
+        let (_, rest) = self.text.split_once(' ').filter(|_| self.node.is_some() && self.record.is_none())?;
+        let kinds = [Description::Note, Description::Write, Description::State, Description::End];
+        kinds.into_iter().find_map(|kind| Some((kind, rest.strip_prefix(kind.words())?.trim_start())))
     }
 }
 

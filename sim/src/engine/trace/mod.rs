@@ -11,11 +11,15 @@ mod marks_and_firings;
 mod recorded_run;
 mod details;
 mod written_log;
+pub(crate) mod own_words;
+pub(crate) mod shortened;
+pub(crate) mod bracketed_text;
 pub(crate) mod waiting_messages;
 pub(crate) mod arrows;
 pub(crate) mod cut_links;
 
 pub(crate) use details::{Detail, PlacedDetail, Write};
+pub(crate) use line::Description;
 pub use line::TraceLine;
 pub use recorded_run::{AppliedAction, Recording};
 pub(crate) use trace_event::write_content;
@@ -23,10 +27,11 @@ pub use trace_event::{InstructionName, Record};
 pub(crate) use written_log::{WrittenLog, entries_text};
 
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
-use crate::base::short_text::{printable, short_debug};
+use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::interface::replica::MessageKind;
 use fingerprint_hasher::FingerprintHasher;
+use own_words::{Place, Values};
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::types::NodeId;
 use std::fmt::{Debug, Display};
@@ -34,6 +39,9 @@ use std::fmt::{Debug, Display};
 /// The most lines that the nodes of a run can log, and the most characters in each.
 const LOGGED_LINES_MAX: usize = 500_000;
 const LOGGED_LENGTH_MAX: usize = 500;
+
+/// The text of a write that the system does not describe.
+pub(crate) const UNKNOWN_WRITE: &str = "a record";
 
 /// The trace of a run. Unless it is recorded, only its fingerprint is computed.
 #[derive(Clone, Debug, Default)]
@@ -43,6 +51,9 @@ pub struct Trace {
     bytes: Vec<u8>,
     lines: Option<Vec<TraceLine>>,
     logged_lines: usize,
+    /// Whether the system does not show the state of a Raft, so that terms and logs mean nothing.
+    has_own_words: bool,
+    pub(crate) values: Values,
 }
 
 impl Trace {
@@ -51,13 +62,22 @@ impl Trace {
         Self { lines: recorded.then(Vec::new), ..Self::default() }
     }
 
+    /// Leaves Raft's notation out of the lines.
+    pub(crate) fn use_own_words(&mut self) {
+        self.has_own_words = true;
+    }
+
+    pub(crate) fn has_own_words(&self) -> bool {
+        self.has_own_words
+    }
+
     /// Adds a record.
     pub fn note(&mut self, at: Time, step: u64, record: Record) {
         self.fingerprint.word(at.0);
         record.hash_into(&mut self.fingerprint);
         if self.lines.is_some() && !record.is_fingerprint_only() {
-            let (node, text) = (record.node(), record.to_string());
-            self.line(TraceLine { at, step, node, text, record: Some(record) });
+            let text = if self.has_own_words { own_words::record_text(&record) } else { record.to_string() };
+            self.line(TraceLine { at, step, node: record.node(), text, record: Some(record) });
         }
     }
 
@@ -100,19 +120,31 @@ impl Trace {
             self.logged_lines += 1;
             let text =
                 if self.logged_lines < LOGGED_LINES_MAX { text } else { "(further lines are left out)" };
-            let text = format!("{node} logs: {}", printable(text, LOGGED_LENGTH_MAX));
-            self.line(TraceLine { at, step, node: Some(node), text, record: None });
+            self.describe(at, step, node, Description::Note, &printable(text, LOGGED_LENGTH_MAX));
         }
+    }
+
+    /// Adds a line in the words of the system to a recorded trace. `text` must be printable.
+    pub(crate) fn describe(&mut self, at: Time, step: u64, node: NodeId, kind: Description, text: &str) {
+        let text = format!("{node} {} {text}", kind.words());
+        self.line(TraceLine { at, step, node: Some(node), text, record: None });
     }
 
     /// Adds the content of a message to the line of its arrival, if Raft does not have its kind.
     #[inline]
     pub(crate) fn add_content(&mut self, content: &impl Debug) {
+        if self.lines.is_some() {
+            self.add_recorded_content(content);
+        }
+    }
+
+    fn add_recorded_content(&mut self, content: &dyn Debug) {
         if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
             && let Some(Record::Delivered { message }) = line.record
             && let MessageKind::Other(name) = message.kind
         {
-            let content = short_debug(content);
+            let whole = self.values.format(content);
+            let content = self.values.shorten(Place::Message(message.from, message.to, name), &whole);
             line.text +=
                 &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
         }

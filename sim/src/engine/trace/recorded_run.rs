@@ -22,6 +22,8 @@ pub struct Recording {
     /// The firings of fault points, in order.
     pub(crate) firings: Vec<Firing>,
     pub(crate) details: Vec<PlacedDetail>,
+    /// Whether the system does not show the state of a Raft.
+    pub(crate) has_own_words: bool,
     /// The operations for which a search has found no order.
     pub(crate) contradiction: Option<Contradiction>,
 }

@@ -57,6 +57,9 @@ impl<R: Replica> World<'_, R> {
     /// Makes the oldest pending write of a node durable.
     pub(super) fn persist_next(&mut self, node: usize) -> Result<(), Stop> {
         let host = &mut self.hosts[node];
+        if let Some(descriptions) = &mut self.descriptions {
+            descriptions.on_durable(host, &mut self.observers);
+        }
         let node = host.id;
         self.log.clear();
         let (log, observers) = (&mut self.log, &mut self.observers);

@@ -18,6 +18,7 @@ mod marks_and_fault_points;
 mod node_events;
 mod membership_operator;
 mod step_facts;
+mod descriptions;
 mod client_operations;
 mod custom_properties;
 mod time_limits;
@@ -51,6 +52,7 @@ use crate::interface::custom_property::CustomCheckers;
 use crate::interface::replica::{Effects, Replica, deviations};
 use crate::scenario::model::Expectation;
 use crate::scenario::model::{Action, Scenario};
+use descriptions::Descriptions;
 use expected_violation::Beginning;
 use membership_operator::Operators;
 use observers::Observers;
@@ -130,6 +132,8 @@ pub struct World<'a, R: Replica> {
     operators: Operators,
     recovery_check: RecoveryCheck,
     observers: Observers<R::Application>,
+    /// `None` unless the run is recorded with its details.
+    descriptions: Option<Descriptions<R>>,
     /// `None` if the system has no custom properties.
     custom: Option<CustomCheckers<R::Application>>,
     unchecked: Unchecked,
@@ -243,6 +247,7 @@ impl<'a, R: Replica> World<'a, R> {
                 specification,
                 options,
             ),
+            descriptions: None,
             custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
             unchecked,
             founders: membership,
@@ -266,6 +271,7 @@ impl<'a, R: Replica> World<'a, R> {
             world.network.order_links();
         }
         world.arm_fault_points();
+        world.begin_descriptions();
         world.schedule_scenario();
         world
     }

@@ -15,6 +15,9 @@ impl<R: Replica> World<'_, R> {
         if !self.effects.logged.is_empty() || self.effects.violation.is_some() {
             self.observe_diagnostics(node)?;
         }
+        if self.descriptions.is_some() {
+            self.describe_step(node);
+        }
         self.begin_background_work(node)?;
         let mut start = [0; 3];
         while !self.effects.shown.is_empty() {

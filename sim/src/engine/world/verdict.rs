@@ -101,6 +101,7 @@ impl<R: Replica> World<'_, R> {
             }
             other => other,
         });
+        self.describe_end();
         let cutoff = if let Stop::Cutoff(cutoff) = stop { Some(cutoff) } else { None };
         let (verdict, violation, missed) = match stop {
             Stop::Ended => (Verdict::Ok, None, None),
@@ -133,6 +134,7 @@ impl<R: Replica> World<'_, R> {
         };
         let checkers = &self.observers.operations.checkers;
         let recording = Recording {
+            has_own_words: self.observers.trace.has_own_words(),
             trace: self.observers.trace.into_lines(),
             history: self.observers.history.unwrap_or_default(),
             actions: self.observers.actions.unwrap_or_default(),

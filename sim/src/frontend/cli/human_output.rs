@@ -1,6 +1,6 @@
 //! Text for people, in at most 80 columns.
 
-use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
+use super::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet, is_raft};
 pub(super) use crate::base::short_text::grouped;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, headline, run_identity};
@@ -40,11 +40,12 @@ pub(super) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
     if is_quiet() {
         return Ok(());
     }
+    let elections =
+        if is_raft() { format!(", {}", counted(report.elections, "election")) } else { String::new() };
     output.line(format_args!(
-        "  {} in {} of virtual time, {}",
+        "  {} in {} of virtual time{elections}",
         counted(report.steps, "step"),
         short_duration(report.virtual_time.into()),
-        counted(report.elections, "election")
     ))?;
     let messages = report.messages;
     row(
@@ -69,7 +70,11 @@ pub(super) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
 
 /// Prints the features of a random scenario, in the same form.
 pub(super) fn swarm_features(output: &mut Output, scenario: &Scenario) -> io::Result<()> {
-    let items: Vec<String> = describe(scenario).split(", ").map(str::to_owned).collect();
+    let mut scenario = scenario.clone();
+    if !is_raft() {
+        (scenario.cluster.pre_vote, scenario.cluster.check_quorum) = (true, true);
+    }
+    let items: Vec<String> = describe(&scenario).split(", ").map(str::to_owned).collect();
     list(output, FAINT, "  features  ", &items)
 }
 
@@ -137,7 +142,10 @@ pub(super) fn difference(output: &mut Output, difference: &Difference) -> io::Re
 /// Position of the column `failed`.
 const FAILED: usize = 2;
 
-/// The table of a sweep. The column `undecided` is only there if there are such runs.
+/// Position of the column `elections`, without `undecided`.
+const ELECTIONS: usize = 5;
+
+/// The table of a sweep. The column `undecided` is only there if there are such runs, and `elections` only for a Raft.
 pub(super) fn table(summary: &Summary) -> String {
     let mut table = Table::new();
     table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Dynamic);
@@ -145,6 +153,9 @@ pub(super) fn table(summary: &Summary) -> String {
     table.set_width(terminal_size::terminal_size_of(std::io::stdout()).map_or(80, |(width, _)| width.0));
     let undecided = summary.tally.cutoffs > 0;
     let mut header = vec!["scenario", "runs", "failed", "steps", "time", "elections", "faults"];
+    if !is_raft() {
+        header.remove(ELECTIONS);
+    }
     if undecided {
         header.insert(FAILED + 1, "undecided");
     }
@@ -175,6 +186,9 @@ fn table_row(name: &str, tally: &Tally, undecided: bool) -> Vec<String> {
         short_number(tally.elections),
         short_number(tally.faults_fired()),
     ];
+    if !is_raft() {
+        row.remove(ELECTIONS);
+    }
     if undecided {
         row.insert(FAILED + 1, grouped(tally.cutoffs));
     }

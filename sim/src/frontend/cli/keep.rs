@@ -3,7 +3,7 @@
 use super::arguments::KeepArguments;
 use super::output::{GOOD, UNSURE};
 use super::shrink::{FailedRun, find_failure, shrink_failure};
-use super::{Error, Exit, Output, interrupt};
+use super::{Error, Exit, Output, interrupt, saved_shrink_result};
 use crate::base::program::program;
 use crate::engine::report::Verdict;
 use crate::engine::run::Simulator;
@@ -57,13 +57,14 @@ fn regression(
 ) -> Result<Option<Scenario>, Error> {
     let FailedRun { scenario, seed } = failure;
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
-    if catch_panic(|| simulator.run(scenario, *seed))
-        .is_ok_and(|report| report.verdict == Verdict::Expectation)
-    {
+    let report = catch_panic(|| simulator.run(scenario, *seed)).ok();
+    if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
         return Ok(Some(whole()));
     }
     let interrupted = interrupt::watch();
-    match shrink_failure(simulator, failure, &arguments.limits, interrupted) {
+    let known =
+        report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
+    match known.map_or_else(|| shrink_failure(simulator, failure, &arguments.limits, interrupted), Ok) {
         Ok(shrunk) => {
             if !shrunk.scenario.injected.is_empty() {
                 anstream::eprintln!(

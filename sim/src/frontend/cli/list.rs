@@ -8,6 +8,7 @@ use crate::base::property::Property;
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::interface::custom_property::When;
+use crate::output::explanation::statement_for;
 use crate::scenario::SystemDescription;
 use crate::search::swarm::RandomScenarios;
 use crate::search::sweep::{Source, SourceError, built_in_names};
@@ -109,7 +110,10 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
     let entry = |(property, description): (Property, &str)| Entry {
         kind: "property",
         name: property.custom_name().map_or_else(|| property.to_string(), str::to_owned),
-        description: description.replace('\n', " "),
+        description: match property.custom_name() {
+            None if !system.capabilities.shows_raft_state() => statement_for(property, false),
+            _ => description.replace('\n', " "),
+        },
     };
     built_in.chain(custom).filter(|(property, _)| system.checks(*property)).map(entry).collect()
 }

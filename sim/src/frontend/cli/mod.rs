@@ -38,6 +38,7 @@ mod replay;
 mod reporter;
 mod run;
 mod saved_failures;
+mod saved_shrink_result;
 mod shrink;
 mod bugs_detection_study;
 mod sweep;
@@ -48,6 +49,7 @@ use crate::engine::run::Simulator;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
+use crate::scenario::SystemDescription;
 use crate::search::sweep::{Source, SourceError};
 use crate::systems::process::{ProcessSystem, StartError};
 use arguments::{Arguments, Command};
@@ -107,7 +109,7 @@ impl Simulator {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let path = || shell_quoted(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
         let name = self.system().program.map_or_else(path, str::to_owned);
-        let mut command = with_program_name(Arguments::command(), &name);
+        let mut command = for_program(Arguments::command(), &name, self.system());
         // In a terminal without a width, the help would have one word per line.
         if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
             command = command.term_width(80);
@@ -135,12 +137,23 @@ impl Simulator {
     }
 }
 
-/// Puts the name of this program into the examples of the help.
-fn with_program_name(mut command: clap::Command, name: &str) -> clap::Command {
-    if let Some(help) = command.get_after_help().map(ToString::to_string) {
+/// Makes the examples of the help suit this program: its name, and scenarios and bugs of its system.
+fn for_program(mut command: clap::Command, name: &str, system: &SystemDescription) -> clap::Command {
+    if let Some(mut help) = command.get_after_help().map(ToString::to_string) {
+        if !system.capabilities.shows_raft_state() {
+            help = help
+                .replace("elections/first-election  ", "any-system/no-faults      ")
+                .replace("elections/first-election", "any-system/no-faults")
+                .replace("two-leaders", "lost-write")
+                .replace(
+                    "votes_twice commits_earlier_term",
+                    system.bugs.first().map_or("NAME", |bug| bug.name),
+                );
+            help = help.split_inclusive('\n').filter(|line| !line.contains("raft.js")).collect();
+        }
         command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
     }
-    command.mut_subcommands(|command| with_program_name(command, name))
+    command.mut_subcommands(|command| for_program(command, name, system))
 }
 
 fn dispatch(
@@ -158,6 +171,7 @@ fn dispatch(
     }
     let simulator =
         &without.apply(process.as_ref().map_or_else(|| compiled_in.clone(), ProcessSystem::simulator))?;
+    output::set_raft(simulator.system().capabilities.shows_raft_state());
     let mut output = Output::stdout();
     match command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),

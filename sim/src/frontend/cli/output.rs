@@ -85,6 +85,18 @@ pub(super) fn is_quiet() -> bool {
     QUIET.load(Ordering::Relaxed)
 }
 
+static RAFT: AtomicBool = AtomicBool::new(true);
+
+/// Says whether the system under test shows the state of a Raft.
+pub(super) fn set_raft(is_raft: bool) {
+    RAFT.store(is_raft, Ordering::Relaxed);
+}
+
+/// Whether elections, terms and roles are printed.
+pub(super) fn is_raft() -> bool {
+    RAFT.load(Ordering::Relaxed)
+}
+
 /// Prints a line to stderr that is neither a result nor a warning.
 pub(super) fn note(line: impl fmt::Display) {
     if !is_quiet() {

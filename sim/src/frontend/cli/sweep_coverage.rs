@@ -1,15 +1,36 @@
 //! `seaworthy sweep --coverage`: what the runs covered, as a table and lists.
 
 use super::human_output::{grouped, list};
-use super::output::{FAINT, Output, UNSURE};
+use super::output::{FAINT, Output, UNSURE, is_raft};
 use crate::search::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use seaworthy_core::role::Role;
 use std::io;
 
-/// Prints what the runs covered, and which kinds of message never arrived at which role.
+/// Prints what the runs covered.
 pub(super) fn print(coverage: &Coverage, output: &mut Output) -> io::Result<()> {
+    if is_raft() {
+        return print_by_role(coverage, output);
+    }
+    let received = coverage.deliveries.iter();
+    let received = &mut received.map(|(kind, by_role)| (kind.clone(), by_role.values().flatten().sum()));
+    list(output, FAINT, "  received  ", &named(received))?;
+    print_faults(coverage, output)?;
+    output.line("")
+}
+
+fn print_faults(coverage: &Coverage, output: &mut Output) -> io::Result<()> {
+    let faults = &mut coverage.faults.iter().map(|(name, count)| ((*name).to_owned(), *count));
+    list(output, FAINT, "  faults    ", &named(faults))
+}
+
+fn named(counts: &mut dyn Iterator<Item = (String, u64)>) -> Vec<String> {
+    counts.map(|(name, count)| format!("{name} {}", grouped(count))).collect()
+}
+
+/// The coverage of a Raft, and which kinds of message never arrived at which role.
+fn print_by_role(coverage: &Coverage, output: &mut Output) -> io::Result<()> {
     let mut table = Table::new();
     table.load_style(NOTHING);
     let roles = ROLES.map(Role::name);
@@ -32,9 +53,6 @@ pub(super) fn print(coverage: &Coverage, output: &mut Output) -> io::Result<()> 
     }
     output.line(table.trim_fmt())?;
     output.line("")?;
-    let named = |counts: &mut dyn Iterator<Item = (String, u64)>| -> Vec<String> {
-        counts.map(|(name, count)| format!("{name} {}", grouped(count))).collect()
-    };
     let transitions = &mut coverage.transitions.iter().map(|(words, count)| (words.clone(), *count));
     list(output, FAINT, "  roles     ", &named(transitions))?;
     let titled = [
@@ -47,8 +65,7 @@ pub(super) fn print(coverage: &Coverage, output: &mut Output) -> io::Result<()> 
             &mut SIZE_CLASSES.into_iter().zip(counts).map(|(size, count)| (format!("{size} {what}:"), count));
         list(output, FAINT, title, &named(sizes))?;
     }
-    let faults = &mut coverage.faults.iter().map(|(name, count)| ((*name).to_owned(), *count));
-    list(output, FAINT, "  faults    ", &named(faults))?;
+    print_faults(coverage, output)?;
     if !never.is_empty() {
         list(output, UNSURE, "  never     ", &never)?;
     }

@@ -3,6 +3,7 @@
 use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
+use super::write_methods::DebugForms;
 use crate::base::observation::View;
 use crate::base::property::Violation;
 use seaworthy_core::Application;
@@ -30,6 +31,10 @@ pub struct Effects<R: Replica> {
     pub(crate) shown: Vec<([usize; 3], View)>,
     /// Lines for the trace.
     pub(crate) logged: Vec<String>,
+    /// Whether the run is recorded, so that these lines are needed.
+    pub(crate) is_recorded: bool,
+    /// Known from the first write on, if the types have them.
+    pub(crate) debug_forms: Option<DebugForms<R>>,
     /// A mistake that the replica has found in the system behind it. It ends the run before any effect.
     pub(crate) violation: Option<Violation>,
     /// The last write of the node before this step.
@@ -49,20 +54,6 @@ pub(crate) enum MarkOrFiring {
 }
 
 impl<R: Replica> Effects<R> {
-    /// Queues a record for the disk. [`Input::Persisted`](super::Input::Persisted) with the returned number, or a higher
-    /// one, says that it is durable. The numbers begin at 1 with each start of the node.
-    pub fn write(&mut self, record: R::Write) -> WriteSeq {
-        self.write_atomically([record])
-    }
-
-    /// Queues records of which a crash keeps all or none. Not for a system with a
-    /// [`StorageFormat`](super::StorageFormat), which decides that itself.
-    pub fn write_atomically(&mut self, records: impl IntoIterator<Item = R::Write>) -> WriteSeq {
-        let seq = self.last_write().next();
-        self.writes.extend(records.into_iter().map(|record| (seq, record)));
-        self.last_write()
-    }
-
     /// The number of the last write since the node has started; 0 if there is none.
     pub fn last_write(&self) -> WriteSeq {
         self.writes.last().map_or(self.written, |(seq, _)| *seq)
@@ -93,9 +84,16 @@ impl<R: Replica> Effects<R> {
         self.shown.push((self.counts(), view));
     }
 
-    /// Adds a line to the trace, for debugging. It is not a part of the fingerprint.
+    /// Adds a note to this step, which traces, reports and the viewer show. It is not a part of the fingerprint.
     pub fn log(&mut self, line: impl Into<String>) {
-        self.logged.push(line.into());
+        self.log_with(|| line.into());
+    }
+
+    /// The same for a note that takes time to make. `line` is called only if the run is recorded.
+    pub fn log_with(&mut self, line: impl FnOnce() -> String) {
+        if self.is_recorded {
+            self.logged.push(line());
+        }
     }
 
     /// Says that something has happened, such as a rare path. Sweeps count marks, tests and scenarios can demand them, and
@@ -154,6 +152,8 @@ impl<R: Replica> Default for Effects<R> {
             background_work: Vec::new(),
             shown: Vec::new(),
             logged: Vec::new(),
+            is_recorded: false,
+            debug_forms: None,
             violation: None,
             written: WriteSeq::ZERO,
             marks: Marks::default(),

@@ -3,6 +3,7 @@
 mod effects;
 mod fault_points;
 mod marks;
+mod write_methods;
 mod service;
 mod injected_bug;
 mod message_facts;
@@ -21,6 +22,8 @@ pub use message_name::MessageName;
 pub use seaworthy_core::raft::Input;
 pub use service::Service;
 pub use storage_format::StorageFormat;
+#[doc(hidden)]
+pub use write_methods::WriteWithoutDebug;
 
 use crate::base::capabilities::Capabilities;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
@@ -37,13 +40,35 @@ use std::ops::AddAssign;
 
 /// One node of the system under test: a synchronous state machine without clock, randomness or I/O.
 ///
-/// Four methods are required: [`boot`](Self::boot), [`step`](Self::step), [`deadline`](Self::deadline) and
-/// [`persist`](Self::persist). A node with a [`Service`] also returns it from [`service`](Self::service). A Raft gets
-/// Raft's properties if it declares [`Shows::RaftState`](crate::Shows::RaftState) and implements [`view`](Self::view) and
-/// the three `describe_…` methods.
+/// # Required
+/// The name [`SYSTEM`](Self::SYSTEM), the four types, and four methods:
+///
+/// | method | does |
+/// |---|---|
+/// | [`boot`](Self::boot) | starts a node from its disk |
+/// | [`step`](Self::step) | handles one input |
+/// | [`deadline`](Self::deadline) | says when the next timeout is due |
+/// | [`persist`](Self::persist) | applies one write to the disk |
 ///
 /// The contract of [`Effects`]: writes form one ordered queue. A message leaves only when the write that it names is
 /// durable. All other effects may happen in any order, late, or, after a crash, not at all.
+///
+/// # Optional, for any system
+/// | to | implement |
+/// |---|---|
+/// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES) |
+/// | show the replicated state to checkers and properties | [`service`](Self::service), or else [`application`](Self::application) |
+/// | have reports in its own words | [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
+/// | inject bugs | [`BUGS`](Self::BUGS), or [`declared_bugs`](Self::declared_bugs) |
+/// | tell faults which node leads | [`view`](Self::view) |
+/// | start from a disk that is not blank | [`founding_disk`](Self::founding_disk) |
+/// | let work take time | [`message_work`](Self::message_work), [`write_work`](Self::write_work), [`state_size`](Self::state_size) |
+/// | test a file format | [`format`](Self::format) |
+///
+/// # Only for a Raft
+/// It gets Raft's properties if it declares [`Shows::RaftState`](crate::Shows::RaftState) and implements
+/// [`view`](Self::view), [`describe_message`](Self::describe_message), [`describe_write`](Self::describe_write) and
+/// [`describe_durable`](Self::describe_durable). With leases it also needs [`lease_until`](Self::lease_until).
 pub trait Replica: Sized + 'static {
     /// The name of the system, such as `raft-rs 0.7`. Saved runs carry it: only a program that contains the system can
     /// repeat them.
@@ -61,7 +86,7 @@ pub trait Replica: Sized + 'static {
     type Application: Application;
     /// A message between replicas. Traces show its `Debug` form.
     type Message: Clone + Debug;
-    /// One atomic record for the disk.
+    /// One atomic record for the disk. Traces show its `Debug` form, if it and the durable state have one.
     type Write: Clone;
     /// The durable state of a node: the result of applying all its writes in order. The default is a blank disk.
     type DurableState: Clone + Default;
@@ -79,6 +104,22 @@ pub trait Replica: Sized + 'static {
 
     /// Applies one write to the durable state.
     fn persist(durable: &mut Self::DurableState, write: Self::Write);
+
+    /// The state of the node in a line, such as `view 3, primary, 7 entries`. Traces and reports show its changes, and
+    /// the viewer shows it at the cursor. It is called after each step of a recorded run, and in no other run.
+    fn state_text(&self) -> Option<String> {
+        None
+    }
+
+    /// A write as traces show it, instead of its `Debug` form.
+    fn write_text(_write: &Self::Write) -> Option<String> {
+        None
+    }
+
+    /// A durable state as traces show it, instead of its `Debug` form. Not for a Raft, whose log is shown.
+    fn durable_text(_durable: &Self::DurableState) -> Option<String> {
+        None
+    }
 
     /// The bugs that a scenario can inject. By default those of [`BUGS`](Self::BUGS), by name only. The commands `bugs`
     /// and `list` also use a description, the properties that must find a bug, and a scenario that shows it.

@@ -71,9 +71,11 @@ pub fn compare(
 fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
     let now = RunRecord::new(report, None);
     let property = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.property);
+    // Another version may have other words for the same violation.
+    let place = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.step);
     if now.verdict == saved.verdict
         && now.fingerprint == saved.fingerprint
-        && now.violation == saved.violation
+        && (property(&now), place(&now)) == (property(saved), place(saved))
         && now.missed == saved.missed
     {
         return ReplayOutcome::Same;

@@ -61,6 +61,10 @@ impl CausalPast {
         let sending_lines = sending_lines(trace);
         let mut inside = vec![false; trace.len()];
         for (number, line) in trace.iter().enumerate().rev() {
+            if let Some(node) = line.node.filter(|_| line.description().is_some()) {
+                inside[number] = nodes.get(&node).is_some_and(|end| number <= *end);
+                continue;
+            }
             let Some(record) = line.record else {
                 // A line without a record is about a client, or was read from a file; the latter is always included.
                 let reached = |client| clients.get(&client).is_some_and(|end| number <= *end);

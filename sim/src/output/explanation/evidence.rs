@@ -48,6 +48,9 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
             }
         }
     }
+    if run.has_own_words {
+        selection.add_own_evidence();
+    }
     selection.add_causal_past();
     selection
 }

@@ -1,13 +1,14 @@
 //! Groups the lines and the details of a recording into steps, and links each step to its cause.
 
 use super::action_text::action_text;
-use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps};
+use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
 use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
 use crate::base::time::Time;
 use crate::engine::trace::arrows::sending_lines;
+use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
-use crate::engine::trace::{AppliedAction, Detail, Record, Recording, Write, WrittenLog};
+use crate::engine::trace::{AppliedAction, Description, Detail, Record, Recording, Write, WrittenLog};
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
 use std::collections::{BTreeMap, VecDeque};
@@ -24,6 +25,7 @@ impl<'a> Steps<'a> {
                 operations: BTreeMap::new(),
                 cuts: cut_periods(trace, end),
                 end,
+                has_own_words: recording.has_own_words,
                 shows_raft_state: false,
                 shows_writes: false,
             },
@@ -43,6 +45,19 @@ impl<'a> Steps<'a> {
             }
             let Some(traced) = trace.get(line) else { break };
             (grouping.at, grouping.number, grouping.line) = (traced.at, traced.step, line);
+            // A trace that was read from a file has no details, and so no nodes.
+            let description = traced.description().filter(|_| !grouping.run.nodes.is_empty());
+            match (description, traced.node) {
+                (Some((Description::End, text)), Some(node)) => {
+                    grouping.node(node).end_text = text;
+                    continue;
+                }
+                (Some((Description::Write | Description::State, _)), _) => {
+                    grouping.claim_line();
+                    continue;
+                }
+                _ => {}
+            }
             match traced.record {
                 Some(record) => grouping.record(record, &traced.text),
                 None if traced.node.is_some() => grouping.node_line(traced.node, &traced.text),
@@ -171,6 +186,16 @@ impl<'a> Grouping<'a> {
             }
             Detail::Wrote(node, ref write) => self.wrote(node, write),
             Detail::Durable(node, ref write) => self.durable(node, write),
+            Detail::WriteText { node, ref text, ref requests } => {
+                self.wrote_text(node, TextWrite { text, requests, removed: &[], is_lost: false });
+            }
+            Detail::Disk { node, is_write: true, ref removed, .. } => {
+                self.text_write_is_durable(node, removed)
+            }
+            Detail::Disk { .. } => {}
+            Detail::StateText(node, ref text) => {
+                (self.node(node).state_text, self.current().state_texts.1) = (text, text);
+            }
             Detail::Held(message) => {
                 let (step, effect) = self.add_message(message, true);
                 self.pending.held.entry(message.from).or_default().insert(&message, (step as u64, effect));
@@ -190,7 +215,7 @@ impl<'a> Grouping<'a> {
             }
             Detail::WorkFinished(node) => self.begin(Some(node), Input::Local, ""),
             Detail::State(ref view) => {
-                self.run.shows_raft_state |= Term::ZERO < view.term;
+                self.run.shows_raft_state |= Term::ZERO < view.term && !self.run.has_own_words;
                 self.node(view.node).view = Some(view);
                 self.current().after = Some(view);
                 self.current().number = self.number;
@@ -282,6 +307,24 @@ impl<'a> Grouping<'a> {
         self.add(Effect::Durable(write));
     }
 
+    fn wrote_text(&mut self, node: NodeId, write: TextWrite<'a>) {
+        let place = (self.position(), self.current().effects.len());
+        self.add(Effect::WroteText(write));
+        if self.run.has_own_words {
+            self.node(node).pending_writes.push_back(place);
+        }
+    }
+
+    fn text_write_is_durable(&mut self, node: NodeId, removed: &'a [RequestId]) {
+        self.continue_sync(node);
+        if let Some((step, effect)) = self.node(node).pending_writes.pop_front()
+            && let Effect::WroteText(write) = &mut self.run.steps[step].effects[effect]
+        {
+            write.removed = removed;
+            self.current().cause = Some(step);
+        }
+    }
+
     /// One sync makes several writes durable before the node takes its step.
     fn continue_sync(&mut self, node: NodeId) {
         let step = self.current();
@@ -295,7 +338,13 @@ impl<'a> Grouping<'a> {
         self.pending.held.remove(&node);
         self.pending.writes.remove(&node);
         self.pending.crashes.insert(node, self.position());
+        for (step, effect) in std::mem::take(&mut self.node(node).pending_writes) {
+            if let Effect::WroteText(write) = &mut self.run.steps[step].effects[effect] {
+                write.is_lost = true;
+            }
+        }
         let node = self.node(node);
+        node.state_text = "";
         (node.view, node.is_up, node.is_paused) = (None, false, false);
     }
 
@@ -348,6 +397,7 @@ impl<'a> Grouping<'a> {
     fn begin(&mut self, node: Option<NodeId>, input: Input<'a>, text: &'a str) {
         let (at, number, line) = (self.at, self.number, self.line);
         let before = node.and_then(|node| self.node(node).view);
+        let state_text = node.map_or("", |node| self.node(node).state_text);
         let (lines, effects) = (Vec::new(), Vec::new());
         self.pending.reply = None;
         self.run.steps.push(Step {
@@ -362,6 +412,7 @@ impl<'a> Grouping<'a> {
             effects,
             before,
             after: None,
+            state_texts: (state_text, state_text),
         });
     }
 

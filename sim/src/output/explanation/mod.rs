@@ -3,7 +3,7 @@
 //! 1. `steps` groups the events of a recorded run: each step is one input with all its effects.
 //! 2. `subjects` reads from the text of the violation which nodes, entries and operations it is about.
 //! 3. `evidence` knows, for each property, which steps are the facts about these subjects, and which steps bear on them.
-//!    `failed_writes` adds the writes that should have had no effect.
+//!    `own_evidence` does so for a system that is no Raft. `failed_writes` adds the writes that should have had no effect.
 //! 4. `selection` adds their causes from the `causal_past`, and ranks all of them.
 //! 5. `step_text`, `action_text` and `summary` put the best ones into words.
 //!
@@ -14,21 +14,24 @@ mod steps;
 mod group_events;
 mod subjects;
 mod evidence;
+mod own_evidence;
 mod failed_writes;
 mod selection;
 mod causal_past;
 mod step_text;
 mod action_text;
 mod summary;
+mod property_text;
 
 pub use causal_past::causal_depth;
+pub use property_text::statement;
+pub(crate) use property_text::statement_for;
 
 use crate::base::history::OperationId;
 use crate::base::property::Property;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
-use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 use std::collections::BTreeMap;
@@ -38,6 +41,9 @@ use subjects::Subjects;
 
 /// The most lines that the steps of an explanation take, unless the facts alone need more.
 const STEP_LINES_MAX: usize = 32;
+
+/// The same for a system that is no Raft. Its steps are longer, and less is known about which ones matter.
+const OWN_STEP_LINES_MAX: usize = 64;
 
 /// The column at which lines are wrapped.
 const WIDTH: usize = 120;
@@ -89,7 +95,7 @@ impl Explanation {
         // Without the label, the definition would seem to contradict the verdict above it.
         let labeled = |property: Property| match property.custom_name() {
             Some(_) => statement(property),
-            None => format!("Property: {}", statement(property)),
+            None => format!("Property: {}", statement_for(property, !recording.has_own_words)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
         // The cluster has no part in these.
@@ -112,6 +118,7 @@ impl Explanation {
         notes.extend(summary::damage(&run, &subjects));
         let mut shown = BTreeMap::new();
         let mut lines = 0;
+        let lines_max = if run.has_own_words { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
         for (rank, position) in selection.best_first() {
             let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
             if selection.violating == Some(position) {
@@ -119,10 +126,13 @@ impl Explanation {
                 step.number = report.steps;
             }
             lines += step.text_lines().len();
-            if STEP_LINES_MAX < lines && !step.is_fact {
+            if lines_max < lines && !step.is_fact {
                 break;
             }
             shown.insert(position, step);
+        }
+        if run.has_own_words {
+            notes.extend(summary::notation(&run, shown.keys().copied()));
         }
         Self {
             statement,
@@ -173,19 +183,6 @@ impl ShownStep {
 /// The [`Explanation`] of a run as lines of text.
 pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
     Explanation::new(report, recording).text_lines()
-}
-
-/// The definition of `property` as a sentence, with its source.
-pub fn statement(property: Property) -> String {
-    if let Some(name) = property.custom_name() {
-        return format!("Custom property: {name}.");
-    }
-    let schema = Property::json_schema(&mut schemars::SchemaGenerator::default()).to_value();
-    let name = crate::engine::report::property_name(property);
-    let variants = schema["oneOf"].as_array().expect("there are several properties");
-    let variant = variants.iter().find(|variant| variant["const"] == name.as_str());
-    let statement = variant.and_then(|variant| variant["description"].as_str());
-    statement.expect("every property is described").replace('\n', " ")
 }
 
 /// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.

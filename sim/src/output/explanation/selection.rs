@@ -3,6 +3,7 @@
 use super::causal_past::CausalPast;
 use super::steps::{Input, Step, Steps};
 use super::subjects::Subjects;
+use crate::engine::trace::UNKNOWN_WRITE;
 use seaworthy_core::role::Role;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,8 @@ pub(super) enum Rank {
     Context,
     /// Any other change in the causal past of the facts.
     Background,
+    /// A recent message that has changed nothing that is known.
+    Traffic,
 }
 
 /// The ranks of the steps of a run. Steps without one are not shown.
@@ -61,6 +64,11 @@ impl<'a> Selection<'a> {
         }
     }
 
+    /// The steps of a rank.
+    pub(super) fn ranked(&self, rank: Rank) -> Vec<usize> {
+        self.ranks.keys().copied().filter(|step| self.ranks[step] == rank).collect()
+    }
+
     /// Adds the first step that is `wanted`, and returns it.
     pub(super) fn first(&mut self, rank: Rank, wanted: impl Fn(&Step) -> bool) -> Option<usize> {
         let found = self.run.steps.iter().position(wanted);
@@ -98,8 +106,7 @@ impl<'a> Selection<'a> {
     /// Adds the messages that led to the facts, and the recent faults, elections and changes in their causal past.
     pub(super) fn add_causal_past(&mut self) {
         let steps = &self.run.steps;
-        let facts: Vec<usize> =
-            self.ranks.keys().copied().filter(|step| self.ranks[step] == Rank::Fact).collect();
+        let facts = self.ranked(Rank::Fact);
         for fact in &facts {
             self.add_causes(*fact, &[Rank::Context]);
         }
@@ -136,6 +143,7 @@ impl<'a> Selection<'a> {
     /// For a system whose state and messages have no known meaning: the last faults, losses, messages and changes.
     fn add_recent_past(&mut self, is_past: impl Fn(&Step) -> bool) {
         const PER_LINK_AND_KIND: usize = 2;
+        const TRAFFIC_MAX: usize = 8;
         // The effect of lost writes often shows much later.
         self.last(Rank::Context, 4, |step| {
             is_past(step) && matches!(step.input, Input::Crash | Input::Boot) && step.is_disturbance()
@@ -145,14 +153,25 @@ impl<'a> Selection<'a> {
         // The limit keeps heartbeats from filling the explanation.
         let mut texts: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
         let past = self.run.steps.iter().enumerate().rev().filter(|(_, step)| is_past(step));
-        let telling = past.filter(|(_, step)| {
+        let (mut changes, mut traffic) = (Vec::new(), Vec::new());
+        for (position, step) in past {
             let is_new = step.received().is_some_and(|message| {
                 let seen = texts.entry((message.from, message.to, message.kind)).or_default();
                 seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
             });
-            is_new || step.changes_state() || matches!(step.input, Input::Text)
-        });
-        self.add(Rank::Background, telling.map(|(position, _)| position).take(SHORT_RUN));
+            let (before, after) = step.state_texts;
+            if step.changes_state() || before != after || matches!(step.input, Input::Text) {
+                changes.push(position);
+            } else if is_new {
+                traffic.push(position);
+            }
+        }
+        // Without writes, messages are all that tells what a node knows.
+        let writes =
+            changes.iter().any(|step| self.run.steps[*step].writes_text(|write| write.text != UNKNOWN_WRITE));
+        let (rank, count) = if writes { (Rank::Traffic, TRAFFIC_MAX) } else { (Rank::Background, SHORT_RUN) };
+        self.add(rank, traffic.into_iter().take(count));
+        self.add(Rank::Background, changes.into_iter().take(SHORT_RUN));
     }
 
     /// The steps by rank. Within a rank the latest comes first.

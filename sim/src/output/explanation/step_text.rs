@@ -3,10 +3,11 @@
 use super::ShownStep;
 use super::action_text::action_text;
 use super::selection::Selection;
-use super::steps::{Caller, Effect, Fate, Input, Step, match_index};
+use super::steps::{Caller, Effect, Fate, Input, Step, TextWrite, match_index};
 use super::summary::{LATE, clock, rounded};
 use crate::base::observation::{RequestKind, View};
 use crate::checking::check::{MembershipText, list_nodes};
+use crate::engine::trace::bracketed_text::{fields, request_text};
 use crate::engine::trace::{Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::raft::ReadMode;
@@ -35,11 +36,13 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
     let logged = if has_own_lines { without_middle(mem::take(&mut texts), LOGGED_MAX) } else { Vec::new() };
     let effects = [
         states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
+        Vec::from_iter(own_role(step).filter(|_| selection.run.has_own_words)),
         at_most(writes(step)),
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
         applied(selection, step),
         at_most(replies(selection, step)),
         messages(step),
+        Vec::from_iter(own_state(step, is_fact)),
         at_most(texts),
     ]
     .concat();
@@ -127,6 +130,38 @@ fn role_and_vote(step: &Step, before: &View, after: &View) -> Vec<String> {
     changes
 }
 
+/// The new role or term of a system that is no Raft, but shows them.
+fn own_role(step: &Step) -> Option<String> {
+    let after = step.after.filter(|_| step.changes(|view| (view.role, view.term)))?;
+    let term = if after.term == Term::ZERO { String::new() } else { format!(" @{}", after.term) };
+    Some(format!("{}{term}", after.role.name()))
+}
+
+/// The parts of [`Replica::state_text`](crate::Replica::state_text) that have changed, and for a fact all of them.
+fn own_state(step: &Step, is_fact: bool) -> Option<String> {
+    let (before, after) = step.state_texts;
+    if after.is_empty() || before == after && !is_fact {
+        return None;
+    }
+    let (old, mut parts) = (fields(before), fields(after));
+    parts.retain(|part| !old.contains(part));
+    Some(if is_fact || parts.is_empty() {
+        format!("state: {after}")
+    } else {
+        format!("now {}", parts.join(", "))
+    })
+}
+
+fn text_write(write: &TextWrite) -> String {
+    let removed = at_most(write.removed.iter().copied().map(request_text).collect());
+    let remark = match write.is_lost {
+        true => " (not durable at the next crash)".to_owned(),
+        false if removed.is_empty() => String::new(),
+        false => format!(" (removes {} from the disk)", removed.join(", ")),
+    };
+    format!("writes {}{remark}", write.text)
+}
+
 /// Changes of match indexes, commit index, configuration and lease.
 fn progress(step: &Step, before: &View, after: &View, shows_leases: bool) -> Vec<String> {
     let mut changes = Vec::new();
@@ -178,6 +213,7 @@ fn storage(effect: &Effect) -> Option<String> {
         Effect::Wrote { write, removed } => {
             format!("deletes {}, writes {}", entries_text(removed), written(write))
         }
+        Effect::WroteText(write) => text_write(write),
         Effect::Durable(write) => format!("durable: {}", written(write)),
         Effect::Loaded(log) if log.last() != EntryId::ZERO => format!("log {log}"),
         _ => return None,
@@ -203,6 +239,9 @@ fn written(write: &Write) -> String {
 
 /// The applied entries, and the requests in those that the violation names.
 fn applied(selection: &Selection, step: &Step) -> Vec<String> {
+    if selection.run.has_own_words {
+        return Vec::from_iter(own_applied(selection, step));
+    }
     let (mut ids, mut requests) = (Vec::new(), Vec::new());
     for effect in &step.effects {
         let Effect::Applied { id, executed, request: held } = *effect else { continue };
@@ -217,6 +256,28 @@ fn applied(selection: &Selection, step: &Step) -> Vec<String> {
     }
     let all = (!ids.is_empty()).then(|| format!("applies {}", entries_text(&ids)));
     all.into_iter().chain(at_most(requests)).collect()
+}
+
+/// `applies 3 (s1.2)`, or `applies 1..7` and the requests at the indexes that the violation names.
+fn own_applied(selection: &Selection, step: &Step) -> Option<String> {
+    let applied: Vec<_> = (step.effects.iter())
+        .filter_map(|effect| match *effect {
+            Effect::Applied { id, request, .. } => Some((id.index, request)),
+            _ => None,
+        })
+        .collect();
+    let text = |(session, sequence): (SessionId, u64)| request_text((session.0, sequence));
+    Some(match applied[..] {
+        [] => return None,
+        [(index, None)] => format!("applies {index}"),
+        [(index, Some(request))] => format!("applies {index} ({})", text(request)),
+        [(first, _), .., (last, _)] => {
+            let named = applied.iter().filter(|(index, _)| selection.subjects.indexes.contains(index));
+            let named =
+                named.filter_map(|(index, request)| Some(format!(" ({index} is {})", text((*request)?))));
+            format!("applies {first}..{last}{}", named.collect::<String>())
+        }
+    })
 }
 
 /// Replies to clients, first those to the operations that the violation is about.

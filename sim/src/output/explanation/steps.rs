@@ -5,13 +5,14 @@ use crate::base::observation::{HardStateFact, RequestKind, View};
 use crate::base::time::Time;
 use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
+use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::CutPeriod;
 use crate::engine::trace::{TraceLine, Write, WrittenLog};
 use crate::interface::replica::MessageFacts;
 use crate::scenario::model::Action;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 /// The steps of a run. A step is named by its position in `steps`.
 pub(super) struct Steps<'a> {
@@ -22,7 +23,9 @@ pub(super) struct Steps<'a> {
     pub(super) operations: BTreeMap<OperationId, OperationSteps>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) end: Time,
-    /// Whether nodes have shown terms. Otherwise their roles and commit indexes mean nothing.
+    /// Whether the system is no Raft.
+    pub(super) has_own_words: bool,
+    /// Whether nodes have shown Raft's terms. Otherwise their roles and commit indexes mean nothing.
     pub(super) shows_raft_state: bool,
     /// Whether nodes have shown what they write.
     pub(super) shows_writes: bool,
@@ -38,6 +41,12 @@ pub(super) struct Node<'a> {
     pub(super) hard_state: Option<HardStateFact>,
     pub(super) log: WrittenLog,
     pub(super) durable_log: WrittenLog,
+    /// The step and the effect of each [`TextWrite`] that is not durable.
+    pub(super) pending_writes: VecDeque<(usize, usize)>,
+    /// Its state in the words of its system; empty if it has not described it.
+    pub(super) state_text: &'a str,
+    /// The same for the node and its disk at the end of the run.
+    pub(super) end_text: &'a str,
 }
 
 /// The steps of a client's operation.
@@ -67,6 +76,8 @@ pub(super) struct Step<'a> {
     pub(super) before: Option<&'a View>,
     /// `None` if the node did not run, or a checker stopped it in the middle of the step.
     pub(super) after: Option<&'a View>,
+    /// The state of the node before and after the step in the words of its system; empty if there is none.
+    pub(super) state_texts: (&'a str, &'a str),
 }
 
 pub(super) enum Input<'a> {
@@ -104,6 +115,7 @@ pub(super) enum Effect<'a> {
         write: &'a Write,
         removed: Vec<EntryId>,
     },
+    WroteText(TextWrite<'a>),
     Durable(&'a Write),
     /// The node has read this log from its disk.
     Loaded(WrittenLog),
@@ -123,6 +135,16 @@ pub(super) enum Effect<'a> {
     },
     /// A line of the trace without a record.
     Other(&'a str),
+}
+
+/// A write in the words of its system.
+pub(super) struct TextWrite<'a> {
+    pub(super) text: &'a str,
+    pub(super) requests: &'a [RequestId],
+    /// The requests that were on the disk before it, and not after it.
+    pub(super) removed: &'a [RequestId],
+    /// Whether the node crashed before it was durable.
+    pub(super) is_lost: bool,
 }
 
 /// What became of a message.
@@ -155,6 +177,10 @@ impl Step<'_> {
 
     pub(super) fn writes(&self, wanted: impl Fn(&Write) -> bool) -> bool {
         self.effects.iter().any(|effect| matches!(effect, Effect::Wrote { write, .. } if wanted(write)))
+    }
+
+    pub(super) fn writes_text(&self, wanted: impl Fn(&TextWrite) -> bool) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::WroteText(write) if wanted(write)))
     }
 
     /// Whether such an entry comes into the log: by a write, or as part of the state with which the run begins.
@@ -200,6 +226,7 @@ impl Step<'_> {
     /// Whether the node writes something, or changes its role, term, commit index or applied index.
     pub(super) fn changes_state(&self) -> bool {
         self.writes(|_| true)
+            || self.writes_text(|_| true)
             || self.appends(|_| true)
             || self.changes(|view| (view.role, view.term, view.commit, view.applied))
     }

@@ -1,13 +1,14 @@
 //! The sentences above the steps of an explanation, and the states of the nodes below them.
 
-use super::steps::{Input, Node, Step, Steps};
+use super::steps::{Effect, Input, Node, Step, Steps};
 use super::subjects::Subjects;
 use crate::base::observation::View;
 use crate::base::time::{Span, Time};
 use crate::checking::check::{MembershipText, list_nodes};
 use crate::engine::report::RunReport;
 use crate::engine::trace::cut_links::CutPeriod;
-use crate::engine::trace::{Record, Recording};
+use crate::engine::trace::{Record, Recording, UNKNOWN_WRITE};
+use crate::scenario::message_wording::count;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use std::time::Duration;
@@ -65,7 +66,7 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
         notes.push(format!("{node} had last heard from another node at {}.", clock(heard.at)));
     }
     let elections = past.iter().filter_map(|step| Some((step.becomes(Role::Leader)?, step.node?, step.at)));
-    if let Some((term, leader, elected)) = elections.max() {
+    if let Some((term, leader, elected)) = elections.max().filter(|_| run.shows_raft_state) {
         let commit =
             past.iter().filter_map(|step| step.after).map(|view| view.commit).fold(view.commit, Ord::max);
         notes.push(format!(
@@ -74,6 +75,29 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
         ));
     }
     notes
+}
+
+/// What a reader needs to know about these steps of a system that is no Raft.
+pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<String> {
+    let (mut has_requests, mut has_unknown_writes) = (false, false);
+    for effect in shown.flat_map(|step| &run.steps[step].effects) {
+        match effect {
+            Effect::WroteText(write) => {
+                has_requests |= !write.requests.is_empty();
+                has_unknown_writes |= write.text == UNKNOWN_WRITE;
+            }
+            Effect::Applied { request: Some(_), .. } => has_requests = true,
+            _ => {}
+        }
+    }
+    let notes = [
+        (has_requests, "s1.2 is request 2 of session 1. s0.1 opens the session of c1."),
+        (
+            has_unknown_writes,
+            "To see writes and disks here, derive `Debug` for both `Write` and `DurableState`.",
+        ),
+    ];
+    notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()).collect()
 }
 
 /// The last damage to the disks of the nodes that a failure is about. Its effect may show much later.
@@ -106,13 +130,26 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
     for (id, node) in &run.nodes {
         let crash = run.steps.iter().rfind(|step| step.is_at(*id) && matches!(step.input, Input::Crash));
         let since = crash.map_or(String::new(), |step| format!(" since {}", clock(step.at)));
-        lines.extend(match node.view {
+        let mut parts = Vec::from_iter(match node.view {
             Some(view) if run.shows_raft_state => Some(raft_state(run, node, view)),
             Some(view) => (0 < view.applied.0).then(|| format!("{id} applied {}", view.applied)),
             None if node.is_up => Some(format!("{id} starting")),
             None if run.shows_writes => Some(format!("{id} down{since}; log {}", node.durable_log)),
             None => Some(format!("{id} down{since}")),
         });
+        if !node.end_text.is_empty() {
+            parts.push(if parts.is_empty() {
+                format!("{id} {}", node.end_text)
+            } else {
+                node.end_text.to_owned()
+            });
+        }
+        if !parts.is_empty() {
+            parts.extend((node.is_paused && run.has_own_words).then(|| "paused".to_owned()));
+            let pending = node.pending_writes.len() as u64;
+            parts.extend((0 < pending).then(|| format!("{} not yet durable", count(pending, "write"))));
+            lines.push(parts.join("; "));
+        }
     }
     if let Some(cut) = run.cuts.last().filter(|cut| cut.until == run.end.0) {
         lines.push(format!("cut since {}: {}", clock(Time(cut.from)), cut.text));

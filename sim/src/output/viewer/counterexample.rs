@@ -74,6 +74,7 @@ impl PageData {
             bands: Vec::new(),
             logs: Vec::new(),
             progress: Vec::new(),
+            states: Vec::new(),
             absences: Vec::new(),
             cuts: Vec::new(),
             arrows: Vec::new(),

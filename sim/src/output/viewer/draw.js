@@ -94,6 +94,7 @@ function redraw() {
   pending = true;
   requestAnimationFrame(() => {
     pending = false;
+    drawStates();
     draw();
     drawLogs();
     drawOverview();

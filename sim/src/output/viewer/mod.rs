@@ -9,6 +9,7 @@
 mod page_data;
 mod counterexample;
 mod logs;
+mod states;
 mod why;
 
 use crate::engine::report::RunReport;
@@ -26,6 +27,7 @@ const SCRIPT: &str = concat!(
     include_str!("messages.js"),
     include_str!("operations.js"),
     include_str!("logs.js"),
+    include_str!("states.js"),
     include_str!("legend.js"),
     include_str!("list.js"),
     include_str!("navigation.js"),

@@ -91,6 +91,8 @@ function loadRun(data) {
       absences: byNode(run.absences),
       progress: byNode(run.progress),
       logs: byNode(run.logs),
+      states: byNode((run.states ?? []).filter((change) => !change.is_disk)),
+      disks: byNode((run.states ?? []).filter((change) => change.is_disk)),
     },
     hasTerms: run.bands.some((band) => band.term > 0),
     wrong: run.operations[run.wrong] ?? null,

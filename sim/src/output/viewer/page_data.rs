@@ -1,13 +1,14 @@
 //! The data of the page, which its script draws.
 
 use super::logs::{LogChange, Progress, log_changes, progress};
+use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
 use crate::base::history::OperationId;
 use crate::base::time::Time;
 use crate::engine::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
 use crate::engine::trace::arrows::{Arrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
-use crate::engine::trace::{Record, Recording, TraceLine};
+use crate::engine::trace::{Description, Record, Recording, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::explanation::Explanation;
 use crate::scenario::Scenario;
@@ -38,6 +39,9 @@ pub(super) struct PageData {
     pub(super) bands: Vec<Band>,
     pub(super) logs: Vec<LogChange>,
     pub(super) progress: Vec<Progress>,
+    /// Left out if the system describes no states.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) states: Vec<StateChange>,
     pub(super) absences: Vec<Absence>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) arrows: Vec<Arrow>,
@@ -136,13 +140,21 @@ impl PageData {
                 (Some(record), _) => builder.record(line, record),
                 // The lines of clients correspond to the events of the history, in the same order.
                 (None, None) => builder.client(line, history.next()),
-                (None, Some(_)) => builder.line(line, Kind::Message),
+                (None, Some(_)) => builder.line(
+                    line,
+                    match line.description() {
+                        Some((Description::Write, _)) => Kind::Disk,
+                        Some((Description::State | Description::End, _)) => Kind::Log,
+                        Some((Description::Note, _)) | None => Kind::Message,
+                    },
+                ),
             }
         }
         let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
         let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
-        let focus = recording.trace.iter().rposition(|line| line.step <= last_step);
+        let is_event = |line: &TraceLine| !matches!(line.description(), Some((Description::End, _)));
+        let focus = recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line));
         let PageDataBuilder { lines, bands, absences, calls, mut operations, positions, .. } = builder;
         let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
         let position = |operation| positions.get(&operation).copied();
@@ -167,6 +179,7 @@ impl PageData {
             bands,
             logs: log_changes(recording),
             progress: progress(recording),
+            states: state_changes(recording),
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace),

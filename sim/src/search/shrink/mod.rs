@@ -26,6 +26,7 @@
 //! threads, but on when the shrinker is stopped.
 
 mod name_and_claim;
+mod raft_settings;
 mod regression;
 mod explicit_timeline;
 mod recording_to_scenario;

@@ -1,10 +1,11 @@
 //! Writes the name and the claim of a shrunk scenario.
 
 use crate::base::property::Property;
+use crate::base::serialized_name::serialized_name;
 use crate::engine::report::{RunReport, property_name};
 use crate::interface::replica::InjectedBug;
-use crate::output::explanation::statement;
-use crate::scenario::model::{Action, Scenario, TimelineEvent};
+use crate::output::explanation::statement_for;
+use crate::scenario::model::{Action, Scenario, TimelineEvent, Verdict};
 use crate::scenario::{SystemDescription, name_for};
 
 /// The most characters of the violation's detail in a claim.
@@ -12,6 +13,9 @@ const MAX_DETAIL: usize = 300;
 
 /// Claims of longer timelines do not list the events.
 const MAX_TIMELINE_EVENTS: usize = 12;
+
+/// The most faults in the name of a regression test.
+const MAX_NAMED_FAULTS: usize = 2;
 
 /// The scenario with a name and a claim that describe its failure.
 pub(super) fn labelled(
@@ -25,23 +29,85 @@ pub(super) fn labelled(
         _ => None,
     };
     let name = name_for(&bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()));
-    let claim = claim(&scenario, property, bug, report);
+    let claim = claim(system, &scenario, property, bug, report);
     Scenario { name, claim, holds_for: None, ..scenario }
 }
 
-fn claim(scenario: &Scenario, property: Property, bug: Option<&InjectedBug>, report: &RunReport) -> String {
+fn claim(
+    system: &SystemDescription,
+    scenario: &Scenario,
+    property: Property,
+    bug: Option<&InjectedBug>,
+    report: &RunReport,
+) -> String {
     let subject = match bug {
         Some(InjectedBug { wrong, source: "", .. }) => format!("Injected bug: {wrong}."),
         Some(InjectedBug { wrong, source, .. }) => format!("Injected bug: {wrong} ({source})."),
-        None => format!("Violated: {}", statement(property)),
+        None => format!("Violated: {}", statement(system, property)),
     };
     format!("{subject} {}Result: {}.", steps(&scenario.timeline), detail(report))
 }
 
 /// The claim of the scenario as a regression test, in which `property` must hold.
-pub(super) fn regression_claim(scenario: &Scenario, property: Property, report: &RunReport) -> String {
+pub(super) fn regression_claim(
+    system: &SystemDescription,
+    scenario: &Scenario,
+    property: Property,
+    report: &RunReport,
+) -> String {
     let steps = steps(&scenario.timeline);
-    format!("{} {steps}The result was once: {}.", statement(property), detail(report))
+    format!("{} {steps}The result was once: {}.", statement(system, property), detail(report))
+}
+
+/// The name of a regression test: the property, and the first faults, as in `durability-after-isolate-and-crash`.
+pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String {
+    let of_timeline = scenario.timeline.iter().map(|event| &event.action).filter(|action| {
+        !matches!(
+            action,
+            Action::Invoke { .. }
+                | Action::Campaign(_)
+                | Action::Restart(_)
+                | Action::Resume(_)
+                | Action::Heal {}
+                | Action::Unclog {}
+        )
+    });
+    let of_rules = scenario.rules.iter().filter_map(|rule| {
+        let fault = match rule.verdict {
+            Verdict::Drop => "lost",
+            Verdict::Delay(_) => "late",
+            Verdict::Duplicate(_) => "duplicate",
+            Verdict::Deliver => return None,
+        };
+        Some(rule.kind.map_or_else(
+            || format!("{fault} message"),
+            |kind| format!("{fault} {}", separated(&kind.to_string())),
+        ))
+    });
+    let of_nemeses = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
+    let mut faults: Vec<String> = Vec::new();
+    for fault in of_timeline.map(kind).chain(of_rules).chain(of_nemeses) {
+        if faults.len() < MAX_NAMED_FAULTS && !faults.contains(&fault) {
+            faults.push(fault);
+        }
+    }
+    let after = if faults.is_empty() { "" } else { " after " };
+    name_for(&format!("{}{after}{}", name_for(&property_name(property)), faults.join(" and ")))
+}
+
+/// The name of an action in a file.
+fn kind(action: &Action) -> String {
+    let json = serde_json::to_string(action).expect("an action is plain data");
+    json.split('"').nth(1).unwrap_or_default().to_owned()
+}
+
+/// `Start View` for `StartView`.
+fn separated(name: &str) -> String {
+    name.chars().flat_map(|letter| letter.is_uppercase().then_some(' ').into_iter().chain([letter])).collect()
+}
+
+fn statement(system: &SystemDescription, property: Property) -> String {
+    statement_for(property, system.capabilities.shows_raft_state())
 }
 
 /// The facts that contradict each other, without a full stop.

@@ -1,9 +1,11 @@
 //! Turns a shrunk failure into a regression test.
 
-use super::ShrunkScenario;
-use super::name_and_claim::regression_claim;
+use super::name_and_claim::{labelled, regression_claim, regression_name};
+use super::{Failure, ShrunkScenario, Size};
+use crate::base::catch_panic::catch_panic;
 use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
+use crate::scenario::model::Expectation;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;
@@ -12,6 +14,27 @@ const TRIED: u64 = 200;
 const KEPT: usize = 5;
 
 impl ShrunkScenario {
+    /// `scenario` as the result of shrinking, if it is one: the shrinker would give its run this very claim.
+    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
+    pub(crate) fn recognize(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Option<Self> {
+        if !scenario.expect.iter().any(Expectation::is_violation) {
+            return None;
+        }
+        let (report, recording) = catch_panic(|| simulator.run_recorded(scenario, seed)).ok()?;
+        let property = report.violated().filter(|property| scenario.expects_violation_of(*property))?;
+        (labelled(simulator.system(), scenario.clone(), property, &report).claim == scenario.claim).then(
+            || Self {
+                scenario: scenario.clone(),
+                seed,
+                any_seed: scenario.seeds.is_empty(),
+                failure: Failure::Violates(property),
+                size: Size::of(scenario, &report, &recording),
+                candidates: 0,
+                stopped: false,
+            },
+        )
+    }
+
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
     /// it lists a few of them.
     pub fn regression(&self, simulator: &Simulator) -> Scenario {
@@ -22,7 +45,10 @@ impl ShrunkScenario {
             scenario.needs_properties = vec![name.to_owned()];
         }
         let report = simulator.run(&scenario, self.seed);
-        scenario.claim = regression_claim(&scenario, property, &report);
+        scenario.claim = regression_claim(simulator.system(), &scenario, property, &report);
+        if scenario.injected.is_empty() {
+            scenario.name = regression_name(&scenario, property);
+        }
         if !self.any_seed {
             let fails = |seed: &u64| {
                 simulator.run(&scenario, *seed).violation.is_some_and(|found| found.property == property)

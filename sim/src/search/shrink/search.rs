@@ -2,6 +2,7 @@
 
 use super::missed_expectation::{Control, is_same_cluster, misses_alike};
 use super::name_and_claim::labelled;
+use super::raft_settings::without_raft_settings;
 use super::{Failure, Options, Progress, ShrinkError, ShrunkScenario, Size};
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
@@ -415,7 +416,8 @@ impl<'a> Search<'a> {
         let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
         let best = match self.failure {
             Failure::Violates(property) => {
-                labelled(self.options.simulator.system(), self.best, property, &report)
+                let best = without_raft_settings(self.options.simulator, self.best, &report);
+                labelled(self.options.simulator.system(), best, property, &report)
             }
             Failure::Misses(_) => self.best,
         };

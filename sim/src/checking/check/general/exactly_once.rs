@@ -5,6 +5,7 @@
 //! is enough to find a repetition: any lower number that runs later has run before, or was given up by its client.
 
 use crate::base::property::{Property, Violation};
+use crate::checking::check::observed::node_and_membership_text::entry_text;
 use crate::checking::check::observed::per_index::PerIndex;
 use crate::checking::check::violation;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
@@ -55,7 +56,10 @@ impl ExactlyOnce {
         let position = requests.partition_point(|(other, _)| *other < sequence);
         let before = position.checked_sub(1).map(|before| requests[before]);
         let failure = |what: String| {
-            let detail = format!("{node} ran request {sequence} of session {session} at {id}, but {what}");
+            let detail = format!(
+                "{node} ran request {sequence} of session {session} at {}, but {what}",
+                entry_text(id)
+            );
             Err(violation(Property::ExactlyOnce, node, detail))
         };
         match requests.get(position) {

@@ -5,7 +5,7 @@
 
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
-use crate::checking::check::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::check::observed::node_and_membership_text::{NodeAtTerm, entry_text};
 use crate::checking::check::observed::observed_cluster::ObservedCluster;
 use crate::checking::check::observed::per_index::PerIndex;
 use crate::checking::check::violation;
@@ -44,7 +44,8 @@ impl ReplicasAgree {
             None => Ok(()),
             Some((other, first)) => {
                 let detail = format!(
-                    "{node} is in state {hash:016x} after it applied {id}, but {first} was in state {other:016x}"
+                    "{node} is in state {hash:016x} after it applied {}, but {first} was in state {other:016x}",
+                    entry_text(id)
                 );
                 Err(violation(Property::ReplicasAgree, node, detail))
             }
@@ -63,7 +64,11 @@ impl ReplicasAgree {
         match self.record_or_compare(view.node, view.applied, view.state_hash) {
             None => Ok(()),
             Some((other, first)) => {
-                let me = NodeAtTerm(view.node, view.term);
+                let me = if view.term.0 == 0 {
+                    view.node.to_string()
+                } else {
+                    NodeAtTerm(view.node, view.term).to_string()
+                };
                 let (hash, applied) = (view.state_hash, view.applied);
                 let detail = format!(
                     "{me} is in state {hash:016x} at applied index {applied}, \

@@ -3,7 +3,7 @@
 use super::observed_cluster::ObservedCluster;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::JointMajority;
-use seaworthy_core::types::{NodeId, Term};
+use seaworthy_core::types::{EntryId, NodeId, Term};
 use std::fmt;
 
 /// A node in a term: `n1@3`.
@@ -14,6 +14,11 @@ pub(crate) struct Voters<'a>(pub(crate) &'a JointMajority);
 
 /// A configuration: `voters n1, n2, learners n3`.
 pub(crate) struct MembershipText<'a>(pub(crate) &'a Membership);
+
+/// `7@2`, and `index 7` in a system without terms.
+pub(crate) fn entry_text(id: EntryId) -> String {
+    if id.term == Term::ZERO { format!("index {}", id.index) } else { id.to_string() }
+}
 
 impl fmt::Display for NodeAtTerm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,0 +1,81 @@
+//! Turns the messages, writes and states of a system into parts of lines.
+
+use super::Record;
+use super::shortened::shortened;
+use crate::base::catch_panic::catch_panic;
+use crate::base::short_text::debug_up_to;
+use crate::interface::replica::MessageName;
+use seaworthy_core::types::{NodeId, Term};
+use std::fmt::Debug;
+
+/// The most characters of a value in a line.
+pub(crate) const VALUE_WIDTH: usize = 200;
+
+/// The bytes of a value that are always formatted, and the most.
+const FORMATTED: (usize, usize) = (2 << 10, 1 << 20);
+
+/// The bytes beyond that which all values of a run share, so that large messages do not make its recording slow.
+const SHARED_BYTES: usize = 32 << 20;
+
+/// Where a value appears. It is compared with the one before it at the same place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    /// The sender, the receiver and the kind.
+    Message(NodeId, NodeId, MessageName),
+    Write(NodeId),
+    State(NodeId),
+    Disk(NodeId),
+}
+
+/// The values of a run so far.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Values {
+    /// The last long value at each place.
+    previous: Vec<(Place, String)>,
+    shared_bytes_used: usize,
+}
+
+impl Values {
+    /// The `Debug` form of a value, cut off if it is very long.
+    pub(crate) fn format(&mut self, value: &dyn Debug) -> String {
+        let limit = (FORMATTED.0 + SHARED_BYTES.saturating_sub(self.shared_bytes_used)).min(FORMATTED.1);
+        let text = guarded(&|| Some(debug_up_to(&value, limit))).unwrap_or_default();
+        self.shared_bytes_used += text.len().saturating_sub(FORMATTED.0);
+        text
+    }
+
+    /// A value as a part of a line.
+    pub(crate) fn shorten(&mut self, place: Place, text: &str) -> String {
+        if text.len() <= VALUE_WIDTH {
+            return shortened(text, &[], VALUE_WIDTH);
+        }
+        let position = self.previous.iter().position(|(other, _)| *other == place);
+        let previous = position.map(|position| self.previous.swap_remove(position).1);
+        self.previous.push((place, text.to_owned()));
+        shortened(text, previous.as_deref().as_slice(), VALUE_WIDTH)
+    }
+}
+
+/// A text that the system makes. Only recorded runs ask for it, so a panic must not end the run.
+pub(crate) fn guarded(text: &dyn Fn() -> Option<String>) -> Option<String> {
+    catch_panic(text).unwrap_or_else(|panic| Some(format!("(its description panics: {panic})")))
+}
+
+/// The line of a record, for a system without Raft's terms and log.
+pub(super) fn record_text(record: &Record) -> String {
+    match *record {
+        Record::Booted { node, .. } => format!("{node} booted"),
+        Record::Applied { node, id, .. } => format!("{node} applied {}", id.index),
+        Record::Committed { node, commit, .. } => format!("{node} committed {commit}"),
+        Record::Became { node, term: Term::ZERO, role } => format!("{node} ⇨ {}", role.name()),
+        Record::Sent { message, .. }
+        | Record::Duplicated { message, .. }
+        | Record::Lost { message, .. }
+        | Record::Delivered { message }
+            if message.term == Term::ZERO =>
+        {
+            record.to_string().replacen("@0", "", 1)
+        }
+        _ => record.to_string(),
+    }
+}

@@ -1,0 +1,189 @@
+//! Asks a system for its writes and states in its own words, while a run is recorded. Nothing here influences the run.
+
+use super::World;
+use super::observers::Observers;
+use crate::base::catch_panic::catch_panic;
+use crate::base::short_text::debug_up_to;
+use crate::engine::host::{Host, position};
+use crate::engine::trace::bracketed_text::{RequestId, requests};
+use crate::engine::trace::own_words::{Place, VALUE_WIDTH, guarded};
+use crate::engine::trace::shortened::shortened;
+use crate::engine::trace::{Description, Detail, UNKNOWN_WRITE};
+use crate::interface::replica::{Effects, Replica};
+use seaworthy_core::kv::Store;
+use seaworthy_core::types::NodeId;
+use std::any::Any;
+
+/// The most bytes of a durable state that are formatted.
+const DISK_BYTES_MAX: usize = 8 << 20;
+
+/// About the bytes that are formatted for the last changes of the disks, and again for a sample of the earlier ones.
+const HISTORY_BYTES: usize = 8 << 20;
+
+/// What the descriptions of a run need to remember.
+pub(super) struct Descriptions<R: Replica> {
+    /// The last [`Replica::state_text`] of each node, since its start.
+    states: Vec<Option<String>>,
+    /// The changes of the disks, each with the position of its [`Detail::Disk`]. To describe a disk takes as long as the
+    /// disk is large, and the last changes matter most. So that is done when the run has ended.
+    changes: Vec<(usize, NodeId, DiskChange<R>)>,
+}
+
+enum DiskChange<R: Replica> {
+    Loaded(R::DurableState),
+    Written(R::Write),
+}
+
+impl<R: Replica> Descriptions<R> {
+    /// A node starts. The last line of the trace says so.
+    pub(super) fn on_boot(
+        &mut self,
+        host: &Host<R>,
+        effects: &Effects<R>,
+        observers: &mut Observers<R::Application>,
+    ) {
+        self.states[position(host.id)] = None;
+        if observers.trace.has_own_words() {
+            if let Some(text) = disk_text(effects, host.disk.durable()) {
+                let text = observers.trace.values.shorten(Place::Disk(host.id), &text);
+                observers.trace.add_remark(&format_args!("disk {text}"));
+            }
+            self.add(host.id, DiskChange::Loaded(host.disk.durable().clone()), observers);
+        }
+    }
+
+    /// The oldest pending write of a node becomes durable.
+    pub(super) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R::Application>) {
+        if let Some(write) = host.disk.pending().next().filter(|_| observers.trace.has_own_words()) {
+            self.add(host.id, DiskChange::Written(write.clone()), observers);
+        }
+    }
+
+    fn add(&mut self, node: NodeId, change: DiskChange<R>, observers: &mut Observers<R::Application>) {
+        let is_write = matches!(change, DiskChange::Written(_));
+        self.changes.push((observers.details.as_ref().map_or(0, Vec::len), node, change));
+        observers.note_detail(|| Detail::Disk { node, is_write, text: None, removed: Vec::new() });
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    pub(super) fn begin_descriptions(&mut self) {
+        self.effects.is_recorded = self.options.record;
+        if !self.declaration.capabilities.shows_raft_state() {
+            self.observers.trace.use_own_words();
+        }
+        if self.observers.details.is_some() {
+            self.descriptions =
+                Some(Descriptions { states: vec![None; self.hosts.len()], changes: Vec::new() });
+        }
+    }
+
+    /// Describes the writes of a step and the state after it, before a checker can end the run.
+    #[cold]
+    pub(super) fn describe_step(&mut self, node: usize) {
+        let (Some(descriptions), host) = (&mut self.descriptions, &self.hosts[node]) else { return };
+        let (observers, id) = (&mut self.observers, host.id);
+        for (_, write) in &self.effects.writes {
+            let whole = match (guarded(&|| R::write_text(write)), &self.effects.debug_forms) {
+                (Some(text), _) => text,
+                _ if !observers.trace.has_own_words() => continue,
+                (None, Some(forms)) => observers.trace.values.format((forms.write)(write)),
+                (None, None) => UNKNOWN_WRITE.to_owned(),
+            };
+            let text = observers.trace.values.shorten(Place::Write(id), &whole);
+            observers.trace.describe(observers.now, observers.steps, id, Description::Write, &text);
+            observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
+        }
+        let state = guarded(&|| host.replica.as_ref()?.state_text());
+        if let Some(whole) = state.as_ref().filter(|_| state != descriptions.states[node]) {
+            let text = observers.trace.values.shorten(Place::State(id), whole);
+            observers.trace.describe(observers.now, observers.steps, id, Description::State, &text);
+            observers.note_detail(|| Detail::StateText(id, text));
+        }
+        descriptions.states[node] = state;
+    }
+
+    /// Describes the nodes at the end of the run, and the history of their disks.
+    #[cold]
+    pub(super) fn describe_end(&mut self) {
+        let Some(Descriptions { states, changes }) = self.descriptions.take() else { return };
+        let has_own_words = self.observers.trace.has_own_words();
+        let (mut parts, mut disks, mut stores) = (Vec::new(), Vec::new(), Vec::new());
+        let mut running_states = Vec::new();
+        for (host, state) in self.hosts.iter().zip(states) {
+            let replica = host.replica.as_ref();
+            running_states.push(state.filter(|_| replica.is_some()));
+            disks.push(has_own_words.then(|| disk_text(&self.effects, host.disk.durable())).flatten());
+            let application = || Some(replica.filter(|_| has_own_words)?.application()? as &dyn Any);
+            stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
+            parts.push(Vec::new());
+        }
+        for (label, texts) in [("", &running_states), ("disk ", &disks), ("store ", &stores)] {
+            add_side_by_side(&mut parts, label, texts);
+        }
+        for (host, parts) in self.hosts.iter().zip(parts).filter(|(_, parts)| !parts.is_empty()) {
+            let (observers, text) = (&mut self.observers, parts.join("; "));
+            observers.trace.describe(observers.now, observers.steps, host.id, Description::End, &text);
+        }
+        if let Some(size) = disks.iter().flatten().map(String::len).max() {
+            // `persist` has panicked in the run, too, and is reported there.
+            let _ = catch_panic(|| self.describe_disks(changes, size));
+        }
+    }
+
+    /// Repeats the changes of the disks, whose texts have about this `size`, and fills in their details.
+    fn describe_disks(&mut self, changes: Vec<(usize, NodeId, DiskChange<R>)>, size: usize) {
+        let (count, affordable) = (changes.len(), HISTORY_BYTES / size.max(1) + 1);
+        let mut disks = vec![(R::DurableState::default(), None); self.hosts.len()];
+        for (number, (detail, node, change)) in changes.into_iter().enumerate() {
+            let (durable, known_requests) = &mut disks[position(node)];
+            let mut before: Option<Vec<RequestId>> = known_requests.take();
+            match change {
+                DiskChange::Loaded(loaded) => (*durable, before) = (loaded, None),
+                DiskChange::Written(write) => R::persist(durable, write),
+            }
+            let is_described = count - number <= affordable || number % count.div_ceil(affordable) == 0;
+            let whole = is_described.then(|| disk_text(&self.effects, durable)).flatten();
+            if let (Some(whole), Some(details)) = (whole, &mut self.observers.details)
+                && let Detail::Disk { text, removed, .. } = &mut details[detail].detail
+            {
+                *text = Some(self.observers.trace.values.shorten(Place::Disk(node), &whole));
+                *known_requests = (whole.len() < DISK_BYTES_MAX).then(|| requests(&whole));
+                if let (Some(before), Some(after)) = (before, known_requests) {
+                    *removed = missing(&before, after);
+                }
+            }
+        }
+    }
+}
+
+fn disk_text<R: Replica>(effects: &Effects<R>, durable: &R::DurableState) -> Option<String> {
+    let debug_form = || Some(debug_up_to(&(effects.debug_forms.as_ref()?.durable)(durable), DISK_BYTES_MAX));
+    guarded(&|| R::durable_text(durable).or_else(debug_form))
+}
+
+/// The keys and values of a store that has any.
+fn store_text(store: &Store) -> Option<String> {
+    let text = debug_up_to(store, DISK_BYTES_MAX);
+    let (values, _) = text.strip_prefix("Store { values: ")?.rsplit_once(", digest: ")?;
+    (values != "{}").then(|| values.to_owned())
+}
+
+/// Adds a text to the parts of each node that has one, so that its differences from the others stay visible.
+fn add_side_by_side(parts: &mut [Vec<String>], label: &str, texts: &[Option<String>]) {
+    let all: Vec<&str> = texts.iter().flatten().map(String::as_str).collect();
+    for (parts, text) in parts.iter_mut().zip(texts) {
+        parts.extend(text.as_ref().map(|text| format!("{label}{}", shortened(text, &all, VALUE_WIDTH))));
+    }
+}
+
+/// The requests of `before` that are not in `after`.
+fn missing(before: &[RequestId], after: &[RequestId]) -> Vec<RequestId> {
+    let common = before.iter().zip(after).take_while(|(before, after)| before == after).count();
+    if common == before.len() {
+        return Vec::new();
+    }
+    let mut after = after.to_vec();
+    after.sort_unstable();
+    before[common..].iter().copied().filter(|request| after.binary_search(request).is_err()).collect()
+}

@@ -1,0 +1,113 @@
+//! The steps that matter in a system whose writes and messages have no known meaning.
+//!
+//! Such a system still shows where the requests of clients are: in which writes, and on which disks. And a write is a
+//! decision, so steps that write say more than those that do not.
+
+use super::selection::Rank::{Background, Cause, Context, Fact};
+use super::selection::Selection;
+use super::steps::{Effect, Input, Step, TextWrite};
+use super::summary::LATE;
+use crate::base::observation::RequestKind;
+use crate::engine::trace::bracketed_text::RequestId;
+use crate::interface::replica::{MessageKind, MessageName};
+
+/// The most requests that are followed through the run.
+const FOLLOWED_MAX: usize = 3;
+
+/// The most kinds of steps that are told apart.
+const KINDS_MAX: usize = 200;
+
+impl Selection<'_> {
+    /// Adds where the requests of the violation were written and lost, and the last writes of each kind.
+    pub(super) fn add_own_evidence(&mut self) {
+        let steps = &self.run.steps;
+        for request in self.followed_requests() {
+            let holds_it = |step: &Step| step.writes_text(|write| write.requests.contains(&request));
+            self.first(Cause, holds_it);
+            for node in self.run.nodes.keys() {
+                self.first(Context, |step| step.is_at(*node) && holds_it(step));
+            }
+            self.losses(3, &|write| {
+                write.removed.contains(&request) || write.is_lost && write.requests.contains(&request)
+            });
+        }
+        self.losses(1, &|write| !write.removed.is_empty());
+        self.losses(2, &|write| write.is_lost);
+        self.last(Cause, 2, |step| {
+            step.changes_state()
+                && matches!(step.input, Input::Message { sent, is_duplicate, .. } if is_duplicate || LATE <= step.at - sent)
+        });
+        for fact in self.ranked(Fact) {
+            self.earlier_at_node(fact);
+        }
+        // For each node, kind of input and kind of write, the last step and the two before it.
+        let mut seen = Vec::new();
+        for (position, step) in steps.iter().enumerate().rev() {
+            let Some(written) = step.effects.iter().find_map(kind_of_write) else { continue };
+            let kind = (step.node, step.received().map(|message| message.kind), written);
+            match seen.iter().filter(|other| **other == kind).count() {
+                0 => self.add(Context, [position]),
+                1 | 2 => self.add(Background, [position]),
+                _ => continue,
+            }
+            seen.push(kind);
+            if KINDS_MAX < seen.len() {
+                break;
+            }
+        }
+        self.last(Context, 3, |step| step.effects.iter().any(|effect| matches!(effect, Effect::Other(_))));
+    }
+
+    /// The requests that the violation names: by themselves, by their operations, or by their place in the order.
+    fn followed_requests(&self) -> Vec<RequestId> {
+        let subjects = self.subjects;
+        let mut found = Vec::from_iter(subjects.request);
+        for step in &self.run.steps {
+            let asked = match step.input {
+                Input::Request(Some((caller, RequestKind::Write { session, sequence }))) => caller
+                    .operation
+                    .filter(|operation| subjects.operations.contains(operation) && session.0 != 0)
+                    .map(|_| (session.0, sequence)),
+                _ => None,
+            };
+            let applied = step.effects.iter().filter_map(|effect| match effect {
+                Effect::Applied { id, request: Some((session, sequence)), .. } => {
+                    subjects.indexes.contains(&id.index).then_some((session.0, *sequence))
+                }
+                _ => None,
+            });
+            for request in asked.into_iter().chain(applied) {
+                if found.len() < FOLLOWED_MAX && !found.contains(&request) {
+                    found.push(request);
+                }
+            }
+        }
+        found
+    }
+
+    /// The last `count` steps with such a write, and what led to them.
+    fn losses(&mut self, count: usize, is_loss: &dyn Fn(&TextWrite) -> bool) {
+        for loss in self.last(Cause, count, |step| step.writes_text(is_loss)) {
+            self.add_causes(loss, &[Cause, Context]);
+            self.earlier_at_node(loss);
+        }
+    }
+
+    /// The last writes and the last restart of a node before one of its steps: what it knew then.
+    fn earlier_at_node(&mut self, position: usize) {
+        let Some(node) = self.run.steps[position].node else { return };
+        self.last_in(0..position, Context, 2, |step| step.is_at(node) && step.writes_text(|_| true));
+        self.last_in(0..position, Context, 1, |step| {
+            step.is_at(node) && matches!(step.input, Input::Boot) && step.is_disturbance()
+        });
+    }
+}
+
+/// The first word of a write: the name of its variant.
+fn kind_of_write(effect: &Effect) -> Option<MessageKind> {
+    if let Effect::WroteText(write) = effect {
+        Some(MessageKind::Other(MessageName::new(write.text)))
+    } else {
+        None
+    }
+}

@@ -1,0 +1,33 @@
+//! The states of the nodes over time in the words of their system, which the page shows at its cursor.
+
+use crate::engine::trace::{Detail, Recording};
+use serde::Serialize;
+
+/// A part of the state of a node from `line` on.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct StateChange {
+    node: u64,
+    line: usize,
+    /// Whether it is the durable state, not that of the running node.
+    is_disk: bool,
+    /// `None` if it is unknown.
+    text: Option<String>,
+}
+
+pub(super) fn state_changes(recording: &Recording) -> Vec<StateChange> {
+    let mut changes = Vec::new();
+    for placed in &recording.details {
+        let line_before = placed.lines_before.saturating_sub(1);
+        let (node, line, is_disk, text) = match &placed.detail {
+            Detail::StateText(node, text) => (node, line_before, false, Some(text.clone())),
+            // The line that reports a sync follows its detail.
+            Detail::Disk { node, is_write: true, text, .. } => {
+                (node, placed.lines_before, true, text.clone())
+            }
+            Detail::Disk { node, text, .. } => (node, line_before, true, text.clone()),
+            _ => continue,
+        };
+        changes.push(StateChange { node: node.get(), line, is_disk, text });
+    }
+    if changes.iter().all(|change| change.text.is_none()) { Vec::new() } else { changes }
+}

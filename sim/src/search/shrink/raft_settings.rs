@@ -1,0 +1,18 @@
+//! Takes the settings of Raft out of a shrunk scenario for another system.
+
+use crate::base::catch_panic::catch_panic;
+use crate::engine::report::RunReport;
+use crate::engine::run::Simulator;
+use crate::scenario::Scenario;
+
+/// For a system that is no Raft: the scenario with the defaults of PreVote and CheckQuorum, if its run stays the same.
+pub(super) fn without_raft_settings(
+    simulator: &Simulator,
+    scenario: Scenario,
+    report: &RunReport,
+) -> Scenario {
+    let mut plain = scenario.clone();
+    (plain.cluster.pre_vote, plain.cluster.check_quorum) = (true, true);
+    let is_same = || catch_panic(|| simulator.run(&plain, report.seed)).is_ok_and(|again| again == *report);
+    if !simulator.system().capabilities.shows_raft_state() && is_same() { plain } else { scenario }
+}
