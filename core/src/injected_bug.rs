@@ -11,6 +11,8 @@ pub trait Bugs: Copy {
     /// Whether there can be any. A node with bugs may break its own assertions, so it does not check them: the checkers
     /// outside must notice.
     const INJECTED: bool;
+    /// Whether the node notes its [marks](crate::mark).
+    const MARKS: bool = false;
 
     /// Whether `bug` is injected.
     fn has(self, bug: Bug) -> bool;

@@ -251,6 +251,7 @@ pub mod background_work;
 pub mod raft;
 #[doc(hidden)]
 pub mod injected_bug;
+pub mod mark;
 mod old_names;
 
 pub use application::Application;

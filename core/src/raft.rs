@@ -2,6 +2,7 @@
 //! server drive this type.
 
 mod injected_request_bugs;
+mod marks;
 mod state_snapshots;
 
 use crate::application::Application;

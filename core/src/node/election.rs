@@ -5,6 +5,7 @@ use super::lease::Lease;
 use super::role_state::{Leadership, State, VoteTally};
 use crate::effect::{Effects, HardState};
 use crate::injected_bug::Bugs;
+use crate::mark::Mark;
 use crate::message::{Body, Entry, Payload};
 use crate::quorum::VoteResult;
 use crate::types::{EntryId, Instant, NodeId, Round, Term, WriteSeq};
@@ -180,7 +181,10 @@ impl<B: Bugs> Node<B> {
         let State::Candidate { tally, .. } = &self.state else { return };
         match self.voters().vote(|voter| tally.of(voter)) {
             VoteResult::Won => self.become_leader(now, effects),
-            VoteResult::Lost => self.step_down(now, effects),
+            VoteResult::Lost => {
+                self.marks.note::<B>(Mark::ElectionLost);
+                self.step_down(now, effects);
+            }
             VoteResult::Pending => {}
         }
     }

@@ -5,6 +5,7 @@ use super::lease::LeaseGrant;
 use super::role_state::State;
 use crate::effect::Effects;
 use crate::injected_bug::Bugs;
+use crate::mark::Mark;
 use crate::message::{AppendOutcome, Body, Entry, Payload};
 use crate::types::{EntryId, Instant, LogIndex, NodeId, Round, Term, WriteSeq};
 use alloc::vec::Vec;
@@ -83,6 +84,12 @@ impl<B: Bugs> Node<B> {
         let Some(first) = new.first().map(|entry| entry.id.index) else { return true };
         if first <= self.commit {
             return false;
+        }
+        if B::MARKS && first <= self.log.last().index {
+            self.marks.note::<B>(Mark::LogTruncated);
+            if first <= self.configurations.latest_index() {
+                self.marks.note::<B>(Mark::ConfigurationTruncated);
+            }
         }
         self.log.truncate(first);
         self.configurations.truncate(first);

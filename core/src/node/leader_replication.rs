@@ -6,6 +6,7 @@ use super::progress::{Progress, ProgressState};
 use super::role_state::State;
 use crate::effect::{Effects, Event, Refusal};
 use crate::injected_bug::Bugs;
+use crate::mark::Mark;
 use crate::message::{AppendOutcome, Body, Entry, Payload};
 use crate::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Round, Token, WriteSeq};
 use alloc::vec;
@@ -23,6 +24,7 @@ impl<B: Bugs> Node<B> {
         let size = Payload::Data(data.clone()).size();
         let uncommitted = leadership.uncommitted_and_held_bytes();
         if 0 < uncommitted && self.config.max_uncommitted_bytes < uncommitted + size {
+            self.marks.note::<B>(Mark::WriteOverload);
             return effects.refuse(token, Refusal::Overloaded);
         }
         if let Some(transfer) = &mut leadership.transfer {
@@ -203,6 +205,7 @@ impl<B: Bugs> Node<B> {
                 if follower.contradicts_acknowledgement(hint.index, round) =>
             {
                 follower.state = ProgressState::LostState;
+                self.marks.note::<B>(Mark::FollowerLostState);
                 effects.events.push(Event::StateLost { node: from });
             }
             AppendOutcome::Rejected { refused, hint } if follower.is_current_refusal(refused) => {
@@ -268,6 +271,8 @@ impl<B: Bugs> Node<B> {
         let agreed = self.quorum_index();
         if self.commit < agreed && self.log.term(agreed) == Some(self.hard_state.term) {
             self.commit_as_leader(now, agreed, effects);
+        } else if B::MARKS && self.commit < agreed {
+            self.marks.note::<B>(Mark::OldEntryOnQuorum);
         }
     }
 

@@ -4,6 +4,7 @@ use super::Node;
 use super::role_state::State;
 use crate::effect::Effects;
 use crate::injected_bug::Bugs;
+use crate::mark::Mark;
 use crate::types::Instant;
 
 impl<B: Bugs> Node<B> {
@@ -11,6 +12,7 @@ impl<B: Bugs> Node<B> {
     /// too long.
     pub(super) fn on_leader_timeout(&mut self, now: Instant, effects: &mut Effects) {
         if self.config.check_quorum && !self.still_has_quorum(now) {
+            self.marks.note::<B>(Mark::QuorumLost);
             self.step_down(now, effects);
             return;
         }

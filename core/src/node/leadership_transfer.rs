@@ -4,6 +4,7 @@ use super::Node;
 use super::role_state::{LeadershipTransfer, State};
 use crate::effect::{Effects, Event, Refusal};
 use crate::injected_bug::Bugs;
+use crate::mark::Mark;
 use crate::message::Body;
 use crate::types::{Instant, NodeId, Token, WriteSeq};
 use alloc::vec::Vec;
@@ -63,6 +64,7 @@ impl<B: Bugs> Node<B> {
     pub(super) fn expire_transfer(&mut self, now: Instant, effects: &mut Effects) {
         let State::Leader(leadership) = &mut self.state else { return };
         let Some(transfer) = leadership.transfer.take_if(|transfer| transfer.deadline <= now) else { return };
+        self.marks.note::<B>(Mark::TransferExpired);
         effects.refuse(transfer.token, Refusal::TransferFailed);
         for (token, data) in transfer.held {
             self.on_propose(now, token, data, effects);

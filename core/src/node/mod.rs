@@ -42,6 +42,7 @@ use crate::effect::{Effects, HardState, Refusal, Send};
 use crate::injected_bug::{Bugs, NoBugs};
 use crate::input::Input;
 use crate::log::Log;
+use crate::mark::{Mark, Marks};
 use crate::message::{Body, Message, SnapshotId};
 use crate::snapshot::Snapshot;
 use crate::types::{Instant, LogIndex, NodeId, Term, WriteSeq};
@@ -106,6 +107,8 @@ pub struct Node<B: Bugs = NoBugs> {
     election_timer: ElectionTimer,
     /// Whether a message within [`REPEATED_TERM_INCREASE_MAX`] was dropped since the node last adopted a term.
     heard_far_term: bool,
+    /// The marks that were not taken yet.
+    marks: Marks,
 }
 
 impl Node<NoBugs> {
@@ -143,6 +146,7 @@ impl<B: Bugs> Node<B> {
             lease_grant: LeaseGrant::at_start(now, config.election_timeout_min),
             election_timer,
             heard_far_term: false,
+            marks: Marks::default(),
             config,
             bugs,
         })
@@ -161,6 +165,11 @@ impl<B: Bugs> Node<B> {
         }
         self.react(now, input, effects);
         self.assert_invariants();
+    }
+
+    /// The marks since the last call: see [`crate::mark`].
+    pub(crate) fn take_marks(&mut self) -> Marks {
+        core::mem::take(&mut self.marks)
     }
 
     fn react(&mut self, now: Instant, input: Input, effects: &mut Effects) {
@@ -240,6 +249,7 @@ impl<B: Bugs> Node<B> {
                 // While this node hears a leader no candidate may depose it, not even by raising the term (thesis
                 // §4.2.3).
                 Body::RequestVote { transfer: false, .. } if self.protects_leader_from(now, from) => {
+                    self.marks.note::<B>(Mark::VoteRequestIgnored);
                     return false;
                 }
                 _ => self.adopt_term(now, term, effects),
@@ -343,6 +353,7 @@ impl<B: Bugs> Node<B> {
         self.forget_leader(effects);
         if let State::Leader(leadership) = core::mem::replace(&mut self.state, State::Follower) {
             for read in leadership.reads {
+                self.marks.note::<B>(Mark::ReadsAbandoned);
                 self.refuse_read(read.reader, Refusal::NotLeader { leader: None }, effects);
             }
             if let Some(transfer) = leadership.transfer {

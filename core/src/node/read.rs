@@ -9,6 +9,7 @@ use super::role_state::{PendingRead, Reader, State};
 use crate::effect::{Effects, Event, Refusal};
 use crate::injected_bug::Bugs;
 use crate::input::ReadMode;
+use crate::mark::Mark;
 use crate::message::Body;
 use crate::types::{Instant, LogIndex, NodeId, Round, Token, WriteSeq};
 use alloc::collections::VecDeque;
@@ -182,6 +183,7 @@ impl<B: Bugs> Node<B> {
         while let Some(read) =
             self.forwarded_reads.waiting.pop_front_if(|read| limit <= now.since(read.sent_at))
         {
+            self.marks.note::<B>(Mark::ForwardedReadExpired);
             effects.refuse(read.token, Refusal::NotLeader { leader: self.leader });
         }
     }

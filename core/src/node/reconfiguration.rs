@@ -5,6 +5,7 @@ use super::progress::Progress;
 use super::role_state::State;
 use crate::effect::{Effects, Event, Refusal};
 use crate::injected_bug::Bugs;
+use crate::mark::Mark;
 use crate::membership::{Change, Membership};
 use crate::message::{Body, Payload};
 use crate::quorum::JointMajority;
@@ -78,9 +79,11 @@ impl<B: Bugs> Node<B> {
         let latest = self.configurations.latest();
         if latest.is_joint() {
             if latest.auto_leave {
+                self.marks.note::<B>(Mark::JointLeft);
                 self.leave_joint(now, effects);
             }
         } else if !latest.voters.contains(self.config.id) {
+            self.marks.note::<B>(Mark::LeaderRetired);
             self.retire(now, effects);
         }
     }

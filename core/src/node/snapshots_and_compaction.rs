@@ -9,6 +9,7 @@ use crate::effect::{Effects, Event};
 use crate::injected_bug::Bugs;
 use crate::input::SnapshotCheck;
 use crate::log::Log;
+use crate::mark::Mark;
 use crate::membership::Membership;
 use crate::message::{Body, Entry, SnapshotChunk, SnapshotId, SnapshotRefusal};
 use crate::snapshot::{EncodedState, ReceivedSnapshot, Snapshot, StatePart};
@@ -75,7 +76,7 @@ impl<B: Bugs> Node<B> {
     /// The last entry that a snapshot up to `index` removes from the log. A few before `index` stay for followers that lag
     /// a little. Within a limit, so do those behind a snapshot that a follower is receiving: otherwise it would need
     /// another one by then, and under load it might never catch up.
-    fn compaction_end(&self, now: Instant, index: LogIndex) -> LogIndex {
+    fn compaction_end(&mut self, now: Instant, index: LogIndex) -> LogIndex {
         let config = &self.config;
         let bytes = config.snapshot_bytes.map_or(config.snapshot_bytes_min, NonZeroU64::get);
         let end = self.log.trailing_base(index, config.trailing_entries, bytes);
@@ -85,6 +86,7 @@ impl<B: Bugs> Node<B> {
             leadership.followers.iter().filter(|follower| self.membership().contains(follower.node));
         match members.filter_map(received).min() {
             Some(received) if received < end => {
+                self.marks.note::<B>(Mark::CompactionHeldBack);
                 let limit = self.log.trailing_base(index, u64::MAX, config.max_transfer_log_bytes);
                 end.min(received.max(limit))
             }
@@ -150,6 +152,7 @@ impl<B: Bugs> Node<B> {
         if !self.is_blank() && (last.index <= self.commit || self.log.contains(last)) {
             // The log holds everything that the snapshot stands for, and perhaps entries behind it, which must stay.
             // All that was missing is the knowledge that it is committed.
+            self.marks.note::<B>(Mark::SnapshotNotNeeded);
             self.incoming_snapshot = None;
             self.raise_commit(last.index, effects);
             if chunk.bytes.is_empty() {
@@ -169,7 +172,12 @@ impl<B: Bugs> Node<B> {
                 let body = Body::SnapshotReply { round, snapshot: id, received: 0, refusal: None };
                 return self.send(from, WriteSeq::ZERO, body, effects);
             }
-            other => other.insert(IncomingSnapshot::new(id, membership, sender)),
+            other => {
+                if B::MARKS && other.is_some() {
+                    self.marks.note::<B>(Mark::SnapshotSwitched);
+                }
+                other.insert(IncomingSnapshot::new(id, membership, sender))
+            }
         };
         incoming.sender = sender;
         if incoming.received == offset && bytes.len() as u64 <= size - offset && !incoming.is_complete {
@@ -274,6 +282,7 @@ impl<B: Bugs> Node<B> {
         self.configurations = Configurations::after(last.index, snapshot.membership.clone());
         let before = self.snapshot.replace(snapshot.clone());
         self.queue.replace_log(snapshot, effects);
+        self.marks.note::<B>(Mark::SnapshotInstalled);
         effects.events.push(Event::SnapshotInstalled { last });
         drop_elsewhere(entries, before, effects);
     }
@@ -351,6 +360,7 @@ impl<B: Bugs> Node<B> {
             self.welcome_newcomer(position, incarnation, effects);
         } else if follower.state != ProgressState::LostState {
             follower.state = ProgressState::LostState;
+            self.marks.note::<B>(Mark::FollowerLostState);
             effects.events.push(Event::StateLost { node: from });
         }
     }

@@ -19,6 +19,7 @@ use seaworthy_core::journal::{
 };
 use seaworthy_core::kv::Store;
 use seaworthy_core::log::Log;
+use seaworthy_core::mark::{self, WithMarks};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
 use seaworthy_core::raft::{self, Raft, founding_disk};
@@ -34,7 +35,7 @@ pub const SYSTEM: &str = "seaworthy-core";
 
 /// A [`Raft`] as a replica, without or with injected bugs.
 pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
-    raft: Raft<A, F>,
+    raft: Raft<A, WithMarks<F>>,
     bugs: F,
     /// A buffer that is reused between steps.
     effects: raft::Effects<A>,
@@ -66,6 +67,7 @@ impl FromInjected for InjectedBugs {
 impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     const SYSTEM: &'static str = SYSTEM;
     const CAPABILITIES: Capabilities = Capabilities::FULL_RAFT;
+    const MARKS: &'static [&'static str] = mark::NAMES;
 
     type Application = A;
     type Message = Message;
@@ -106,7 +108,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
 
     fn boot(boot: &Boot<'_>, now: Instant, durable: &DurableState, _: &mut Effects<Self>) -> Self {
         let bugs = F::from_injected(boot.bugs);
-        let raft = Raft::with_bugs(boot.config.clone(), durable, now, bugs);
+        let raft = Raft::with_bugs(boot.config.clone(), durable, now, WithMarks(bugs));
         Self {
             raft: raft.expect("a valid scenario makes valid settings"),
             bugs,
@@ -131,6 +133,10 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         };
         let out = &mut self.effects;
         self.raft.step(now, input, out);
+        for name in self.raft.take_marks() {
+            // Only counted: the trace tells the steps of a Raft in its own notation.
+            effects.marks.count(name);
+        }
         move_all(&mut out.writes, &mut effects.writes, |write| (write.seq, write.record));
         move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
         move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
