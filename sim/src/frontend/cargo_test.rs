@@ -20,6 +20,7 @@
 use crate::base::property::Property;
 use crate::engine::report::{FoundViolation, RunReport, Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
+use crate::frontend::demanded_marks::DemandedMarks;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::{out_of_environment, shell_quoted};
@@ -28,8 +29,8 @@ use crate::output::viewer;
 use crate::scenario::Scenario;
 use crate::search::shrink;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Mix, Options, Outcome, Seeds, Source, bundled_sources, explanation, find_sources,
-    runs, sweep,
+    Batch, ExaminedRun, Mix, Options, Outcome, Seeds, Source, Summary, bundled_sources, explanation,
+    find_sources, runs, sweep,
 };
 use std::fs;
 use std::io::{self, Write};
@@ -49,6 +50,7 @@ pub struct Sweep<S: Simulated> {
     system: System<S>,
     scenarios: Scenarios,
     seeds: Range<u64>,
+    marks: DemandedMarks,
 }
 
 /// The scenarios of a sweep. They are read when the system is complete.
@@ -103,7 +105,7 @@ impl<S: Simulated> Sweep<S> {
     }
 
     fn of(scenarios: Scenarios) -> Self {
-        Self { system: System::new(), scenarios, seeds: 0..10 }
+        Self { system: System::new(), scenarios, seeds: 0..10, marks: DemandedMarks::default() }
     }
 
     /// Sets the seeds. The default is 0..10. Seeds that the scenario itself lists are run as well.
@@ -151,16 +153,32 @@ impl<S: Simulated> Sweep<S> {
         Self { system: self.system.without(property), ..self }
     }
 
+    /// Demands of [`assert_holds`](Self::assert_holds) that at least one run reaches a [mark](crate::replica::Effects::mark).
+    pub fn reaches(mut self, mark: &str) -> Self {
+        self.marks.names.push(mark.to_owned());
+        self
+    }
+
+    /// The same for each mark in [`Replica::MARKS`](crate::Replica::MARKS).
+    pub fn reaches_all_marks(mut self) -> Self {
+        self.marks.all = true;
+        self
+    }
+
     /// Runs all seeds.
     ///
     /// # Panics
     /// If a property does not hold, an expectation is missed, a run is undecided, a scenario is not valid, or there are no
-    /// seeds. The message contains the seed, an explanation, and the command that replays the run.
+    /// seeds. The message contains the seed, an explanation, and the command that replays the run. Also if no run reaches a
+    /// demanded mark, unless `SEAWORTHY_SEED` selects a single seed.
     #[track_caller]
     pub fn assert_holds(self) {
         let simulator = self.system.simulator();
         let batches = batches(&simulator, self.scenarios, &self.seeds);
-        if let Err(failure) = batches.and_then(|batches| check(&simulator, &batches, &out_of_environment())) {
+        let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
+        if let Err(failure) =
+            batches.and_then(|batches| check(&simulator, &batches, &marks, &out_of_environment()))
+        {
             panic!("{failure}");
         }
     }
@@ -205,11 +223,12 @@ fn batches(simulator: &Simulator, scenarios: Scenarios, seeds: &Range<u64>) -> R
         .collect())
 }
 
-/// The first run whose report is `wanted` or that has none, with its source and seed.
+/// The first run whose report is `wanted` or that has none, with its source and seed. `wanted` also gets the
+/// position of the batch.
 fn first_run<'a>(
     simulator: &Simulator,
     batches: &'a [Batch],
-    mut wanted: impl FnMut(&RunReport) -> bool,
+    mut wanted: impl FnMut(usize, &RunReport) -> bool,
 ) -> Result<Option<(&'a Source, u64, Outcome)>, String> {
     if runs(batches) == 0 {
         return Err("no seed to run: the range is empty".to_owned());
@@ -219,7 +238,7 @@ fn first_run<'a>(
     let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
     let mut first = None;
     sweep(batches, options, &|scenario, seed| simulator.run(scenario, seed), &mut |batch, seed, outcome| {
-        if matches!(&outcome, Outcome::Finished(report) if !wanted(report)) {
+        if matches!(&outcome, Outcome::Finished(report) if !wanted(batch, report)) {
             return ControlFlow::Continue(());
         }
         first = Some((&batches[batch].source, seed, outcome));
@@ -234,7 +253,7 @@ fn find_violation(
     property: Property,
 ) -> Result<FoundViolation, String> {
     let mut other = String::new();
-    let first = first_run(simulator, batches, |report| {
+    let first = first_run(simulator, batches, |_, report| {
         if let Some(found) = &report.violation {
             other = format!("; seed {} violates {found}", report.seed);
         }
@@ -248,9 +267,21 @@ fn find_violation(
 }
 
 /// Runs all seeds until one fails. The error is the message for the test.
-fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
-    let first = first_run(simulator, batches, |report| report.verdict != Verdict::Ok)?;
-    first.map_or(Ok(()), |run| Err(failure_message(simulator, run, out, &mut print_now)))
+fn check(simulator: &Simulator, batches: &[Batch], marks: &DemandedMarks, out: &Path) -> Result<(), String> {
+    let mut summary = Summary::new(batches);
+    let first = first_run(simulator, batches, |position, report| {
+        summary.count_reached(position, report);
+        report.verdict != Verdict::Ok
+    })?;
+    for (position, batch) in batches.iter().enumerate() {
+        if let Some(warnings) = summary.unused_warnings(position, &batch.source) {
+            print_now(&warnings.to_string());
+        }
+    }
+    match first {
+        Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
+        None => marks.check(simulator.system().marks, &summary.reached),
+    }
 }
 
 /// Prints a line at once. The test harness would hold back that of `eprintln!` until the test has ended.
@@ -338,6 +369,10 @@ mod tests {
     use crate::engine::report::tests::{line, sample};
     use crate::engine::trace::Recording;
     use crate::scenario::parse;
+
+    fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
+        super::check(simulator, batches, &DemandedMarks::default(), out)
+    }
 
     fn scenario() -> Scenario {
         parse("sample.json", r#"{"name": "sample", "claim": "The result is that of the runner."}"#).unwrap()

@@ -62,6 +62,9 @@ pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> 
         Predicate::Answered { client, with } => answered(*client, with, state),
         // The world has checked these at every step, and would have stopped.
         Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_) => Ok(()),
+        Predicate::Marked(_) | Predicate::Delivered(_) | Predicate::InstalledSnapshot(_) => {
+            Err("only the world knows what has occurred in a run".into())
+        }
         Predicate::Violated(property) => {
             let found = || state.violated.map_or("nothing is".to_owned(), |found| format!("{found} is"));
             verdict(state.violated == Some(*property), || format!("{property} to be violated"), found)

@@ -18,7 +18,7 @@ fn escaped(character: char) -> impl Iterator<Item = char> {
 }
 
 /// `text` between backticks, shortened and escaped.
-pub(super) fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     format!("`{}`", shown(text, 60))
 }
 

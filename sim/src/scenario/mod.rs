@@ -1,13 +1,14 @@
 //! Scenario files: a cluster, its faults and operations, and what must hold, in JSON.
 //!
-//! [`parse`] has four stages, and stops after the first that fails:
+//! [`parse`] has four stages:
 //!
 //! 1. `syntax`: the text is JSON, perhaps with comments and trailing commas, and within the limits of size and depth.
 //! 2. `structure`: the JSON tree matches the schema. Before, `normalize` replaces short forms and old names.
 //! 3. serde reads the text into a [`Scenario`].
 //! 4. `validation`: the values fit together.
 //!
-//! `structure` and `validation` report all errors that they find. Every error names the file, the line and the column,
+//! Only an error of syntax stops it: after errors of structure, `repair` has the rest validated.
+//! Every error names the file, the line and the column,
 //! shows the line with a caret, and says what would be right. A scenario never refers to another file.
 //!
 //! `seaworthy explain` lists the error codes. A new code needs a section in `cli/error_codes.txt`.
@@ -33,6 +34,8 @@ mod json_syntax;
 mod template;
 mod system_description;
 mod restrictions;
+mod repair;
+mod unused;
 pub(crate) mod json_text;
 pub(crate) mod message_wording;
 
@@ -45,6 +48,7 @@ pub use schema::schema;
 pub(crate) use system_description::CommandText;
 pub use system_description::SystemDescription;
 pub use template::{name_for, schema_for, template, template_for_any_system};
+pub(crate) use unused::{Unused, UnusedPart, instead_of};
 pub use validation::validate;
 
 #[doc(hidden)]
@@ -58,7 +62,7 @@ use std::path::Path;
 ///
 /// # Errors
 /// If the text is not valid: the first place that is not JSON, or else every place that does not have the form of a
-/// scenario, or else everything that makes no sense (up to 100 problems).
+/// scenario or makes no sense (up to 100 problems).
 pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
     parse_with_warnings(name, text).map(|(scenario, _)| scenario)
 }
@@ -89,8 +93,9 @@ impl SystemDescription {
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
-        structure::check(&tree, schema_tree::scenario(), &mut diagnostics);
+        structure::check(&tree, schema_tree::scenario(), &json_path::Path::ROOT, &mut diagnostics);
         if !diagnostics.problems.is_empty() {
+            repair::validate_rest(&mut tree, self, &mut diagnostics);
             return Err(diagnostics);
         }
         let text = normalize::to_text(&tree);

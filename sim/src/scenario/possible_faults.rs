@@ -23,7 +23,7 @@ impl Action {
             Self::FillDisk(_) => FaultKind::FillDisk,
             Self::CorruptDisk(_) => FaultKind::CorruptDisk,
             Self::Restart(_) => FaultKind::Restart,
-            Self::Pause(_) => FaultKind::Pause,
+            Self::Pause(_) | Self::PauseFor { .. } => FaultKind::Pause,
             Self::Campaign(_) => FaultKind::Campaign,
             Self::JumpClock { .. } => FaultKind::ClockJump,
             Self::SlowDisk { .. } => FaultKind::SlowDisk,

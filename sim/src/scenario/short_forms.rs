@@ -8,6 +8,7 @@
 //! | `"latency": "200ms"` | `"latency": { "constant": "200ms" }` |
 //! | `"crash": "leader"` | `"crash": ["leader"]` |
 //! | `"partition": [1, [2, 3]]` | `"partition": { "groups": [[1], [2, 3]] }` |
+//! | `{ "pause": 1, "for": "2s" }` | `{ "pause_for": { "node": 1, "for": "2s" } }` |
 //!
 //! What can mean two things has no short form: `"seeds": 100` could be one seed or a hundred, and `"groups": [1, 2]` one
 //! group or two.
@@ -19,6 +20,7 @@ use serde_json::{Value as Json, json};
 
 /// Expands `value` itself, not the values in it. New values get the place of the short form, so that errors point to it.
 pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
+    expand_pause(value, form);
     let range = value.range();
     let object = |name: &str, value| {
         let name = ObjectPropName::String(StringLit { range, value: name.to_owned().into() });
@@ -45,6 +47,44 @@ pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
         }
         _ => return,
     };
+}
+
+/// Turns a `pause` with a `for` into a `pause_for`. The `for` may stand beside `pause`, in it, or beside `do`.
+fn expand_pause(value: &mut Value<'_>, form: &SchemaNode) {
+    let Value::Object(Object { properties, .. }) = value else { return };
+    let position =
+        |properties: &[ObjectProp<'_>], name| properties.iter().position(|it| it.name.as_str() == name);
+    match (form.schema_name.as_str(), position(properties, "for")) {
+        ("TimelineEvent", Some(length)) => {
+            let length_property = properties[length].clone();
+            if let Some(action) = position(properties, "do")
+                && let Value::Object(action) = &mut properties[action].value
+                && action.get("pause").is_some()
+            {
+                action.properties.push(length_property);
+                properties.remove(length);
+            }
+        }
+        ("Action", length) => {
+            let Some(pause) = position(properties, "pause") else { return };
+            let length = length.map(|length| properties[length].clone());
+            let ObjectProp { name, value, range } = &mut properties[pause];
+            let named = |text: &'static str| {
+                ObjectPropName::String(StringLit { range: name.range(), value: text.into() })
+            };
+            if let Some(length) = length {
+                let node = ObjectProp { range: *range, name: named("node"), value: value.clone() };
+                *value = Value::Object(Object { range: *range, properties: vec![node, length] });
+            }
+            if value.as_object().is_some_and(|content| content.get("for").is_some()) {
+                *name = named("pause_for");
+            }
+            if let Some(length) = position(properties, "for") {
+                properties.remove(length);
+            }
+        }
+        _ => {}
+    }
 }
 
 /// Whether `value` is a statement in the place of an expectation.
@@ -79,6 +119,15 @@ pub(super) fn add_to_schema(schema: &mut Json) {
     let constant = json!({ "$ref": "#/$defs/Duration", "description": "Short for `constant`." });
     schema["$defs"]["Distribution"]["oneOf"].as_array_mut().expect("it has variants").push(constant);
     add_below(schema);
+    let length = json!({ "$ref": "#/$defs/Duration", "description": "Only beside `pause`, as a short form of `pause_for`." });
+    let pause = json!({
+        "type": "object",
+        "description": "Short for `pause_for`.",
+        "properties": { "pause": { "$ref": "#/$defs/Target" }, "for": length },
+        "required": ["pause", "for"],
+        "additionalProperties": false
+    });
+    schema["$defs"]["Action"]["oneOf"].as_array_mut().expect("it has variants").push(pause);
 }
 
 fn add_below(node: &mut Json) {
@@ -135,6 +184,9 @@ mod tests {
             (r#"{"crash": "leader"}"#, r#"{"crash": ["leader"]}"#),
             (r#"{"cut": {"from": 1, "to": "followers"}}"#, r#"{"cut": {"from": [1], "to": ["followers"]}}"#),
             (r#"{"partition": [1, [2, 3]]}"#, r#"{"partition": {"groups": [[1], [2, 3]]}}"#),
+            (r#"{"pause": 1, "for": "2s"}"#, r#"{"pause_for": {"node": 1, "for": "2s"}}"#),
+            (r#"{"pause": 1}, "for": "2s""#, r#"{"pause_for": {"node": 1, "for": "2s"}}"#),
+            (r#"{"pause": {"node": 1, "for": "2s"}}"#, r#"{"pause_for": {"node": 1, "for": "2s"}}"#),
             (r#"{"latency": "200ms"}"#, r#"{"latency": {"constant": "200ms"}}"#),
         ] {
             assert_eq!(read(&action(short)).unwrap(), read(&action(long)).unwrap());

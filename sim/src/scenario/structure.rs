@@ -12,10 +12,10 @@ use jsonc_parser::common::Ranged;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// Adds an error to `diagnostics` for each place where `tree` does not match the schema `form`. Recurses: the caller
-/// has limited the depth of the tree.
-pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, diagnostics: &mut Diagnostics) {
-    Checker { diagnostics }.value(tree, form, None, &Path::ROOT);
+/// Adds an error to `diagnostics` for each place where `tree`, which stands at `path`, does not match the schema `form`.
+/// Recurses: the caller has limited the depth of the tree.
+pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, path: &Path<'_>, diagnostics: &mut Diagnostics) {
+    Checker { diagnostics }.value(tree, form, None, path);
 }
 
 struct Checker<'d> {
@@ -212,8 +212,15 @@ impl Checker<'_> {
         let holder = variants
             .iter()
             .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
+        let known = if form.schema_name == "Action" { action_for(name) } else { "" };
         let help = match (nearest(name, names()), holder, right_section(name)) {
+            _ if !known.is_empty() => format!("write `{known}`"),
             (Some(near), ..) => format!("did you mean {}?", quoted(near)),
+            (None, ..) if form.schema_name == "MessageKind" => format!(
+                "a message of Raft is {}; write one of your own as `{{ \"other\": \"{}\" }}`",
+                alternatives(names().filter(|name| *name != "other")),
+                shown(name, 40)
+            ),
             (None, Some(variant), _) => format!("it is a field, as in `{}`", variant.example()),
             (None, None, Some(section)) => format!("{section}; {} is {}", form.noun, alternatives(names())),
             (None, None, None) => format!("{} is {}", form.noun, alternatives(names())),
@@ -316,8 +323,23 @@ impl Checker<'_> {
     }
 }
 
+/// The action that does what other tools call `name`; empty if there is none.
+fn action_for(name: &str) -> &'static str {
+    match name {
+        "add" | "add_node" | "add_nodes" | "add_voter" | "add_member" | "add_server" | "add_peer"
+        | "join" | "promote" => r#"{ "change_membership": { "add": [4] } }"#,
+        "add_learner" | "demote" => r#"{ "change_membership": { "learn": [4] } }"#,
+        "remove" | "remove_node" | "remove_nodes" | "remove_voter" | "remove_member" | "remove_server"
+        | "remove_peer" | "leave" => r#"{ "change_membership": { "remove": [3] } }"#,
+        _ => "",
+    }
+}
+
 /// Says where a misplaced field belongs; `None` if no section has it, or too many to be of help.
 fn right_section(name: &str) -> Option<String> {
+    if name == "for" {
+        return Some("only `pause` and a nemesis take `for`: end other faults by a later event".into());
+    }
     let sections = schema_tree::scenario().sections_with(name, "");
     let place = match sections.first()?.as_str() {
         "" => "at the top level of the scenario".into(),

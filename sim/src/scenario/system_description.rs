@@ -24,7 +24,6 @@ pub struct SystemDescription {
     pub(crate) class: HoldsFor,
     pub(crate) bugs: Arc<[InjectedBug]>,
     /// The declared marks.
-    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(crate) marks: &'static [&'static str],
     pub(crate) fault_points: &'static [&'static str],
     pub(crate) commands: Arc<dyn CommandText>,

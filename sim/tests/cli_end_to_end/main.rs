@@ -5,6 +5,7 @@ mod skip;
 mod habits;
 mod campaigns;
 mod error_codes;
+mod marks;
 mod stored_files;
 mod former_names;
 mod former_programs;

@@ -157,11 +157,12 @@ fn table_row(name: &str, description: &str, example: Option<&str>) -> String {
 fn valid_scenario(line: &str) -> String {
     let text = line.replacen('{', r#"{ "name": "cut-off", "claim": "No write is lost.","#, 1);
     let simulator = System::<Raft>::new().always("no money is lost", |_| true).simulator();
-    let (_, diagnostics) = simulator
-        .system()
-        .parse("a line of docs/scenario-examples.jsonl", &text)
-        .unwrap_or_else(|problems| panic!("{problems}"));
-    assert!(diagnostics.warnings.is_empty(), "{diagnostics}");
+    let (Ok((_, diagnostics)) | Err(diagnostics)) =
+        simulator.system().parse("a line of docs/scenario-examples.jsonl", &text);
+    // The fault point of the examples is that of another system.
+    let is_valid =
+        diagnostics.problems.iter().all(|problem| problem.message == "there is no fault point `short_batch`");
+    assert!(is_valid && diagnostics.warnings.is_empty(), "{diagnostics}");
     text
 }
 

@@ -309,6 +309,11 @@ impl Network {
         self.latency = Sampler::from(latency);
     }
 
+    /// The positions of the rules that have not matched a message yet; none after all faults have ended.
+    pub(crate) fn unmatched_rules(&self) -> impl Iterator<Item = usize> {
+        self.rules.unmatched()
+    }
+
     /// Ends all faults: cuts, rules, limits and losses. Latency and duplicates return to the scenario's settings.
     pub fn end_faults(&mut self, scenario: &Scenario) {
         self.heal(Owner::Timeline);

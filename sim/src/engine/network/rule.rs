@@ -65,6 +65,12 @@ impl Rules {
         )
     }
 
+    /// The positions of the rules that have not matched a message yet.
+    pub(crate) fn unmatched(&self) -> impl Iterator<Item = usize> {
+        (0..self.rules.len())
+            .filter(|position| self.rules[*position].1 < self.rules[*position].0.nth.unwrap_or(1))
+    }
+
     /// Removes all rules.
     pub fn clear(&mut self) {
         self.rules.clear();

@@ -1,15 +1,53 @@
-//! What a run has reached in the system's own code.
+//! What a run has reached in the code of the system, and what it has not used of its scenario.
 
+use crate::scenario::Unused;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The marks and the fault points that a run has reached.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The counts of marks and fault points, by all nodes together. Those of a run have only the names that it has reached.
+/// Those of a sweep also have the other declared names, with 0.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Reached {
-    /// How often each mark was reached, by all nodes together. A mark that was not reached is missing.
+    /// How often each mark was reached.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub marks: BTreeMap<String, u64>,
-    /// How often each fault point was asked. A point that was not asked is missing.
+    /// How often each fault point was asked.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_asked: BTreeMap<String, u64>,
-    /// How often each of those has fired.
+    /// How often each fault point has fired.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_fired: BTreeMap<String, u64>,
+    /// The parts of the scenario that had no effect in a run. Empty for a sweep.
+    #[serde(skip)]
+    pub(crate) unused: Unused,
+}
+
+impl Reached {
+    /// Adds the counts of `other`.
+    pub(crate) fn add(&mut self, other: &Self) {
+        for (sums, counts) in [
+            (&mut self.marks, &other.marks),
+            (&mut self.fault_points_asked, &other.fault_points_asked),
+            (&mut self.fault_points_fired, &other.fault_points_fired),
+        ] {
+            for (name, count) in counts {
+                match sums.get_mut(name) {
+                    Some(sum) => *sum += count,
+                    None => drop(sums.insert(name.clone(), *count)),
+                }
+            }
+        }
+    }
+
+    /// No counts yet, for these declared names.
+    pub(crate) fn declared(marks: &[&str], fault_points: &[&str]) -> Self {
+        let zeros = |names: &[&str]| names.iter().map(|name| ((*name).to_owned(), 0)).collect();
+        Self {
+            marks: zeros(marks),
+            fault_points_asked: zeros(fault_points),
+            fault_points_fired: zeros(fault_points),
+            unused: Unused::default(),
+        }
+    }
 }

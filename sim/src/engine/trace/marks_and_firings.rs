@@ -6,6 +6,16 @@ use crate::base::time::Time;
 use crate::interface::replica::Firing;
 use seaworthy_core::types::NodeId;
 
+/// The words between the node and the name in the line of a firing.
+const FIRES: &str = "fault point fires:";
+
+impl TraceLine {
+    /// Whether `text` is that of the firing of a fault point.
+    pub(crate) fn is_firing(text: &str) -> bool {
+        text.split_once(' ').is_some_and(|(_, rest)| rest.starts_with(FIRES))
+    }
+}
+
 impl Trace {
     /// Adds a mark. It is not a part of the fingerprint.
     pub(crate) fn note_mark(&mut self, at: Time, step: u64, node: NodeId, name: &str) {
@@ -21,7 +31,7 @@ impl Trace {
         self.fingerprint.bytes(name.as_bytes());
         self.fingerprint.word(nth << 8 | node.get());
         if self.lines.is_some() {
-            let text = format!("{node} fault point fires: {}", printable(name, LOGGED_LENGTH_MAX));
+            let text = format!("{node} {FIRES} {}", printable(name, LOGGED_LENGTH_MAX));
             self.line(TraceLine { at: *at, step, node: Some(*node), text, record: None });
         }
     }

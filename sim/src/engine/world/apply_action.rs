@@ -7,6 +7,7 @@ use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
 use crate::base::observation::{Fact, LogFacts};
 use crate::base::randomness::Stream;
+use crate::base::time::Span;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
 use crate::engine::host::{Host, position};
@@ -15,7 +16,7 @@ use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::engine::workload::ScriptedOperation;
 use crate::interface::replica::Replica;
-use crate::scenario::model::{Action, Scenario};
+use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::VoteResult;
@@ -29,8 +30,10 @@ impl<R: Replica> World<'_, R> {
         if self.phase == Phase::Healed {
             return Ok(());
         }
-        let scenario: &Scenario = self.scenario;
-        self.apply_action(Owner::Timeline, &scenario.timeline[position].action)
+        match position.checked_sub(self.scenario.timeline.len()) {
+            None => self.apply_watched_action(position),
+            Some(later) => self.apply_action(Owner::Timeline, &self.later_actions[later].clone()),
+        }
     }
 
     pub(super) fn wake_nemesis(&mut self, position: usize) -> Result<(), Stop> {
@@ -81,13 +84,38 @@ impl<R: Replica> World<'_, R> {
 
     /// Applies an action to the nodes that its targets stand for now.
     pub(super) fn apply_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
-        let aimed = action.map_targets(&mut |target| {
+        let aimed = self.aim(owner, action);
+        self.apply_aimed_actions(owner, &aimed)
+    }
+
+    /// The action with the numbers of the nodes that its targets stand for now.
+    pub(super) fn aim(&mut self, owner: Owner, action: &Action) -> Vec<Action> {
+        action.map_targets(&mut |target| {
             self.resolve_target(owner, target).into_iter().map(Target::from).collect()
-        });
+        })
+    }
+
+    pub(super) fn apply_aimed_actions(&mut self, owner: Owner, aimed: &[Action]) -> Result<(), Stop> {
         aimed.iter().try_for_each(|action| {
+            let action = match *action {
+                Action::PauseFor { node, duration } => &self.pause_for(node, duration),
+                _ => action,
+            };
             self.observers.record_action(owner, action);
             self.apply_resolved_action(owner, action)
         })
+    }
+
+    /// Schedules the end of a pause, if it begins. Returns the action that begins it.
+    fn pause_for(&mut self, target: Target, duration: Span) -> Action {
+        let Target::Node(number) = target else { unreachable!("the action is aimed") };
+        let node = NodeId::new(number);
+        if self.is_up(node) && !self.hosts[position(node)].paused {
+            let position = self.scenario.timeline.len() + self.later_actions.len();
+            self.later_actions.push(Action::Resume(target));
+            self.queue.schedule(self.now() + duration, Event::TimelineEvent { position });
+        }
+        Action::Pause(target)
     }
 
     fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
@@ -163,6 +191,7 @@ impl<R: Replica> World<'_, R> {
             | Action::Clog(_)
             | Action::Unclog {}
             | Action::Heal {} => self.apply_link_action(owner, action),
+            Action::PauseFor { .. } => unreachable!("it was split into a pause and its end"),
             Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_) => self.change_network(action),
             Action::ChangeMembership { .. }
             | Action::TransferLeadership(_)
@@ -254,6 +283,7 @@ impl<R: Replica> World<'_, R> {
         self.phase = Phase::Healed;
         self.effects.fault_points.ended = true;
         self.disturb();
+        self.note_unmatched_rules();
         self.network.end_faults(self.scenario);
         self.release_clogged();
         if self.scenario.liveness.surviving_quorum {

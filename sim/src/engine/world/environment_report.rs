@@ -91,6 +91,7 @@ impl<R: Replica> World<'_, R> {
             let is_reliable = facts.disk_works
                 && host.disk.sync.longest().0 <= timeout.0 / 2
                 && self.is_fast(host)
+                && !self.effects.fault_points.can_fire(host.id, self.now())
                 && host.cpu.state_duration(LARGE_STATE.into()) <= timeout;
             let mut hears = bit(host.id);
             if facts.responds {

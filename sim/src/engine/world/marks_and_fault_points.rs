@@ -68,8 +68,10 @@ impl<R: Replica> World<'_, R> {
 
     /// Takes the counts at the end of the run.
     pub(super) fn take_reached(&mut self) -> Reached {
+        let unused = self.take_unused();
         let points = self.effects.fault_points.points.iter();
         Reached {
+            unused,
             fault_points_asked: points
                 .clone()
                 .map(|point| (point.name.clone(), point.asked.iter().sum()))

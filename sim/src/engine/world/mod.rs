@@ -17,6 +17,7 @@ mod link_actions;
 mod marks_and_fault_points;
 mod node_events;
 mod membership_operator;
+mod scenario_use;
 mod step_facts;
 mod descriptions;
 mod client_operations;
@@ -57,6 +58,7 @@ use expected_violation::Beginning;
 use membership_operator::Operators;
 use observers::Observers;
 use operator_requests_after_faults::RecoveryCheck;
+use scenario_use::ScenarioUse;
 use seaworthy_core::Application;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
@@ -155,6 +157,9 @@ pub struct World<'a, R: Replica> {
     waits: Option<Waits>,
     last_completions: BTreeMap<ClientId, Completion<<R::Application as Application>::Answer>>,
     counts: Counts,
+    scenario_use: ScenarioUse,
+    /// The ends of pauses. Their events have the positions that follow those of the timeline.
+    later_actions: Vec<Action>,
     /// Messages that are held back, in the order of their arrival.
     clogged: Vec<(NodeId, NodeId, R::Message)>,
     // Buffers that are reused. They are empty between events.
@@ -260,6 +265,8 @@ impl<'a, R: Replica> World<'a, R> {
             waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
             last_completions: BTreeMap::new(),
             counts: Counts::default(),
+            scenario_use: ScenarioUse::new(scenario),
+            later_actions: Vec::new(),
             effects: Effects::default(),
             clogged: Vec::new(),
             outgoing: Vec::new(),

@@ -15,6 +15,8 @@ use crate::engine::trace::{Detail, Record};
 use crate::interface::replica::{Boot, Input, InputOf, Replica, Work, WriteFacts};
 use seaworthy_core::Application;
 use seaworthy_core::journal::RecoveryError;
+use seaworthy_core::membership::Change;
+use seaworthy_core::raft::Instruction;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::NodeId;
@@ -61,7 +63,11 @@ impl<R: Replica> World<'_, R> {
         match event {
             Event::Deliver { from, to, message } => {
                 self.counts.messages.delivered += 1;
-                self.observers.note(Record::Delivered { message: R::describe_message(from, to, &message) });
+                let facts = R::describe_message(from, to, &message);
+                if self.scenario_use.watches_kinds {
+                    self.scenario_use.note_delivered(facts.kind);
+                }
+                self.observers.note(Record::Delivered { message: facts });
                 self.observers.trace.add_content(&message);
                 self.observers.note_detail(|| Detail::content(&message));
                 self.step_replica(node, Input::Message(message))
@@ -86,6 +92,9 @@ impl<R: Replica> World<'_, R> {
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
             Event::Instruct { node: at, token, instruction } => {
                 self.observers.note(Record::Instructed { node: at, instruction: (&instruction).into() });
+                if let Instruction::ChangeMembership(changes) = &instruction {
+                    self.observers.trace.add_remark(&changes_text(changes));
+                }
                 self.step_replica(node, Input::Instruct { token, instruction })
             }
             Event::Timeout { timer_id, .. } => self.on_timer(node, timer_id),
@@ -171,6 +180,9 @@ impl<R: Replica> World<'_, R> {
             self.work(node, received);
         } else {
             replica.step(local, input, &mut self.effects);
+        }
+        if self.scenario_use.watches_snapshots {
+            self.note_installed_snapshot(node);
         }
         self.observe_marks_and_firings();
         self.observe_step(node)?;
@@ -280,6 +292,9 @@ impl<R: Replica> World<'_, R> {
             .observe(&released)
             .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
         self.counts.messages.sent += 1;
+        if self.scenario_use.watches_kinds {
+            self.scenario_use.note_sent(facts.kind);
+        }
         let route = self.network.route(now, &facts, self.random);
         if route.decided_by_rule {
             self.counts.fault(FaultKind::Rule);
@@ -430,6 +445,16 @@ impl<R: Replica> World<'_, R> {
         }
         log.entries
     }
+}
+
+/// `add n4 as learner, remove n2`
+fn changes_text(changes: &[Change]) -> String {
+    let text = |change: &Change| match change {
+        Change::AddVoter(node) => format!("add {node} as voter"),
+        Change::AddLearner(node) => format!("add {node} as learner"),
+        Change::Remove(node) => format!("remove {node}"),
+    };
+    Vec::from_iter(changes.iter().map(text)).join(", ")
 }
 
 fn reset_view(view: &mut View) {

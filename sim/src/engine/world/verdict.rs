@@ -47,10 +47,12 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn check_expectation(&mut self, position: usize) -> Result<(), Stop> {
         self.expectations_checked[position] = true;
         let that = &self.scenario.expect[position].that;
-        self.run_state(|run_state| holds(that, run_state)).map_err(|what| {
-            self.observers.missed = Some(position);
-            Stop::Missed(what)
-        })
+        self.has_occurred(that).unwrap_or_else(|| self.run_state(|run_state| holds(that, run_state))).map_err(
+            |what| {
+                self.observers.missed = Some(position);
+                Stop::Missed(what)
+            },
+        )
     }
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.

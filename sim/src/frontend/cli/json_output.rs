@@ -3,7 +3,7 @@
 use super::Output;
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::failure::ProcessedOutcome;
-use crate::engine::report::{RunRecord, RunReport, SCHEMA_VERSION};
+use crate::engine::report::{Reached, RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::output::artifact::TraceRecord;
 use crate::search::injected_bug_search::detection_study::Study;
@@ -20,7 +20,12 @@ enum Line<'a> {
     /// A record of the trace.
     Trace(Versioned<TraceRecord>),
     /// A run that ended with a verdict.
-    Run(Box<RunRecord>),
+    Run {
+        #[serde(flatten)]
+        record: Box<RunRecord>,
+        #[serde(flatten)]
+        reached: &'a Reached,
+    },
     /// A run that panicked or was not deterministic.
     Failure(Versioned<&'a Failure>),
     /// A whole sweep.
@@ -61,7 +66,7 @@ pub(super) fn trace_line(output: &mut Output, line: &TraceLine) -> io::Result<()
 
 /// Prints the report of a run, with its real time if `wall` is given.
 pub(super) fn report(output: &mut Output, report: &RunReport, wall: Option<Duration>) -> io::Result<()> {
-    output.json(&Line::Run(Box::new(RunRecord::new(report, wall))))?;
+    output.json(&Line::Run { record: Box::new(RunRecord::new(report, wall)), reached: &report.reached })?;
     output.flush()
 }
 

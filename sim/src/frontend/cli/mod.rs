@@ -29,6 +29,7 @@ mod junit_output;
 mod keep;
 mod link;
 mod list;
+mod marks_output;
 mod merge;
 mod output;
 mod process;

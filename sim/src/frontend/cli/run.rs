@@ -2,6 +2,7 @@
 
 use super::arguments::{Format, RunArguments, TraceArguments};
 use super::failure::save_and_count;
+use super::marks_output::warn_of_unused;
 use super::output::note;
 use super::reporter::{EndedRun, SingleRun};
 use super::{Error, Exit, Output, interrupt, print_warnings};
@@ -46,6 +47,7 @@ pub(super) fn run(
         }
         run_one(simulator, arguments, position, batch, &mut summary, output)?;
         output.flush()?;
+        warn_of_unused(&summary, &batches, position..position + 1);
     }
     summary.set_wall_time(started.elapsed());
     reporter.all_single_runs(output, &summary)?;

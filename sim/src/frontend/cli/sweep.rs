@@ -86,6 +86,7 @@ fn run_batches(
     };
     let mut summary = Summary::new(batches);
     summary.shard = arguments.shard;
+    summary.declare(simulator.system());
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
     let (failures, smallest) = (vec![Vec::new(); batches.len()], BTreeMap::new());
     let mut running =
@@ -115,6 +116,7 @@ fn run_batches(
     summary.set_wall_time(progress.finish());
     let covered = covered.into_inner().expect("nothing panics while it holds the lock");
     summary.coverage = arguments.coverage.then_some(covered);
+    super::marks_output::warn_of_unused(&summary, batches, 0..batches.len());
     Ok((summary, smallest))
 }
 

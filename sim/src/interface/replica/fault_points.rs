@@ -74,6 +74,15 @@ impl FaultPoints {
         self.points.iter().any(|point| point.name == name)
     }
 
+    /// Whether a point can fire at `node`, at some time from `now` on.
+    pub(crate) fn can_fire(&self, node: NodeId, now: Time) -> bool {
+        let is_open = |trigger: &Trigger| {
+            now < trigger.times.end && trigger.nth.is_none_or(|nth| trigger.matched < nth)
+        };
+        let applies = |trigger: &&Trigger| trigger.node.is_none_or(|only| only == node.get());
+        !self.ended && self.triggers.iter().filter(applies).any(is_open)
+    }
+
     /// Whether the next question of the current node at this point gets a yes.
     #[cfg_attr(not(test), allow(dead_code))]
     pub(crate) fn would_fire(&self, name: &str) -> bool {

@@ -34,7 +34,6 @@ impl Marks {
         &self.0[position].0
     }
 
-    #[allow(dead_code)]
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|(name, _)| name.as_str())
     }

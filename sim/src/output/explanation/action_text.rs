@@ -42,6 +42,7 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         | Action::CorruptDisk(_)
         | Action::Restart(_)
         | Action::Pause(_)
+        | Action::PauseFor { .. }
         | Action::Resume(_)
         | Action::Campaign(_)
         | Action::JumpClock { .. }

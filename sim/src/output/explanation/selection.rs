@@ -1,8 +1,9 @@
 //! The steps that an explanation may show, ranked, and the causes that are added whatever the property is.
 
 use super::causal_past::CausalPast;
-use super::steps::{Input, Step, Steps};
+use super::steps::{Effect, Input, Step, Steps};
 use super::subjects::Subjects;
+use crate::engine::trace::TraceLine;
 use crate::engine::trace::UNKNOWN_WRITE;
 use seaworthy_core::role::Role;
 use std::cmp::Reverse;
@@ -110,6 +111,8 @@ impl<'a> Selection<'a> {
         for fact in &facts {
             self.add_causes(*fact, &[Rank::Context]);
         }
+        let is_firing = |effect: &Effect| matches!(effect, Effect::Other(text) if TraceLine::is_firing(text));
+        self.last(Rank::Context, 4, |step| step.effects.iter().any(is_firing));
         if let Some(violating) = self.violating {
             self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);
         }

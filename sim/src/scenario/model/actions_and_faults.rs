@@ -155,6 +155,14 @@ pub enum Action {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         read: Option<ReadModeName>,
     },
+    /// Pauses a node, and resumes the same node later. Also written `{ "pause": "leader", "for": "1s" }`.
+    PauseFor {
+        /// The node.
+        node: Target,
+        /// How long it stays paused, at most until the end of `duration`.
+        #[serde(rename = "for")]
+        duration: Span,
+    },
 }
 
 /// A rule for single messages. Fields that are left out match every message.

@@ -2,6 +2,7 @@
 
 use crate::base::property::Property;
 use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -125,6 +126,12 @@ pub enum Predicate {
     LeaderlessAtMost(Span),
     /// The run must violate this property. A run that does not is a failure.
     Violated(Property),
+    /// A node has reached this mark so far.
+    Marked(String),
+    /// A message of this kind has arrived at a running node so far.
+    Delivered(MessageKind),
+    /// This node has so far installed a snapshot from another node. Those that it takes itself do not count.
+    InstalledSnapshot(u64),
 }
 
 impl Default for Liveness {

@@ -67,6 +67,9 @@ impl Action {
             Self::FreeDisk(target) => each(*target, aim, Self::FreeDisk),
             Self::CorruptDisk(target) => each(*target, aim, Self::CorruptDisk),
             Self::Pause(target) => each(*target, aim, Self::Pause),
+            Self::PauseFor { node, duration } => {
+                each(*node, aim, |node| Self::PauseFor { node, duration: *duration })
+            }
             Self::Resume(target) => each(*target, aim, Self::Resume),
             Self::Campaign(target) => each(*target, aim, Self::Campaign),
             Self::JumpClock { node, by } => each(*node, aim, |node| Self::JumpClock { node, by: *by }),

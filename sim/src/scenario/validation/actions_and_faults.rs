@@ -30,6 +30,11 @@ impl Validator<'_> {
             Action::Isolate(target) => self.target(&path.key("isolate"), *target),
             Action::CrashMidStep(target) => self.target(&path.key("crash_mid_step"), *target),
             Action::Pause(target) => self.target(&path.key("pause"), *target),
+            Action::PauseFor { node, duration } => {
+                let path = path.key("pause_for");
+                self.target(&path.key("node"), *node);
+                self.positive(&path.key("for"), *duration);
+            }
             Action::Resume(target) => self.target(&path.key("resume"), *target),
             Action::Campaign(target) => self.target(&path.key("campaign"), *target),
             Action::Crash(targets) => self.targets(&path.key("crash"), targets),

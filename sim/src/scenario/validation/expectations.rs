@@ -1,8 +1,10 @@
 //! Checks the expectations: each must be possible to check, and to meet.
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
+use crate::base::capabilities::Feature;
 use crate::base::property::Property;
 use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
 use crate::scenario::json_path::Path;
 use crate::scenario::message_wording::{count, quoted};
 use crate::scenario::model::{Action, Expectation, Predicate};
@@ -79,7 +81,19 @@ impl Validator<'_> {
                 let message = format!("{} does not show which node leads", self.system.name);
                 self.report("E0220", &that.key("leaderless_at_most"), message, "use `answered_within`");
             }
-            Predicate::LeaderExists(_)
+            Predicate::InstalledSnapshot(node) => {
+                self.installed_snapshot(&that.key("installed_snapshot"), *node)
+            }
+            Predicate::Delivered(kind)
+                if !matches!(kind, MessageKind::Other(_)) && !self.system.capabilities.shows_raft_state() =>
+            {
+                let message = format!("{} does not support Raft's message {kind}", self.system.name);
+                let help = format!("one of its own is written `{{ \"other\": \"{kind}\" }}`");
+                self.report("E0220", &that.key("delivered"), message, help);
+            }
+            Predicate::Marked(_)
+            | Predicate::Delivered(_)
+            | Predicate::LeaderExists(_)
             | Predicate::LeaderlessAtMost(_)
             | Predicate::AnsweredWithin(_)
             | Predicate::TermAtMost(_)
@@ -91,6 +105,15 @@ impl Validator<'_> {
             | Predicate::CommitAtMost(_)
             | Predicate::AnsweredAtMost(_)
             | Predicate::Violated(_) => {}
+        }
+    }
+
+    fn installed_snapshot(&mut self, path: &Path<'_>, node: u64) {
+        self.node(path, node);
+        let capabilities = &self.system.capabilities;
+        if !capabilities.shows_raft_state() || !capabilities.has(Feature::Snapshots) {
+            let message = format!("{} does not show snapshots", self.system.name);
+            self.report("E0220", path, message, "use `marked` with a mark in its code, or `delivered`");
         }
     }
 

@@ -14,7 +14,9 @@ use super::json_path::Path;
 use super::message_wording::{count, quoted};
 use super::model::{Distribution, Scenario};
 use super::restrictions::remove_unsupported;
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
+use cluster::MAX_NODES;
 use std::collections::BTreeSet;
 
 /// The longest name of a scenario, in characters: it becomes part of file names.
@@ -184,10 +186,15 @@ impl Validator<'_> {
     fn node(&mut self, path: &Path<'_>, number: u64) {
         let nodes = self.scenario.cluster.servers();
         if number == 0 || number > nodes {
-            let help = match nodes {
-                1 => "the cluster has one node, number 1".into(),
+            let mut help = match nodes {
+                1 => "the cluster has one node, number 1".to_owned(),
                 _ => format!("the cluster has {}, numbered from 1 to {nodes}", count(nodes, "node")),
             };
+            let spares = number.saturating_sub(self.scenario.cluster.nodes);
+            let can_grow = self.system.capabilities.has(Feature::MembershipChanges);
+            if can_grow && (1..=MAX_NODES).contains(&number) {
+                help += &format!("; for a node that joins later, write `\"spares\": {spares}` in `cluster`");
+            }
             self.report("E0201", path, format!("there is no node {number}"), help);
         }
     }

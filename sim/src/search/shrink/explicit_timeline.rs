@@ -1,6 +1,7 @@
 //! Replaces random events by those that happened in a run, at fixed times, and removes those that the failure does not
 //! need.
 
+use super::firings::name_firings;
 use super::recording_to_scenario::{
     campaigns, healing, message_rules, operations, renumber, timeline_of, write_instructions,
 };
@@ -82,6 +83,7 @@ pub(super) fn write_out(search: &mut Search<'_>) {
         drop_nodes(search);
         reset_settings(search);
     }
+    name_firings(search);
 }
 
 fn write(search: &mut Search<'_>) {

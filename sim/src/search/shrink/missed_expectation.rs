@@ -92,7 +92,8 @@ fn repairs(scenario: &Scenario) -> usize {
 
 /// The scenario with only the requests of clients and operators.
 fn without_faults(scenario: &Scenario) -> Scenario {
-    let mut calm = Scenario { nemesis: Vec::new(), rules: Vec::new(), ..scenario.clone() };
+    let mut calm =
+        Scenario { nemesis: Vec::new(), rules: Vec::new(), fault_points: Vec::new(), ..scenario.clone() };
     calm.timeline.retain(|event| {
         matches!(
             event.action,

@@ -12,7 +12,7 @@
 //! 2. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
 //!    single messages become rules.
 //! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
-//!    keep the count of a rule right.
+//!    keep the count of a rule right. `firings` names the single firings of fault points that matter.
 //! 4. `round_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
 //!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
 //!
@@ -30,6 +30,7 @@ mod raft_settings;
 mod regression;
 mod explicit_timeline;
 mod recording_to_scenario;
+mod firings;
 mod timing;
 mod simplify_rules;
 mod simplify_values;

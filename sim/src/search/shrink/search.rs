@@ -442,6 +442,7 @@ fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
     let mut shorter = Scenario { duration, ..scenario.clone() };
     shorter.timeline.retain(|event| event.at <= duration);
     shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
+    shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
     if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
 }
 

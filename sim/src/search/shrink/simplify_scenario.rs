@@ -1,5 +1,6 @@
 //! Removes faults, settings, clients and nodes that a failure does not need, while faults still happen at random.
 
+use super::firings::drop_points;
 use super::search::Search;
 use crate::base::property::Property;
 use crate::base::time::Span;
@@ -94,6 +95,7 @@ pub(super) fn drop_features(search: &mut Search<'_>) {
     shorten_run(search);
     for _ in 0..2 {
         drop_nemeses(search);
+        drop_points(search);
         reset_some_settings(search, &SIMPLIFICATIONS);
         tighten_limits(search);
         drop_clients(search);
@@ -119,6 +121,7 @@ pub(super) fn shorten_run(search: &mut Search<'_>) {
         let mut shorter = Scenario { duration, ..scenario.clone() };
         shorter.timeline.retain(|event| event.at <= duration);
         shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
+        shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
         change_workload(&mut shorter, |workload| {
             workload.start = workload.start.min(duration);
             workload.stop = workload.stop.filter(|stop| *stop <= duration);

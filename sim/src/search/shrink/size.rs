@@ -15,7 +15,7 @@ use std::fmt;
 pub struct Size {
     /// The number of nodes.
     pub nodes: u64,
-    /// The number of faults and other actions, including the rules for single messages.
+    /// The number of faults and other actions, including the rules for single messages and the firings of fault points.
     pub faults: u64,
     /// The number of client operations.
     pub operations: u64,
@@ -36,7 +36,7 @@ impl Size {
         let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),
-            faults: (faults + scenario.rules.len()) as u64,
+            faults: (faults + scenario.rules.len() + recording.firings.len()) as u64,
             operations: recording.history.iter().filter(invoked).count() as u64,
             events: causal_depth(report, recording),
             steps: report.steps,

@@ -55,6 +55,7 @@ pub fn describe(scenario: &Scenario) -> String {
     add(scheduled(|event| matches!(event.action, Action::Isolate(_))), "isolated at the start");
     add(scheduled(hangs), "disks that hang");
     add(scheduled(cuts), "a lasting partial partition");
+    add(!scenario.fault_points.is_empty(), &count(scenario.fault_points.len() as u64, "fault point"));
     let mut rules: Vec<String> = Vec::new();
     for rule in &scenario.rules {
         let kind = rule.kind.as_ref().map_or_else(|| "messages".to_owned(), ToString::to_string);

@@ -33,6 +33,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     let mut slowest = Duration::ZERO;
     for ShardResult { summary, .. } in shards {
         whole.planned = whole.planned.saturating_add(summary.planned);
+        whole.reached.add(&summary.reached);
         whole.interrupted |= summary.interrupted;
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
         whole.undecided.extend_from_slice(&summary.undecided);
@@ -63,6 +64,7 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
         scenario: shards[0].summary.scenarios[position].scenario.clone(),
         argument: batch.argument.clone(),
         tally,
+        unused: None,
         fingerprints: runs.into_iter().map(|(_, fingerprint)| *fingerprint).collect(),
     }
 }

@@ -10,6 +10,7 @@ mod scenario_names;
 mod failing_run;
 mod mix;
 mod summary;
+mod reached;
 mod failure_record;
 mod causes;
 mod plan;

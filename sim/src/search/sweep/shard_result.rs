@@ -67,7 +67,15 @@ impl ShardResult {
         let missed = missed.map_err(damaged)?.unwrap_or_default();
         summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
         // With this limit, no sum over all shards overflows.
-        let counts = ["scenarios", "coverage", "runs_by_scenario"].map(|field| sum_of_numbers(&json[field]));
+        let counts = [
+            "scenarios",
+            "coverage",
+            "runs_by_scenario",
+            "marks",
+            "fault_points_asked",
+            "fault_points_fired",
+        ]
+        .map(|field| sum_of_numbers(&json[field]));
         if u128::from(u64::MAX / shard.of) < counts.iter().sum() {
             return Err("it is damaged: its counts are too large".into());
         }

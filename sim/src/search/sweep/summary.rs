@@ -3,11 +3,12 @@
 use super::{Batch, Outcome, Shard, runs};
 use crate::base::program::program;
 use crate::engine::report::{
-    Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, RunReport, SCHEMA_VERSION, Verdict,
-    property_name,
+    Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION,
+    Verdict, property_name,
 };
 use crate::engine::trace;
 use crate::output::artifact::shell_quoted;
+use crate::scenario::Unused;
 use crate::search::protocol_coverage::Coverage;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +29,9 @@ pub struct Summary {
     /// The counts over all scenarios.
     #[serde(flatten)]
     pub tally: Tally,
+    /// The counts of marks and fault points over all scenarios.
+    #[serde(flatten)]
+    pub reached: Reached,
     /// Number of different runs.
     pub distinct_fingerprints: usize,
     /// A hash over the fingerprints of all runs in their order. Two sweeps of the same seeds have the same one, on any
@@ -132,6 +136,9 @@ pub struct ScenarioFigures {
     /// Of each run, in the order of the seeds; `None` for a run without a verdict.
     #[serde(skip)]
     pub(super) fingerprints: Vec<Option<Fingerprint>>,
+    /// What no run has used of the scenario; `None` before the first run.
+    #[serde(skip)]
+    pub(super) unused: Option<Unused>,
 }
 
 /// A failed run.
@@ -172,6 +179,7 @@ impl Summary {
             argument: batch.source.argument().to_owned(),
             tally: Tally::default(),
             fingerprints: Vec::new(),
+            unused: None,
         });
         let running = trace::fingerprint_hasher::FingerprintHasher::default();
         Self {
@@ -180,6 +188,7 @@ impl Summary {
             shard: None,
             interrupted: false,
             tally: Tally::default(),
+            reached: Reached::default(),
             distinct_fingerprints: 0,
             fingerprint: Fingerprint(running.value()),
             speed: Speed::default(),
@@ -214,6 +223,9 @@ impl Summary {
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
         figures.fingerprints.push(fingerprint);
         self.hash(fingerprint);
+        if let Some(report) = report {
+            self.count_reached(position, report);
+        }
         failure
     }
 

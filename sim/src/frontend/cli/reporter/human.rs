@@ -7,7 +7,7 @@ use crate::frontend::cli::failure::{advise, print_explanation};
 use crate::frontend::cli::human_output::counted;
 use crate::frontend::cli::merge::LINE_MAX;
 use crate::frontend::cli::output::{BAD, is_quiet};
-use crate::frontend::cli::{Output, human_output, sweep_coverage};
+use crate::frontend::cli::{Output, human_output, marks_output, sweep_coverage};
 use crate::search::sweep::{CauseGroup, Outcome, Plan, Source, Summary};
 use std::io;
 use std::time::Duration;
@@ -27,7 +27,8 @@ impl Reporter for Human {
     }
 
     fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport, _: Duration) -> io::Result<()> {
-        human_output::run(output, report)
+        human_output::run(output, report)?;
+        marks_output::print_run(output, &report.reached)
     }
 
     fn single_run(&self, output: &mut Output, ended: EndedRun<'_>, how: SingleRun) -> io::Result<()> {
@@ -83,6 +84,7 @@ impl Reporter for Human {
         if let Some(covered) = &summary.coverage {
             sweep_coverage::print(covered, output)?;
         }
+        marks_output::print_sweep(output, &summary.reached)?;
         human_output::untested_faults(output, summary)?;
         human_output::undecided(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);

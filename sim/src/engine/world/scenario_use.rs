@@ -1,0 +1,172 @@
+//! Watches whether a run tests what its scenario says: whether rules match and actions change something, and whether the
+//! marks, messages and snapshots that it expects occur.
+
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::nearest_name::nearest;
+use crate::base::observation::LogFacts;
+use crate::base::time::Time;
+use crate::engine::host::position;
+use crate::engine::network::Owner;
+use crate::interface::replica::{MessageKind, Replica, WriteFacts};
+use crate::scenario::message_wording::quoted;
+use crate::scenario::model::{Action, Predicate, Scenario};
+use crate::scenario::{Unused, UnusedPart, instead_of};
+use seaworthy_core::types::NodeId;
+
+/// What a run has used of its scenario so far.
+#[derive(Debug)]
+pub(super) struct ScenarioUse {
+    unused: Unused,
+    /// Whether the kinds of messages are noted.
+    pub(super) watches_kinds: bool,
+    pub(super) watches_snapshots: bool,
+    kinds_delivered: Vec<MessageKind>,
+    /// The nodes that have installed a snapshot.
+    installed: Vec<NodeId>,
+}
+
+impl ScenarioUse {
+    pub(super) fn new(scenario: &Scenario) -> Self {
+        let expects =
+            |wanted: fn(&Predicate) -> bool| scenario.expect.iter().any(|expected| wanted(&expected.that));
+        let names_own_kind =
+            scenario.rules.iter().any(|rule| matches!(rule.kind, Some(MessageKind::Other(_))));
+        Self {
+            unused: Unused::default(),
+            watches_kinds: names_own_kind || expects(|that| matches!(that, Predicate::Delivered(_))),
+            watches_snapshots: expects(|that| matches!(that, Predicate::InstalledSnapshot(_))),
+            kinds_delivered: Vec::new(),
+            installed: Vec::new(),
+        }
+    }
+
+    pub(super) fn note_sent(&mut self, kind: MessageKind) {
+        add_once(&mut self.unused.kinds_sent, kind);
+    }
+
+    pub(super) fn note_delivered(&mut self, kind: MessageKind) {
+        add_once(&mut self.kinds_delivered, kind);
+    }
+}
+
+fn add_once<T: PartialEq>(all: &mut Vec<T>, one: T) {
+    if !all.contains(&one) {
+        all.push(one);
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Applies the action at this position of the timeline, and notes if it does nothing.
+    pub(super) fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
+        let scenario: &Scenario = self.scenario;
+        let action = &scenario.timeline[position].action;
+        let faults =
+            |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
+        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.len());
+        let before = (faults(self), traces(self));
+        let was_clogged = matches!(action, Action::Unclog {})
+            && self
+                .hosts
+                .iter()
+                .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
+        let aimed = self.aim(Owner::Timeline, action);
+        self.apply_aimed_actions(Owner::Timeline, &aimed)?;
+        let has_changed = match action {
+            Action::Invoke { .. } => true,
+            Action::Unclog {} => was_clogged,
+            // The trace has these even if they change nothing.
+            Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
+            _ => before != (faults(self), traces(self)),
+        };
+        if !has_changed {
+            let part = if aimed.is_empty() { UnusedPart::NoTarget } else { UnusedPart::NoChange };
+            self.scenario_use.unused.parts.push(part(position));
+        }
+        Ok(())
+    }
+
+    /// Notes the rules that have matched nothing. Call it before they are removed at the end of the faults.
+    pub(super) fn note_unmatched_rules(&mut self) {
+        let has_begun = |position: &usize| {
+            Time(self.scenario.rules[*position].after.unwrap_or_default().0) <= self.observers.now
+        };
+        let unmatched = self.network.unmatched_rules().filter(has_begun);
+        self.scenario_use.unused.parts.extend(unmatched.map(UnusedPart::Rule));
+    }
+
+    /// Notes whether the step that a node has just taken writes a snapshot of entries that it has not applied itself.
+    #[cold]
+    pub(super) fn note_installed_snapshot(&mut self, node: usize) {
+        let host = &self.hosts[node];
+        for (_, write) in &self.effects.writes {
+            if let WriteFacts::Snapshot { snapshot, .. } = R::describe_write(write, &mut LogFacts::default())
+                && host.view.applied < snapshot.last.index
+                && self.effects.applied.iter().all(|entry| entry.id != snapshot.last)
+            {
+                add_once(&mut self.scenario_use.installed, host.id);
+            }
+        }
+    }
+
+    /// Checks a statement about what has occurred so far; `None` if it is of another kind.
+    pub(super) fn has_occurred(&self, that: &Predicate) -> Option<Result<(), String>> {
+        let ScenarioUse { unused, kinds_delivered, installed, .. } = &self.scenario_use;
+        let missed = match that {
+            Predicate::Marked(name) => {
+                let reached: Vec<String> = self.effects.marks.names().map(str::to_owned).collect();
+                (!reached.contains(name)).then(|| {
+                    let hint = match nearest(name, R::MARKS.iter().copied()) {
+                        Some(declared) if declared == name => String::new(),
+                        Some(near) => format!("; did you mean {}?", quoted(near)),
+                        None => format!("; {}", instead_of(name, "reached", &reached)),
+                    };
+                    format!("expected the mark {}; no node has reached it{hint}", quoted(name))
+                })
+            }
+            Predicate::Delivered(kind) => (!kinds_delivered.contains(kind)).then(|| {
+                let sent: Vec<String> = unused.kinds_sent.iter().map(ToString::to_string).collect();
+                let found = match kind {
+                    _ if unused.kinds_sent.contains(kind) => "one was sent, but none has arrived".to_owned(),
+                    MessageKind::Other(name) => {
+                        format!("none was sent; {}", instead_of(name.as_str(), "sent", &sent))
+                    }
+                    _ => "none was sent".to_owned(),
+                };
+                format!("expected a message {kind} to be delivered; {found}")
+            }),
+            Predicate::InstalledSnapshot(number) => {
+                let node = NodeId::new(*number);
+                (!installed.contains(&node)).then(|| {
+                    let own = self.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
+                    let found = if own { "it has only taken its own" } else { "it has none" };
+                    format!("expected {node} to install a snapshot from another node; {found}")
+                })
+            }
+            _ => return None,
+        };
+        Some(missed.map_or(Ok(()), Err))
+    }
+
+    /// What the run has not used of its scenario, at its end.
+    pub(super) fn take_unused(&mut self) -> Unused {
+        self.note_unmatched_rules();
+        let mut unused = std::mem::take(&mut self.scenario_use.unused);
+        let triggers = self.effects.fault_points.triggers.iter().enumerate();
+        let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= self.now());
+        unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
+        for (position, event) in self.scenario.timeline.iter().enumerate() {
+            use FaultKind::{CrashAt, CrashMidStep, FailSync, FillDisk, KillAt};
+            if let Some(kind @ (CrashMidStep | CrashAt | KillAt | FailSync | FillDisk)) =
+                event.action.fault_kind()
+                && !self.counts.faults.contains_key(&kind)
+                && Time::ZERO + event.at <= self.now()
+                && !unused.parts.contains(&UnusedPart::NoTarget(position))
+                && !unused.parts.contains(&UnusedPart::NoChange(position))
+            {
+                unused.parts.push(UnusedPart::NeverDue(position));
+            }
+        }
+        unused
+    }
+}

@@ -1,0 +1,59 @@
+//! The marks that a test demands of its sweep.
+
+use crate::base::nearest_name::nearest;
+use crate::engine::report::Reached;
+use crate::scenario::message_wording::quoted;
+
+/// The marks that at least one run must reach.
+#[derive(Debug, Default)]
+pub(super) struct DemandedMarks {
+    pub(super) names: Vec<String>,
+    /// Whether all declared ones are demanded, too.
+    pub(super) all: bool,
+}
+
+impl DemandedMarks {
+    /// Checks the counts of a whole sweep. The error is the message for the test.
+    pub(super) fn check(&self, declared: &[&str], reached: &Reached) -> Result<(), String> {
+        if self.all && declared.is_empty() {
+            return Err("all marks are demanded, but `Replica::MARKS` declares none".to_owned());
+        }
+        let mut missing: Vec<&str> = self.names.iter().map(String::as_str).collect();
+        missing.extend(
+            declared.iter().filter(|name| self.all && !self.names.iter().any(|other| other == *name)),
+        );
+        missing.retain(|name| reached.marks.get(*name).is_none_or(|count| *count == 0));
+        if missing.is_empty() {
+            return Ok(());
+        }
+        let known = || declared.iter().copied().chain(reached.marks.keys().map(String::as_str));
+        let with_hint = |name: &str| match nearest(name, known()).filter(|near| *near != name) {
+            Some(near) => format!("{} (did you mean {}?)", quoted(name), quoted(near)),
+            None => quoted(name),
+        };
+        Err(format!(
+            "marks that no run has reached: {}",
+            Vec::from_iter(missing.into_iter().map(with_hint)).join(", ")
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_missing_mark_is_named_once_with_the_nearest_name() {
+        let reached = Reached { marks: [("retry".to_owned(), 2)].into(), ..Reached::default() };
+        let check = |names: &[&str], all, declared: &[&str]| {
+            let names = names.iter().map(|name| (*name).to_owned()).collect();
+            DemandedMarks { names, all }.check(declared, &reached).err().unwrap_or_default()
+        };
+        assert_eq!(check(&["retry"], false, &["gap"]), "");
+        assert_eq!(
+            check(&["gap", "retyr"], true, &["gap", "retry", "stall"]),
+            "marks that no run has reached: `gap`, `retyr` (did you mean `retry`?), `stall`"
+        );
+        assert!(check(&[], true, &[]).ends_with("declares none"));
+    }
+}

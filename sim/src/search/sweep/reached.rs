@@ -1,0 +1,30 @@
+//! What the runs of a sweep have reached in the code of the system, and what they have not used of their scenarios.
+
+use super::{Source, Summary};
+use crate::engine::report::{Reached, RunReport};
+use crate::scenario::{Diagnostics, SystemDescription, Unused, bundled};
+
+impl Summary {
+    /// Adds the marks and fault points that `system` declares, so that those which no run reaches are counted with 0.
+    pub fn declare(&mut self, system: &SystemDescription) {
+        self.reached.add(&Reached::declared(system.marks, system.fault_points));
+    }
+
+    pub(crate) fn count_reached(&mut self, position: usize, report: &RunReport) {
+        self.reached.add(&report.reached);
+        // Such a run has ended early, and might have used the rest.
+        let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
+        let unused = if is_cut_short { &Unused::default() } else { &report.reached.unused };
+        self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
+    }
+
+    /// The warnings about the rules and actions that had no effect in any run of the batch at `position`; `None` if
+    /// there are none, or `source` is bundled or was not read from text.
+    pub(crate) fn unused_warnings(&self, position: usize, source: &Source) -> Option<Diagnostics> {
+        let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return None };
+        let unused = self.scenarios[position].unused.as_ref()?;
+        // A user cannot change those, and they are written for many systems.
+        let is_bundled = bundled().iter().any(|entry| (entry.path, entry.text) == file.file());
+        unused.warnings(scenario, file).filter(|_| !is_bundled)
+    }
+}
