@@ -1,10 +1,12 @@
-//! Three applications on Seaworthy's Raft. Each has a program in `bin/`, and tests in `tests/`.
+//! Three applications on Seaworthy's Raft. Each has a program in `bin/`, and tests in `tests/`. [`batching`] is a
+//! protocol with marks and a fault point.
 
 #![forbid(unsafe_code)]
 
 pub mod bank;
 pub mod queue;
 pub mod lock;
+pub mod batching;
 
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::specification::TestedApplication;

@@ -1,4 +1,4 @@
-//! The Rust code in `docs` is compiled: it is part of the bank, or of this file.
+//! The Rust code in `docs` is compiled: it is part of an example, of its tests, or of this file.
 
 use seaworthy_examples::bank::Bank;
 use seaworthy_sim::prelude::*;
@@ -7,8 +7,12 @@ use std::fs;
 #[test]
 fn the_documents_show_code_that_is_compiled() {
     let without_spaces = |code: &str| code.split_whitespace().collect::<String>();
-    let compiled =
-        without_spaces(concat!(include_str!("../../src/bank.rs"), include_str!("documentation.rs")));
+    let compiled = without_spaces(concat!(
+        include_str!("../../src/bank.rs"),
+        include_str!("../../src/batching.rs"),
+        include_str!("marks_and_fault_points.rs"),
+        include_str!("documentation.rs")
+    ));
     let paths = fs::read_dir("../docs").unwrap().map(|entry| entry.unwrap().path());
     let mut blocks = 0;
     for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "md")) {

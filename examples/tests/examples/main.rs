@@ -5,6 +5,7 @@ mod application_mistakes;
 mod custom_properties;
 mod replica_without_raft_state;
 mod replica_with_raft_state;
+mod marks_and_fault_points;
 mod campaign;
 mod command_line;
 mod real_servers;
