@@ -9,7 +9,7 @@ const PRIMARY_BACKUP: &str = env!("CARGO_BIN_EXE_primary_backup");
 
 /// Runs a program in a folder, checks its exit code, and returns all that it printed.
 #[track_caller]
-fn run(folder: impl AsRef<Path>, program: &str, arguments: &str, code: i32) -> String {
+pub(crate) fn run(folder: impl AsRef<Path>, program: &str, arguments: &str, code: i32) -> String {
     let output = Command::new(program).args(arguments.split(' ')).current_dir(folder).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(code), "{arguments}\n{text}");

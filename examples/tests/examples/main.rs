@@ -8,5 +8,6 @@ mod replica_with_raft_state;
 mod marks_and_fault_points;
 mod campaign;
 mod command_line;
+mod own_words;
 mod real_servers;
 mod documentation;

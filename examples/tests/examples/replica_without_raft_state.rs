@@ -3,10 +3,13 @@
 use seaworthy_examples::bank::{Bank, Order};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::scenario::{Scenario, parse};
+use seaworthy_sim::shrink::{Options, shrink};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 type Entry = (Token, Request<Order>);
+
+const MARKUP: &str = "</script>\n\u{1b}[2J";
 
 /// Node 1 writes each request twice, and answers it when both copies are durable. Other nodes do nothing.
 struct Server<const SHOWS_ENTRIES: bool> {
@@ -30,6 +33,7 @@ impl<const SHOWS_ENTRIES: bool> Replica for Server<SHOWS_ENTRIES> {
         "keeps_reads",
         "refuses_and_runs",
         "keeps_deadline",
+        "describes_badly",
     ];
 
     type Application = Bank;
@@ -66,6 +70,9 @@ impl<const SHOWS_ENTRIES: bool> Replica for Server<SHOWS_ENTRIES> {
         for (_, (token, request)) in self.unsynced.extract_if(.., |(seq, _)| *seq <= durable) {
             self.service.apply(token, &request, effects);
         }
+        if self.bug == "describes_badly" {
+            effects.log_with(|| MARKUP.to_owned());
+        }
         effects.applied.iter_mut().for_each(|entry| entry.executed |= self.bug == "runs_retries");
     }
 
@@ -75,6 +82,11 @@ impl<const SHOWS_ENTRIES: bool> Replica for Server<SHOWS_ENTRIES> {
 
     fn persist(log: &mut Vec<Entry>, entry: Entry) {
         log.push(entry);
+    }
+
+    fn state_text(&self) -> Option<String> {
+        assert!(self.bug != "describes_badly" || self.unsynced.is_empty(), "no words");
+        (self.bug == "describes_badly").then(|| MARKUP.to_owned())
     }
 
     fn view(&self, view: &mut View) {
@@ -115,6 +127,30 @@ fn each_bug_is_found_by_its_property() {
     ] {
         Sweep::<Server<true>>::scenario(crashes(Some(bug))).seeds(0..100).assert_violates(property);
     }
+}
+
+#[test]
+fn descriptions_stay_text_and_do_not_change_a_run() {
+    let (simulator, scenario) = (System::<Server<true>>::new().simulator(), crashes(Some("describes_badly")));
+    let (report, recording) = simulator.run_recorded(&scenario, 0);
+    assert_eq!(report, simulator.run(&crashes(None), 0));
+    for part in ["n1 logs: </script>", "n1 state: </script>", "its description panics: no words"] {
+        assert!(recording.trace.iter().any(|line| line.text.contains(part)), "{part}");
+    }
+    assert!(recording.trace.iter().all(|line| !line.text.contains(char::is_control)));
+    assert_eq!(seaworthy_sim::viewer::page(&scenario, &report, &recording).matches("</script>").count(), 2);
+}
+
+#[test]
+fn a_regression_test_is_named_after_its_faults() {
+    let simulator = System::<Clock<false>>::new().simulator();
+    let rule = r#"{ "kind": { "other": "Tick" }, "verdict": { "duplicate": "1s" } }"#;
+    let scenario =
+        parse("a.json", &format!(r#"{{ "name": "a", "claim": "b", "rules": [{rule}] }}"#)).unwrap();
+    let jobs = std::num::NonZeroUsize::MIN;
+    let options = Options { simulator: &simulator, jobs, candidates: 20, stop: &|| false, progress: &|_| {} };
+    let kept = shrink(&scenario, 0, &options).unwrap().regression(&simulator);
+    assert_eq!(kept.name, "no-panic-after-duplicate-tick");
 }
 
 #[test]

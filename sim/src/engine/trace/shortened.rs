@@ -102,8 +102,10 @@ impl Level {
         }
         // The end of a value that was too long to format is unknown.
         let last = if group.close.is_some() { last } else { 0 };
-        let differences =
-            others.iter().filter_map(|other| (0..own.len()).find(|at| other.get(*at) != own.get(*at)));
+        let differences = others
+            .iter()
+            .filter(|other| !other.is_empty())
+            .filter_map(|other| (0..own.len()).find(|at| other.get(*at) != own.get(*at)));
         let mut kept: Vec<usize> = differences.collect();
         // Among equal items, such as zeros, the one that stands out.
         if own.len() > 2 && own[0] == own[1] {

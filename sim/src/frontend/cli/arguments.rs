@@ -392,7 +392,7 @@ pub(super) struct ShrinkArguments {
 pub(super) struct KeepArguments {
     #[command(flatten)]
     pub(super) failure: FailureArguments,
-    /// File to create; it must not exist yet [default: scenarios/regressions/PROPERTY.json]
+    /// File to create; it must not exist yet [default: scenarios/regressions/NAME.json]
     #[arg(short, long, value_name = "FILE")]
     pub(super) output: Option<PathBuf>,
     #[command(flatten)]

@@ -11,7 +11,7 @@ use crate::search::shrink::ShrunkScenario;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-const SHRUNK: &str = "shrunk.json";
+const SHRUNK: &str = "shrink-result.json";
 
 /// Saves the result of a search that has ended by itself, if the failure has a folder.
 pub(super) fn save(

@@ -59,6 +59,7 @@ use std::ops::AddAssign;
 /// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES) |
 /// | show the replicated state to checkers and properties | [`service`](Self::service), or else [`application`](Self::application) |
 /// | have reports in its own words | [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
+/// | have rare paths counted and provoked | [`MARKS`](Self::MARKS), [`FAULT_POINTS`](Self::FAULT_POINTS) |
 /// | inject bugs | [`BUGS`](Self::BUGS), or [`declared_bugs`](Self::declared_bugs) |
 /// | tell faults which node leads | [`view`](Self::view) |
 /// | start from a disk that is not blank | [`founding_disk`](Self::founding_disk) |

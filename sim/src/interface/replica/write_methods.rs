@@ -94,3 +94,65 @@ impl<R: Replica> DerefMut for Effects<R> {
         self
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::interface::replica::{Boot, Effects, InputOf, Replica};
+    use seaworthy_core::kv::Store;
+    use seaworthy_core::types::{Instant, WriteSeq};
+
+    struct Node<W>(W);
+
+    #[derive(Clone, Default)]
+    struct NoDebug;
+
+    impl<W: Clone + Default + 'static> Replica for Node<W> {
+        const SYSTEM: &'static str = "node";
+        type Application = Store;
+        type Message = ();
+        type Write = W;
+        type DurableState = Vec<W>;
+
+        fn boot(_: &Boot<'_>, _: Instant, _: &Vec<W>, _: &mut Effects<Self>) -> Self {
+            Self(W::default())
+        }
+
+        fn step(&mut self, _: Instant, _: InputOf<Self>, effects: &mut Effects<Self>) {
+            effects.write(self.0.clone());
+        }
+
+        fn deadline(&self) -> Instant {
+            Instant::NEVER
+        }
+
+        fn persist(log: &mut Vec<W>, write: W) {
+            log.push(write);
+        }
+    }
+
+    #[test]
+    fn a_write_leaves_the_debug_forms_behind() {
+        let mut effects = Effects::<Node<u8>>::default();
+        assert_eq!(effects.write(7), WriteSeq(1));
+        let forms = effects.debug_forms.unwrap();
+        assert_eq!(format!("{:?} {:?}", (forms.write)(&7), (forms.durable)(&vec![7])), "7 [7]");
+    }
+
+    #[test]
+    fn types_without_debug_are_written_without_any_import() {
+        let mut effects = Effects::<Node<NoDebug>>::default();
+        assert_eq!(
+            [effects.write(NoDebug), effects.write_atomically([NoDebug, NoDebug])],
+            [WriteSeq(1), WriteSeq(2)]
+        );
+        assert_eq!((effects.writes.len(), effects.debug_forms.is_none()), (3, true));
+    }
+
+    #[test]
+    fn with_the_trait_of_the_prelude_they_are_written_in_every_form_of_call() {
+        use super::WriteWithoutDebug as _;
+        let effects = &mut Effects::<Node<(NoDebug, WriteSeq)>>::default();
+        effects.write((NoDebug, effects.last_write()));
+        assert_eq!(Effects::write(effects, (NoDebug, WriteSeq::ZERO)), WriteSeq(2));
+    }
+}

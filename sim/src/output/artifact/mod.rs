@@ -7,7 +7,7 @@
 //! | `history.jsonl` | the operations of the clients, one event per line |
 //! | `trace.jsonl.zst` | the trace, one record per line |
 //! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
-//! | `shrunk.json` | added by the command `shrink`: its result, which `keep` then uses |
+//! | `shrink-result.json` | added by the command `shrink`: its result, which `keep` then uses |
 //!
 //! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
 

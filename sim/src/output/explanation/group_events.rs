@@ -344,7 +344,6 @@ impl<'a> Grouping<'a> {
             }
         }
         let node = self.node(node);
-        node.state_text = "";
         (node.view, node.is_up, node.is_paused) = (None, false, false);
     }
 

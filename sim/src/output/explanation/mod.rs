@@ -190,7 +190,7 @@ fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
     let width = |text: &str| text.chars().count();
     let mut lines = Vec::new();
     let mut line = start.to_owned();
-    for clause in text.split_inclusive("; ") {
+    for clause in text.split_inclusive("; ").flat_map(before_and_after_content) {
         let is_long = WIDTH < indent.max(width(start)) + width(clause);
         for piece in clause.split_inclusive(|c| is_long && c == ' ') {
             if WIDTH < width(&line) + width(piece.trim_end()) && line != start {
@@ -202,6 +202,11 @@ fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
     }
     lines.push(line);
     lines
+}
+
+/// Splits a clause between a message in the words of its system and the effects of that message.
+fn before_and_after_content(clause: &str) -> [&str; 2] {
+    clause.split_at(clause.find("} ⇨ ").map_or(0, |end| end + "} ".len())).into()
 }
 
 #[cfg(test)]

@@ -8,11 +8,15 @@ use super::selection::Selection;
 use super::steps::{Effect, Input, Step, TextWrite};
 use super::summary::LATE;
 use crate::base::observation::RequestKind;
+use crate::base::time::Time;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::interface::replica::{MessageKind, MessageName};
 
 /// The most requests that are followed through the run.
 const FOLLOWED_MAX: usize = 3;
+
+/// The most other senders of a kind of message that are shown.
+const SENDERS_MAX: usize = 6;
 
 /// The most kinds of steps that are told apart.
 const KINDS_MAX: usize = 200;
@@ -33,17 +37,29 @@ impl Selection<'_> {
         }
         self.losses(1, &|write| !write.removed.is_empty());
         self.losses(2, &|write| write.is_lost);
-        self.last(Cause, 2, |step| {
+        let is_late_change = |step: &Step| {
             step.changes_state()
                 && matches!(step.input, Input::Message { sent, is_duplicate, .. } if is_duplicate || LATE <= step.at - sent)
-        });
+        };
+        for late in self.last(Cause, 2, is_late_change) {
+            self.add_causes(late, &[Context]);
+        }
+        let forgets = |step: &Step| {
+            let (before, after) = step.state_texts;
+            matches!(step.input, Input::Boot) && !before.is_empty() && before != after
+        };
         for fact in self.ranked(Fact) {
             self.earlier_at_node(fact);
+            self.other_senders(fact);
+            self.last_in(0..fact, Cause, 1, |step| step.node == steps[fact].node && forgets(step));
         }
-        // For each node, kind of input and kind of write, the last step and the two before it.
+        // For each node, kind of input and kind of change, the last step and the two before it.
         let mut seen = Vec::new();
         for (position, step) in steps.iter().enumerate().rev() {
-            let Some(written) = step.effects.iter().find_map(kind_of_write) else { continue };
+            let written = step.effects.iter().find_map(kind_of_write);
+            if written.is_none() && (step.state_texts.0 == step.state_texts.1 || step.at == Time::ZERO) {
+                continue;
+            }
             let kind = (step.node, step.received().map(|message| message.kind), written);
             match seen.iter().filter(|other| **other == kind).count() {
                 0 => self.add(Context, [position]),
@@ -90,6 +106,18 @@ impl Selection<'_> {
         for loss in self.last(Cause, count, |step| step.writes_text(is_loss)) {
             self.add_causes(loss, &[Cause, Context]);
             self.earlier_at_node(loss);
+        }
+    }
+
+    /// For a step with a message, the last one of its kind from each other node: the rest of a quorum.
+    fn other_senders(&mut self, position: usize) {
+        let Some(message) = self.run.steps[position].received() else { return };
+        for sender in self.run.nodes.keys().filter(|sender| **sender != message.from).take(SENDERS_MAX) {
+            self.last_in(0..position, Cause, 1, |step| {
+                step.received().is_some_and(|other| {
+                    (other.from, other.to, other.kind) == (*sender, message.to, message.kind)
+                })
+            });
         }
     }
 

@@ -23,7 +23,7 @@ pub(super) enum Rank {
     Context,
     /// Any other change in the causal past of the facts.
     Background,
-    /// A recent message that has changed nothing that is known.
+    /// A recent step that has written nothing.
     Traffic,
 }
 
@@ -146,7 +146,7 @@ impl<'a> Selection<'a> {
     /// For a system whose state and messages have no known meaning: the last faults, losses, messages and changes.
     fn add_recent_past(&mut self, is_past: impl Fn(&Step) -> bool) {
         const PER_LINK_AND_KIND: usize = 2;
-        const TRAFFIC_MAX: usize = 8;
+        const TRAFFIC_MAX: usize = 6;
         // The effect of lost writes often shows much later.
         self.last(Rank::Context, 4, |step| {
             is_past(step) && matches!(step.input, Input::Crash | Input::Boot) && step.is_disturbance()
@@ -156,24 +156,20 @@ impl<'a> Selection<'a> {
         // The limit keeps heartbeats from filling the explanation.
         let mut texts: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
         let past = self.run.steps.iter().enumerate().rev().filter(|(_, step)| is_past(step));
+        // Without writes, messages and applied entries are all that tells what a node knows.
+        let knows_writes =
+            self.run.steps.iter().any(|step| step.writes_text(|write| write.text != UNKNOWN_WRITE));
         let (mut changes, mut traffic) = (Vec::new(), Vec::new());
         for (position, step) in past {
             let is_new = step.received().is_some_and(|message| {
                 let seen = texts.entry((message.from, message.to, message.kind)).or_default();
                 seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
             });
-            let (before, after) = step.state_texts;
-            if step.changes_state() || before != after || matches!(step.input, Input::Text) {
-                changes.push(position);
-            } else if is_new {
-                traffic.push(position);
+            if is_new || step.changes_state() || matches!(step.input, Input::Text) {
+                if knows_writes { &mut traffic } else { &mut changes }.push(position);
             }
         }
-        // Without writes, messages are all that tells what a node knows.
-        let writes =
-            changes.iter().any(|step| self.run.steps[*step].writes_text(|write| write.text != UNKNOWN_WRITE));
-        let (rank, count) = if writes { (Rank::Traffic, TRAFFIC_MAX) } else { (Rank::Background, SHORT_RUN) };
-        self.add(rank, traffic.into_iter().take(count));
+        self.add(Rank::Traffic, traffic.into_iter().take(TRAFFIC_MAX));
         self.add(Rank::Background, changes.into_iter().take(SHORT_RUN));
     }
 

@@ -143,8 +143,14 @@ fn own_state(step: &Step, is_fact: bool) -> Option<String> {
     if after.is_empty() || before == after && !is_fact {
         return None;
     }
-    let (old, mut parts) = (fields(before), fields(after));
-    parts.retain(|part| !old.contains(part));
+    let only_in = |one, other| {
+        let other = fields(other);
+        fields(one).into_iter().filter(|part| !other.contains(part)).collect::<Vec<_>>()
+    };
+    let (parts, gone) = (only_in(after, before), only_in(before, after));
+    if matches!(step.input, Input::Boot) && !parts.is_empty() && !gone.is_empty() {
+        return Some(format!("now {} (before the crash: {})", parts.join(", "), gone.join(", ")));
+    }
     Some(if is_fact || parts.is_empty() {
         format!("state: {after}")
     } else {
@@ -317,7 +323,12 @@ fn messages(step: &Step) -> Vec<String> {
     };
     let text = |((content, waited), fates): ((String, bool), Vec<_>)| {
         let receivers: Vec<String> = grouped(fates).into_iter().map(receivers).collect();
-        format!("{}{} {content}", if waited { "after sync " } else { "" }, receivers.join(" "))
+        let when = match waited {
+            true => "after sync ",
+            false if step.writes_text(|_| true) => "before sync ",
+            false => "",
+        };
+        format!("{when}{} {content}", receivers.join(" "))
     };
     let mut texts = at_most(grouped(sent).into_iter().map(text).collect());
     texts.extend((MESSAGES_MAX < count).then(|| format!("{count} messages in all")));

@@ -43,7 +43,7 @@ pub(super) struct Node<'a> {
     pub(super) durable_log: WrittenLog,
     /// The step and the effect of each [`TextWrite`] that is not durable.
     pub(super) pending_writes: VecDeque<(usize, usize)>,
-    /// Its state in the words of its system; empty if it has not described it.
+    /// Its last state in the words of its system; empty if it has not described it.
     pub(super) state_text: &'a str,
     /// The same for the node and its disk at the end of the run.
     pub(super) end_text: &'a str,
@@ -76,7 +76,8 @@ pub(super) struct Step<'a> {
     pub(super) before: Option<&'a View>,
     /// `None` if the node did not run, or a checker stopped it in the middle of the step.
     pub(super) after: Option<&'a View>,
-    /// The state of the node before and after the step in the words of its system; empty if there is none.
+    /// The state of the node before and after the step in the words of its system; empty if there is none. Before a
+    /// start, it is that before the crash.
     pub(super) state_texts: (&'a str, &'a str),
 }
 
