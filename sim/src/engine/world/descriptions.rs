@@ -158,7 +158,7 @@ impl<R: Replica> World<'_, R> {
 }
 
 fn disk_text<R: Replica>(effects: &Effects<R>, durable: &R::DurableState) -> Option<String> {
-    let debug_form = || Some(debug_up_to(&(effects.debug_forms.as_ref()?.durable)(durable), DISK_BYTES_MAX));
+    let debug_form = || Some(debug_up_to(&(effects.debug_forms.as_ref()?.durable?)(durable), DISK_BYTES_MAX));
     guarded(&|| R::durable_text(durable).or_else(debug_form))
 }
 

@@ -23,7 +23,7 @@ pub use seaworthy_core::raft::Input;
 pub use service::Service;
 pub use storage_format::StorageFormat;
 #[doc(hidden)]
-pub use write_methods::WriteWithoutDebug;
+pub use write_methods::WriteMethods;
 
 use crate::base::capabilities::Capabilities;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
@@ -87,9 +87,10 @@ pub trait Replica: Sized + 'static {
     type Application: Application;
     /// A message between replicas. Traces show its `Debug` form.
     type Message: Clone + Debug;
-    /// One atomic record for the disk. Traces show its `Debug` form, if it and the durable state have one.
+    /// One atomic record for the disk. Traces show its `Debug` form, if it has one.
     type Write: Clone;
     /// The durable state of a node: the result of applying all its writes in order. The default is a blank disk.
+    /// Traces show its `Debug` form, if it and the writes have one.
     type DurableState: Clone + Default;
 
     /// Starts a node from its durable state, at the start of a run and after each crash.

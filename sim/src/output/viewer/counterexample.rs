@@ -75,6 +75,7 @@ impl PageData {
             logs: Vec::new(),
             progress: Vec::new(),
             states: Vec::new(),
+            has_own_words: false,
             absences: Vec::new(),
             cuts: Vec::new(),
             arrows: Vec::new(),

@@ -11,12 +11,17 @@ function legendItems() {
     (c) =>
       drawOperation(c, { x: 1, y: 3, w: 22, h: 12 }, colour, strength, true);
   const when = (condition, items) => (condition ? items : []);
+  const isRaft = model.hasTerms && !run.has_own_words;
   return [
     ...when(state.why, [
       ["fact", (c) => drawStepNumber(c, 2, true, 12, 9)],
       ["cause", (c) => drawStepNumber(c, 1, false, 12, 9)],
     ]),
-    ...when(model.hasTerms, [
+    ...when(model.hasTerms && !isRaft, [
+      ["leader", band("leader")],
+      ["new role", mark("role")],
+    ]),
+    ...when(isRaft, [
       ["leader (one colour per term)", band("leader")],
       ["candidate", band("candidate")],
       ["pre-candidate", band("pre-candidate")],
@@ -26,12 +31,12 @@ function legendItems() {
       ["reply", arrow(ink.reply, "arrived")],
     ]),
     ...when(!isHistory(), [
-      [model.hasTerms ? "vote, other message" : "message", arrow(ink.vote, "arrived")],
+      [isRaft ? "vote, other message" : "message", arrow(ink.vote, "arrived")],
       ["lost", arrow(ink.bad, "lost")],
       ["in transit", arrow(ink.append, "in_transit")],
       ["timeout", mark("timer")],
-      ["commit, apply", mark("log")],
-      ["sync", mark("disk")],
+      [run.has_own_words ? "apply, new state" : "commit, apply", mark("log")],
+      [run.has_own_words ? "write, sync" : "sync", mark("disk")],
       ["fault", mark("fault")],
       ["start, repair", mark("repair")],
     ]),

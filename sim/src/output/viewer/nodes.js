@@ -47,7 +47,7 @@ function drawBands(c) {
         view.captions.push({ x: left, y: middle - 6, w: wide, h: 12 });
       }
     }
-    hit(band.line, `n${band.node} ${band.role} in term ${band.term}`, { x, y, w, h });
+    hit(band.line, `n${band.node} ${band.role} ${run.has_own_words ? "@" : "in term "}${band.term}`, { x, y, w, h });
   });
   model.absences.each(state.start, state.end, (absence) => {
     const place = view.places.get(nodeLane(absence.node));

@@ -42,6 +42,9 @@ pub(super) struct PageData {
     /// Left out if the system describes no states.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) states: Vec<StateChange>,
+    /// Whether the system is no Raft. Left out if it is one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_own_words: bool,
     pub(super) absences: Vec<Absence>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) arrows: Vec<Arrow>,
@@ -180,6 +183,7 @@ impl PageData {
             logs: log_changes(recording),
             progress: progress(recording),
             states: state_changes(recording),
+            has_own_words: recording.has_own_words,
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace),
