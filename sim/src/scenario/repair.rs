@@ -93,6 +93,9 @@ impl Repair<'_> {
         let mut texts: Vec<Option<String>> = vec![None; fields.len()];
         let mut given: Vec<bool> = fields.iter().map(|field| object.get(&field.name).is_some()).collect();
         for property in &mut object.properties {
+            if self.diagnostics.is_full() {
+                break;
+            }
             let name = property.name.as_str();
             let position_of = |name: &str| fields.iter().position(|field| field.name == name);
             let free =
