@@ -147,6 +147,7 @@ impl World {
             Action::BackUp(_) | Action::RestoreBackup(_) => {
                 panic!("a nemesis injects only faults that Raft tolerates")
             }
+            Action::PauseFor { .. } => panic!("a nemesis ends its pauses itself"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),
         }
     }
