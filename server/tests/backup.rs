@@ -200,3 +200,61 @@ fn a_cluster_that_has_lost_its_majority_continues_from_a_survivor() {
     let answer = succeed(&["client", "--endpoints", &server.address, "--command", "GET ship"]);
     assert_eq!(answer, "\"Beagle\"\n");
 }
+
+/// Repeats `status` until its output has this text, and returns the exit code.
+fn wait_for_status(address: &str, wanted: impl Fn(&str) -> bool) -> Option<i32> {
+    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(60);
+    loop {
+        let output = run(&["status", "--endpoints", address]);
+        let text = String::from_utf8_lossy(&output.stdout);
+        if wanted(&text) {
+            return output.status.code();
+        }
+        assert!(std::time::Instant::now() < deadline, "{text}");
+        std::thread::sleep(std::time::Duration::from_millis(50));
+    }
+}
+
+#[test]
+fn status_fails_if_a_server_has_started_from_an_old_copy_of_its_directory() {
+    let root = tempfile::tempdir().expect("the directory can be created");
+    let addresses = free_addresses();
+    let start = |node| {
+        // Only the leader that has received the acknowledgements can know, so no other server may take its place.
+        let timeout = if node == 1 { "2000" } else { "60000" };
+        let mut command = server_process::member(root.path(), node, &addresses);
+        command.args(["--election-timeout", timeout]).stdout(Stdio::null()).stderr(Stdio::null());
+        ServerProcess {
+            child: command.spawn().expect("the program starts"),
+            address: addresses[node - 1].clone(),
+        }
+    };
+    let [first, _second, third] = [1, 2, 3].map(start);
+    let write_to_all = || {
+        succeed(&["client", "--endpoints", &first.address, "--command", "APPEND log x"]);
+        // The columns `commit` and `match`.
+        let is_matched = |line: &str| {
+            let cells = Vec::from_iter(line.split_whitespace());
+            cells.len() == 7
+                && cells[1] == "follower"
+                && cells[3] == cells[6]
+                && cells[5].starts_with(cells[6])
+        };
+        let code =
+            wait_for_status(&first.address, |text| text.lines().filter(|line| is_matched(line)).count() == 2);
+        assert_eq!(code, Some(0));
+    };
+    let shell = |line| std::process::Command::new("sh").args(["-c", line]).current_dir(&root).status();
+    write_to_all();
+    drop(third);
+    assert!(shell("cp -pR 3 copy").is_ok_and(|status| status.success()));
+    let third = start(3);
+    write_to_all();
+    drop(third);
+    assert!(shell("rm -r 3 && mv copy 3").is_ok_and(|status| status.success()));
+    let _third = start(3);
+    assert_eq!(
+        wait_for_status(&first.address, |text| text.contains("ALARM: n3 has acknowledged entry")),
+        Some(1)
+    );
+}

@@ -84,6 +84,25 @@ fn different_states(statuses: &[ServerStatus]) -> impl Iterator<Item = String> {
     })
 }
 
+/// An alarm for each server that lacks entries which it has acknowledged to the leader. Each status of `later` must be
+/// taken after all of `earlier`: otherwise the server may have received the entries in between.
+pub(super) fn lost_entries(earlier: &[ServerStatus], later: &[ServerStatus]) -> Vec<String> {
+    let Some(leader) = leader_status(earlier) else { return Vec::new() };
+    let statuses = later.iter().filter_map(|(_, status)| status.as_ref().ok());
+    // The leader of a later term may have shortened the log.
+    let alarms = statuses.filter(|status| status.term <= leader.term).filter_map(|status| {
+        let matched = leader.followers.iter().find(|follower| follower.node == status.id)?.matched;
+        (status.last.index < matched).then(|| {
+            format!(
+                "ALARM: {} has acknowledged entry {matched}, but its log ends at {}: remove it, and add it again with a new id \
+                 and an empty directory",
+                status.id, status.last.index
+            )
+        })
+    });
+    alarms.collect()
+}
+
 fn role_name(status: &Status) -> &'static str {
     match status.role {
         Role::Follower if status.snapshot.is_none() => "blank",

@@ -7,7 +7,7 @@ mod simulated_instructions;
 pub(super) mod in_process_cluster;
 pub(super) mod remote_cluster;
 
-use super::cluster_status::{ServerStatus, leader, leader_status, no_leader_failure, table};
+use super::cluster_status::{ServerStatus, leader, leader_status, lost_entries, no_leader_failure, table};
 use super::prompt_commands::{Fault, OperatorCommand, command_help, help};
 use in_process_cluster::InProcessCluster;
 use remote_cluster::RemoteCluster;
@@ -70,12 +70,7 @@ impl Backend {
         match command {
             OperatorCommand::Help(None) => Ok(help()),
             OperatorCommand::Help(Some(name)) => command_help(name),
-            OperatorCommand::Status => {
-                let statuses = self.statuses().await;
-                let reachable = statuses.iter().any(|(_, status)| status.is_ok());
-                let table = table(&statuses);
-                if reachable { Ok(table) } else { Err(format!("no server can be reached\n{table}")) }
-            }
+            OperatorCommand::Status => self.status_table().await,
             OperatorCommand::Add(node) => self.add(*node).await,
             OperatorCommand::Remove(node) => {
                 self.change(Change::Remove(*node)).await?;
@@ -201,6 +196,21 @@ impl Backend {
             Self::Local(cluster) => cluster.instruct(node, instruction).await,
             Self::Remote(remote) => remote.instruct(node, instruction).await,
         }
+    }
+
+    /// An error if no server can be reached, or if one has lost entries.
+    async fn status_table(&self) -> Result<String, String> {
+        let statuses = self.statuses().await;
+        let table = table(&statuses);
+        if statuses.iter().all(|(_, status)| status.is_err()) {
+            return Err(format!("no server can be reached\n{table}"));
+        }
+        // The servers answer one after the other, so only a second look is certain.
+        let mut alarms = lost_entries(&statuses, &statuses);
+        if !alarms.is_empty() {
+            alarms = lost_entries(&statuses, &self.statuses().await);
+        }
+        if alarms.is_empty() { Ok(table) } else { Err(format!("{}\n{table}", alarms.join("\n"))) }
     }
 
     async fn statuses(&self) -> Vec<ServerStatus> {
