@@ -7,12 +7,13 @@ FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN CARGO_PROFILE_RELEASE_DEBUG=false cargo install --locked --path sim --root /installed
+RUN .ci/licence-notices "$(rustc --print host-tuple)" seaworthy-sim >/installed/THIRD-PARTY-LICENSES
 
 # Not an empty image: --system needs a shell, and images for other languages can be built on this one.
 FROM docker.io/library/debian:bookworm-slim
 LABEL org.opencontainers.image.licenses="MIT"
 COPY --from=build /installed/bin/seaworthy /usr/local/bin/
-COPY LICENSE /usr/share/doc/seaworthy/
+COPY --from=build /source/LICENSE /installed/THIRD-PARTY-LICENSES /usr/share/doc/seaworthy/
 RUN install --directory --mode 1777 /work
 WORKDIR /work
 USER 65534:65534

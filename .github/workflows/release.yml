@@ -35,7 +35,7 @@ jobs:
       - if: runner.os == 'Linux'
         run: sudo apt-get update -q && sudo apt-get install -qy musl-tools
       - run: cargo build --locked --release --target "$TARGET" -p seaworthy-sim -p seaworthy-server
-      - run: .ci/release-archive "target/$TARGET/release" "seaworthy-$TARGET"
+      - run: .ci/release-archive "target/$TARGET/release" "seaworthy-$TARGET" "$TARGET"
       - name: Check that the tag is the version
         if: github.ref_type == 'tag'
         run: test "$("target/$TARGET/release/seaworthy" --version)" = "seaworthy ${GITHUB_REF_NAME#v}"
@@ -45,9 +45,12 @@ jobs:
           path: target/archives/*.tar.gz
           if-no-files-found: error
 
+  advisories:
+    uses: ./.github/workflows/advisories.yml
+
   draft:
     if: github.ref_type == 'tag'
-    needs: build
+    needs: [build, advisories]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
