@@ -65,6 +65,30 @@ jobs:
       - run: cargo build --locked && cargo build --locked --release
       - run: .ci/determinism target/release/seaworthy target/debug/seaworthy
 
+  upgrade:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { release: 6d33db6, program: seaworthy-node }
+          - { release: "2111e44", program: seaworthy-server }
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    permissions:
+      contents: read
+    env:
+      RELEASE: ${{ matrix.release }}
+      PROGRAM: ${{ matrix.program }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - run: rustup default 1.95
+      - run: cargo build --locked -p seaworthy-server
+      - run: git worktree add ../release "$RELEASE" && cd ../release && cargo build --locked -p "$PROGRAM"
+      - run: .ci/upgrade "../release/target/debug/$PROGRAM" target/debug/seaworthy-server
+
   # How many defects of other libraries and how many injected bugs the default search finds.
   search:
     runs-on: ubuntu-24.04
