@@ -143,7 +143,7 @@ faults! {
     FailSync { needs_files: true, counted_as: &[FaultKind::FailSync] },
     /// Fills the disk of a random node for a while.
     FillDisk { needs_files: true, counted_as: &[FaultKind::FillDisk] },
-    /// Damages data on the disk of a voter. An operator replaces the voter by a spare node.
+    /// Damages, cuts or deletes a file on the disk of a voter. An operator replaces the voter by a spare node.
     CorruptDisk {
         min_nodes: 3,
         needs_files: true,

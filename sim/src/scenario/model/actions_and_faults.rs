@@ -75,8 +75,8 @@ pub enum Action {
     FillDisk(Target),
     /// Frees space on the disk of a node.
     FreeDisk(Target),
-    /// Stops a node, flips a bit or zeroes a sector of its durable data, and restarts it. If recovery needs the damaged
-    /// data, it refuses the disk, and the node stays down.
+    /// Stops a node, damages a file of its durable data, and restarts it: it flips a bit, zeroes a sector, cuts the end of the
+    /// file, or deletes it. If recovery needs the damaged data, it refuses the disk, and the node stays down.
     CorruptDisk(Target),
     /// Starts nodes that are down.
     Restart(Vec<Target>),
