@@ -43,7 +43,7 @@ pub const BUGS: &[InjectedBug] = &[
         "forwarded_reads_share_id",
         &[Bug::ForwardedReadsShareId],
         "a follower forwards all its reads under one id, so that the reply to one read answers the next",
-        "etcd#20418",
+        "a variant of etcd#20418",
         &[P::Linearizability],
         2,
     )
