@@ -1,12 +1,18 @@
-"""Fills template.md with the results and the findings of all systems."""
+"""Makes the overview from template.md, and a page for each system from its results and findings."""
 
 import os
+import shlex
 import sys
+from collections import Counter
 from pathlib import Path
+from typing import Any
 
+from rediscovery import cause, recorded
 from systems import COLUMNS, ROOT, SYSTEMS
 
 FILE = ROOT / "docs/crash-test.md"
+
+Finding = dict[str, Any]
 
 # What is counted in the runs, by the names of faults and messages in a sweep's JSON.
 COVERAGE = {
@@ -21,13 +27,28 @@ COVERAGE = {
 }
 
 
+# What a finding puts at stake, with its words.
+STAKES = {
+    "safety": "safety",
+    "availability": "availability",
+    "efficiency": "efficiency",
+    "misuse": "a wrong call by the application",
+}
+STATUSES = {
+    "new": "new: we know of no report",
+    "known": "known: it is reported",
+    "fixed": "fixed in a later version or in the source",
+}
+
+
 class Row:
-    def __init__(self, system, first_number):
+    def __init__(self, system):
         self.system, self.notes = system, system.notes()
         self.results = system.results()
         self.cells = {column: self.results[column] for column in COLUMNS if self.results.get(column)}
-        self.findings = dict(enumerate(self.notes["findings"], first_number))
-        self.title = f"[{self.notes['library']}](#{system.name})"
+        self.findings = self.notes["findings"]
+        self.file = FILE.with_suffix("") / f"{system.name}.md"
+        self.title = f"[{self.notes['library']}]({link(self.file, FILE)})"
 
     def total(self, key):
         return sum(cell[key] for cell in self.cells.values())
@@ -35,53 +56,92 @@ class Row:
     def covered(self, key):
         return sum(cell.get("coverage", {}).get(key, 0) for cell in self.cells.values())
 
-    def verdicts(self):
-        never = [words for key, words in [("PreVote", "pre-vote"), ("InstallSnapshot", "snapshot")] if not self.covered(key)]
-        coverage = f"{self.total('runs'):,} runs, {self.total('steps') / 1e6:.0f}M steps, {self.total('elections'):,} leaders"
-        coverage += f"; no {' or '.join(never)}" if never else ""
-        return [self.title, *map(self.verdict, COLUMNS), f"[{coverage}](#coverage)"]
+    def overview(self) -> list[str]:
+        """Its findings by stake. The anchors are those of the library and of its findings."""
+        cells = [anchor(self.system.name) + self.title]
+        for stake in STAKES:
+            findings = [finding for finding in self.findings if finding["stake"] == stake]
+            cells.append(" ".join(anchor(f"finding-{each['number']}") + self.reference(each, FILE) for each in findings))
+        return [*cells, f"{self.total('ok'):,} of {self.total('runs'):,}"]
+
+    def reference(self, finding: Finding, page: Path) -> str:
+        text = f"**{label(finding)}**" if finding.get("status") == "new" else label(finding)
+        return f"[{text}]({link(self.file, page) if page != self.file else ''}#finding-{finding['number']})"
 
     def verdict(self, column):
-        parts = ["–"]
+        held = "–"
         if cell := self.cells.get(column):
-            parts = [f"{cell['ok']:,}" if cell["ok"] == cell["runs"] else f"**{cell['ok']:,} of {cell['runs']:,}**"]
+            held = f"{cell['ok']:,}" if cell["ok"] == cell["runs"] else f"**{cell['ok']:,} of {cell['runs']:,}**"
             # A sweep lists only the first of its undecided runs.
             explained = len(set(cell["failed_seeds"]) - set(cell["unexplained"]))
-            parts += [f"**{cell['runs'] - cell['ok'] - explained} unexplained**"] if cell["unexplained"] else []
-        for number, finding in self.findings.items():
-            if column_of(finding) == column or finding.get("symptom", "").startswith(f"{column} "):
-                parts.append(f"[{label(number, finding)}](#finding-{number})")
-        return " ".join(parts)
+            held += f", **{cell['runs'] - cell['ok'] - explained} unexplained**" if cell["unexplained"] else ""
+        findings = [
+            self.reference(finding, self.file)
+            for finding in self.findings
+            if column_of(finding) == column or finding.get("symptom", "").startswith(f"{column} ")
+        ]
+        return [COLUMNS[column][0], held, " ".join(findings)]
 
     def coverage(self):
         return [self.title, *(f"{self.covered(key):,}" for key in COVERAGE)]
 
-    def section(self):
-        lines = [f'<a id="{self.system.name}"></a>', f"## {self.notes['library']}"]
-        lines += [f"[Source]({link(self.notes['link'])}). Run it with `{' '.join(self.system.command())}`.", ""]
-        for number, finding in self.findings.items():
-            lines += self.finding(number, finding)
-        return "\n".join([*lines, "Limits of this test:", *(f"- {limit}" for limit in self.notes["limits"])])
+    def page(self) -> str:
+        lines = [f"<!-- Made from adapters/findings/{self.system.name}.json by adapters/crash-test/run. -->"]
+        lines += [f"# {self.notes['library']}", ""]
+        lines += [f"A part of [the crash test]({link(FILE, self.file)}), which explains the marks and the classes."]
+        lines += [f"[Source]({link(self.notes['link'], self.file)}). Run it with `{shlex.join(self.system.command())}`.", ""]
+        lines += ["## Findings"] if self.findings else []
+        for finding in sorted(self.findings, key=lambda finding: list(STAKES).index(finding["stake"])):
+            lines += self.finding(finding)
+        totals = f"{self.total('runs'):,} runs, {self.total('steps') / 1e6:.0f} million steps, {self.total('elections'):,} leaders."
+        lines += ["## Sweeps", totals, "", table(["class", "seeds that hold", "findings"], map(self.verdict, COLUMNS)), ""]
+        return "\n".join([*lines, "## Limits of this test", *(f"- {limit}" for limit in self.notes["limits"]), ""])
 
-    def finding(self, number, finding):
+    def finding(self, finding):
+        is_defect = finding["kind"] == "defect"
         report = "draft of a report" if finding["report"].startswith("docs/") else "report"
         links = {
             "scenario": finding["scenario"],
             "picture": self.system.picture(finding),
             "with the library alone": finding["reproduction"],
-            report if finding["kind"] == "defect" else "documentation": finding["report"],
+            report if is_defect else "documentation": finding["report"],
         }
         return [
-            f'<a id="finding-{number}"></a>**{label(number, finding)}** {finding["summary"]}',
+            anchor(f"finding-{finding['number']}"),
+            f"### {label(finding)} {Path(finding['scenario']).stem}",
+            finding["summary"],
+            f"- At stake: {STAKES[finding['stake']]}.",
+            f"- Status: {STATUSES[finding['status']] if is_defect else 'documented'}.",
+            f"- Search: {self.search(finding) if is_defect else 'not measured for a documented limit'}.",
             f"- Checker: `` {self.results['findings'][finding['scenario']]} ``",
             f"- Workaround: {finding['workaround'] or 'none.'}",
-            "- " + " · ".join(f"[{words}]({link(target)})" for words, target in links.items() if target),
+            "- " + " · ".join(f"[{words}]({link(target, self.file)})" for words, target in links.items() if target),
             "",
         ]
 
+    def search(self, finding: Finding) -> str:
+        """How long the default search needs. Defects that share a workaround have the time of the first."""
+        sharing = [other for other in self.findings if cause(other) == cause(finding)]
+        time = recorded().get(f"{self.system.name}/{Path(sharing[0]['scenario']).stem}")
+        if time is None:
+            return "not measured"
+        text = outcome(time) + (f"; one longer search: {outcome(time['long'])}" if "long" in time else "")
+        return text + (f" (for {' or '.join(map(label, sharing))}, which share a workaround)" if sharing[1:] else "")
 
-def label(number, finding):
-    return {"defect": "✗", "documented_limit": "△"}[finding["kind"]] + str(number)
+
+def outcome(time: dict[str, Any]) -> str:
+    if time["found_in"] is None:
+        return f"not found in {time['seconds']:g} CPU-seconds"
+    seconds = f"{time['seconds']:g}" if time["seconds"] else "less than 0.1"
+    return f"found in {seconds} CPU-seconds, by `{time['found_in']}`"
+
+
+def anchor(name: str) -> str:
+    return f'<a id="{name}"></a>'
+
+
+def label(finding):
+    return {"defect": "✗", "documented_limit": "△"}[finding["kind"]] + str(finding["number"])
 
 
 def column_of(finding):
@@ -91,24 +151,36 @@ def column_of(finding):
     return column
 
 
-def link(target):
-    if target.startswith("https://"):
+def link(target, page):
+    """A target is an address, the path of a file that must exist, or the `Path` of a page that is being made."""
+    if isinstance(target, str) and target.startswith("https://"):
         return target
-    if not (ROOT / target).exists():
+    if isinstance(target, str) and not (ROOT / target).exists():
         sys.exit(f"a finding needs {target}, which does not exist")
-    return os.path.relpath(ROOT / target, FILE.parent)
+    return os.path.relpath(ROOT / target, page.parent)
 
 
 def table(headings, rows):
     return "\n".join(f"| {' | '.join(row)} |" for row in [headings, ["---"] * len(headings), *rows])
 
 
+def check_findings(findings: list[Finding]) -> None:
+    numbers = Counter(finding["number"] for finding in findings)
+    for finding in findings:
+        if numbers[finding["number"]] > 1:
+            sys.exit(f"{finding['scenario']}: another finding has the number {finding['number']}")
+        if finding.get("stake") not in STAKES:
+            sys.exit(f"{finding['scenario']}: `stake` must be one of {', '.join(STAKES)}")
+        if finding["kind"] == "defect" and finding.get("status") not in STATUSES:
+            sys.exit(f"{finding['scenario']}: `status` must be one of {', '.join(STATUSES)}")
+
+
 def render():
-    rows = []
-    for system in SYSTEMS:
-        rows.append(Row(system, 1 + sum(len(row.findings) for row in rows)))
-    return Path(__file__).with_name("template.md").read_text().format(
-        verdicts=table(["", *(heading for heading, _ in COLUMNS.values()), "coverage"], map(Row.verdicts, rows)),
+    """The text of each page, by its file."""
+    rows = [Row(system) for system in SYSTEMS]
+    check_findings([finding for row in rows for finding in row.findings])
+    overview = Path(__file__).with_name("template.md").read_text().format(
+        findings=table(["", *STAKES.values(), "runs that hold"], map(Row.overview, rows)),
         coverage=table(["", *COVERAGE.values()], map(Row.coverage, rows)),
-        systems="\n\n".join(map(Row.section, rows)),
     )
+    return {FILE: overview} | {row.file: row.page() for row in rows}

@@ -18,6 +18,8 @@ from systems import ROOT, SYSTEMS
 
 # The first seeds of two searches are this far apart.
 SEEDS_PER_SEARCH = 100_000
+# The times that the pages show.
+RECORD = ROOT / "docs/crash-test/results/search.json"
 
 
 @dataclass(frozen=True)
@@ -37,6 +39,25 @@ class Result:
     found_in: str | None
 
 
+def cause(finding: dict[str, Any]) -> str:
+    """The injected bug that switches the workaround of a finding off, or else the name of its scenario."""
+    path = ROOT / finding["scenario"]
+    return str(next(iter(json.loads(path.read_text()).get("injected", [])), path.stem))
+
+
+def recorded() -> dict[str, dict[str, Any]]:
+    """For each defect, the median search, and under `long` the long search after a miss."""
+    return dict(json.loads(RECORD.read_text()))
+
+
+def record(defect: Defect, result: Result, budget: float, is_long: bool) -> None:
+    times = recorded()
+    entry = {"seconds": round(result.seconds if result.found_in else float(budget), 1), "found_in": result.found_in}
+    times[defect.name] = times[defect.name] | {"long": entry} if is_long else entry
+    lines = [f"  {json.dumps(name)}: {json.dumps(times[name])}" for name in sorted(times)]
+    RECORD.write_text("{\n" + ",\n".join(lines) + "\n}\n")
+
+
 def defects(profile: str) -> list[Defect]:
     by_cause: dict[tuple[str, str], Defect] = {}
     for system in SYSTEMS:
@@ -46,7 +67,7 @@ def defects(profile: str) -> list[Defect]:
                 bug = next(iter(json.loads(path.read_text()).get("injected", [])), None)
                 symptom = re.sub(r"^\S+ seed \S+: ", "", finding.get("symptom", ""))
                 defect = Defect(f"{system.name}/{path.stem}", system.command(profile), bug, symptom)
-                by_cause.setdefault((system.name, bug or path.stem), defect)
+                by_cause.setdefault((system.name, cause(finding)), defect)
     return list(by_cause.values())
 
 

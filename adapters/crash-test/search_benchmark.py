@@ -11,7 +11,7 @@ import sys
 from collections import Counter
 from typing import Any
 
-from rediscovery import SEEDS_PER_SEARCH, defects, last_object, median, search
+from rediscovery import SEEDS_PER_SEARCH, defects, last_object, median, record, search
 from systems import ROOT
 
 ROWS = ["defects", "protocols", "mistakes", "catalogue", "generators"]
@@ -59,6 +59,8 @@ def crash_test(options: argparse.Namespace) -> None:
     for defect in wanted:
         result = median(defect, options.searches, DEFECT_BUDGET)
         print(f"  {defect.name:55} {result.seconds:5.1f} CPU-s  {result.found_in or 'MISSED'}", flush=True)
+        if options.record:
+            record(defect, result, DEFECT_BUDGET, is_long=False)
         if result.found_in:
             found_in[result.found_in] += 1
         else:
@@ -69,6 +71,8 @@ def crash_test(options: argparse.Namespace) -> None:
         for defect in missed:
             result = search(defect, options.searches * SEEDS_PER_SEARCH, options.long)
             print(f"  {defect.name:55} {result.seconds:5.1f} CPU-s  {result.found_in or 'MISSED'}", flush=True)
+            if options.record:
+                record(defect, result, options.long, is_long=True)
             found += result.found_in is not None
         print(f"defects, with one search of {options.long:g} s for each miss: {found} of {len(wanted)}", flush=True)
 
@@ -113,6 +117,7 @@ def main() -> None:
     parser.add_argument("--searches", type=int, default=3, help="searches per bug; the median counts [3]")
     parser.add_argument("--long", type=float, default=LONG_BUDGET, help="CPU seconds for each missed defect [300]")
     parser.add_argument("--only", default="", help="regular expression for the SYSTEM/DEFECT of the crash test")
+    parser.add_argument("--record", action="store_true", help="keep the times of the defects for the pages")
     parser.add_argument("--built", default="release", help="the folder below target/ that has the programs [release]")
     options = parser.parse_args()
     if options.searches < 1 or options.long < 0:

@@ -37,6 +37,8 @@ class System:
     # For a system in another process: the folder with its scripts `install`, `build` and `test`.
     folder: str | None = None
     columns: tuple = tuple(COLUMNS)
+    # Its program in target/nodes with arguments, if that is not its name.
+    program: str | None = None
 
     def script(self, name, may_fail=False):
         """Runs one of its scripts, if it has it. Returns whether the tools for it are installed."""
@@ -63,7 +65,7 @@ class System:
     def command(self, profile="release"):
         if self.folder is None:
             return [f"target/{profile}/{self.name}"]
-        return [f"target/{profile}/seaworthy", "--system", f"target/nodes/{self.name}"]
+        return [f"target/{profile}/seaworthy", "--system", f"target/nodes/{self.program or self.name}"]
 
     def notes(self):
         """What is written by hand: the library's name, the limits of its test, and its findings."""
@@ -81,6 +83,7 @@ class System:
 
 SYSTEMS = [
     System("etcd", "adapters/etcd"),
+    System("etcd-async", "adapters/etcd", program="etcd --async"),
     System("hashicorp", "adapters/hashicorp"),
     System("dqlite", "adapters/dqlite"),
     System("raft-rs"),

@@ -1,9 +1,10 @@
 module seaworthy/etcd
 
-go 1.24
+go 1.26
 
 require (
-	go.etcd.io/etcd/raft/v3 v3.5.16
+	go.etcd.io/raft/v3 v3.7.0
+	google.golang.org/protobuf v1.36.11
 	seaworthy/go v0.0.0
 )
 

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"flag"
 	"log"
 	"runtime"
 	"runtime/debug"
@@ -15,20 +16,18 @@ const (
 	sendsEarly = "sends_early"
 	// Reads use ReadOnlyLeaseBased, wherever the library accepts that.
 	readsOnLease = "reads_on_lease"
-	// Checkers see the library's next index of each follower without a correction.
-	showsRawNextIndex = "shows_raw_next_index"
-	// An only voter acts as leader before its vote is durable.
-	soleVoterLeadsAtOnce = "sole_voter_leads_at_once"
-	// An only voter applies committed entries while they are being written.
-	soleVoterCommitsAtOnce = "sole_voter_commits_at_once"
-	// A leader that has lost its vote is not made to step down.
+	// With asynchronous writes, requests for votes leave at once, as the documentation allows.
+	campaignsBeforeWrite = "campaigns_before_write"
+	// With asynchronous writes, a leader goes on while its disk hangs.
+	leadsOnHangingDisk = "leads_on_hanging_disk"
+	// An entry that changes the configuration and the commit index that came with it are two writes.
+	losesCommitOfChange = "loses_commit_of_change"
+	// StepDownOnRemoval is off, as by default.
 	removedLeaderStays = "removed_leader_stays"
 	// A refused vote does not tell the candidate that a membership change is committed.
 	refusalsLackCommit = "refusals_lack_commit"
 	// A candidate of an earlier term gets no reply.
 	ignoresStaleCandidate = "ignores_stale_candidate"
-	// A forwarded read that arrives twice has the same context both times.
-	reusesReadContext = "reuses_read_context"
 )
 
 var system = protocol.System{
@@ -38,17 +37,23 @@ var system = protocol.System{
 		"membership_changes", "transfers",
 	},
 	Bugs: []string{
-		sendsEarly, readsOnLease, showsRawNextIndex, soleVoterLeadsAtOnce, soleVoterCommitsAtOnce,
-		removedLeaderStays, refusalsLackCommit, ignoresStaleCandidate, reusesReadContext,
+		sendsEarly, readsOnLease, losesCommitOfChange, removedLeaderStays, refusalsLackCommit, ignoresStaleCandidate,
 	},
 	MinVoters:  1,
 	Activation: "when_applied",
-	// Slow disks depose a leader by design: heartbeats and their answers wait for the writes before them.
+	// Slow disks depose a leader by design: heartbeats and their answers wait for the writes before them. With
+	// asynchronous writes, holdsBack does so on purpose.
 	Unchecked: []string{"leader_stability"},
 	Batches:   true,
 }
 
+var asyncWrites = flag.Bool("async", false, "use the library's AsyncStorageWrites")
+
 func main() {
+	if flag.Parse(); *asyncWrites {
+		system.Name = "etcd-async"
+		system.Bugs = append(system.Bugs, campaignsBeforeWrite, leadsOnHangingDisk)
+	}
 	// For speed only: there is one goroutine, and its heap is small.
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(400)

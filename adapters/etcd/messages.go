@@ -1,33 +1,34 @@
 package main
 
 import (
-	pb "go.etcd.io/etcd/raft/v3/raftpb"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"seaworthy/go/protocol"
 )
 
 // encodeMessage wraps a message, and tells the checkers what its sender promises: a vote or an acknowledgement.
-func encodeMessage(m pb.Message) protocol.Message {
-	out := protocol.Message{To: m.To, Term: m.Term, Body: must(m.Marshal())}
-	switch m.Type {
+func encodeMessage(m *pb.Message) protocol.Message {
+	out := protocol.Message{To: m.GetTo(), Term: m.GetTerm(), Body: must(proto.Marshal(m))}
+	switch m.GetType() {
 	case pb.MsgPreVote:
-		out.Type, out.LastIndex, out.LastTerm = "PreVote", pointer(m.Index), pointer(m.LogTerm)
+		out.Type, out.LastIndex, out.LastTerm = "PreVote", new(m.GetIndex()), new(m.GetLogTerm())
 	case pb.MsgPreVoteResp:
-		out.Type, out.Granted = "PreVoteReply", pointer(!m.Reject)
+		out.Type, out.Granted = "PreVoteReply", new(!m.GetReject())
 	case pb.MsgVote:
-		out.Type, out.LastIndex, out.LastTerm = "RequestVote", pointer(m.Index), pointer(m.LogTerm)
+		out.Type, out.LastIndex, out.LastTerm = "RequestVote", new(m.GetIndex()), new(m.GetLogTerm())
 	case pb.MsgVoteResp:
-		out.Type, out.Granted = "VoteReply", pointer(!m.Reject)
+		out.Type, out.Granted = "VoteReply", new(!m.GetReject())
 	case pb.MsgApp, pb.MsgHeartbeat:
-		out.Type, out.PrevIndex, out.PrevTerm, out.Entries = "AppendEntries", m.Index, m.LogTerm, len(m.Entries)
+		out.Type, out.PrevIndex, out.PrevTerm, out.Entries = "AppendEntries", m.GetIndex(), m.GetLogTerm(), len(m.Entries)
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
-		out.Type, out.Success, out.MatchIndex = "AppendReply", pointer(!m.Reject), m.Index
-		if m.Reject {
-			out.MatchIndex = m.RejectHint
+		out.Type, out.Success, out.MatchIndex = "AppendReply", new(!m.GetReject()), m.GetIndex()
+		if m.GetReject() {
+			out.MatchIndex = m.GetRejectHint()
 		}
 	case pb.MsgSnap:
 		last := m.Snapshot.Metadata
-		out.Type, out.LastIndex, out.LastTerm = "InstallSnapshot", pointer(last.Index), pointer(last.Term)
+		out.Type, out.LastIndex, out.LastTerm = "InstallSnapshot", new(last.GetIndex()), new(last.GetTerm())
 	case pb.MsgTimeoutNow:
 		out.Type = "TimeoutNow"
 	case pb.MsgReadIndex:
@@ -35,16 +36,13 @@ func encodeMessage(m pb.Message) protocol.Message {
 	case pb.MsgReadIndexResp:
 		out.Type = "ReadIndexReply"
 	default:
-		out.Type = m.Type.String()
+		out.Type = m.GetType().String()
 	}
 	return out
 }
 
-func decodeMessage(in protocol.Message) (m pb.Message) {
-	check(m.Unmarshal(in.Body))
+func decodeMessage(in protocol.Message) *pb.Message {
+	m := &pb.Message{}
+	check(proto.Unmarshal(in.Body, m))
 	return m
-}
-
-func pointer[T any](value T) *T {
-	return &value
 }

@@ -1,14 +1,13 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"log"
 	"math"
 	"slices"
 
-	"go.etcd.io/etcd/raft/v3"
-	pb "go.etcd.io/etcd/raft/v3/raftpb"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
 
 	"seaworthy/go/protocol"
 )
@@ -24,11 +23,12 @@ type node struct {
 	storage *storage
 	ticker  *ticker
 
-	softState      raft.SoftState    // Role and leader, as far as the node has acted on them.
-	afterWrites    func()            // The rest of a Ready that waits for the disk, or nil.
-	waiting        []*protocol.Input // Inputs that the library must not get yet.
-	sentSnapshots  []sentSnapshot    // Oldest first.
-	forwardedReads int               // How many have arrived.
+	softState     raft.SoftState    // Role and leader, as far as the node has acted on them.
+	pending       []pendingWork     // Oldest first.
+	waitsForDisk  bool              // Whether the library gets nothing until the pending work is done.
+	diskWorkedAt  protocol.Micros   // The last time when the disk was idle or finished a write.
+	waiting       []*protocol.Input // Inputs that the library must not get yet.
+	sentSnapshots []sentSnapshot    // Oldest first.
 
 	output  protocol.Output   // The output that is being collected.
 	outputs []protocol.Output // The finished outputs of this step.
@@ -36,6 +36,12 @@ type node struct {
 	// These hold the lists of all outputs of this step, so that their memory is reused.
 	sends          []protocol.Message
 	shownFollowers []protocol.Follower
+}
+
+// pendingWork is done when this many records are durable.
+type pendingWork struct {
+	records int
+	do      func()
 }
 
 type sentSnapshot struct {
@@ -68,6 +74,8 @@ func (n *node) startLibrary() {
 		MaxInflightMsgs:          n.settings.MaxInflightMessages,
 		CheckQuorum:              n.settings.CheckQuorum,
 		PreVote:                  n.settings.PreVote,
+		AsyncStorageWrites:       *asyncWrites,
+		StepDownOnRemoval:        !n.hasBug(removedLeaderStays),
 		// The simulator proposes only to leaders, and expects the entry in the same step.
 		DisableProposalForwarding: true,
 		// With os.Stderr and no quietLogger, the library's log appears in the trace.
@@ -92,7 +100,10 @@ func (quietLogger) Infof(string, ...any) {}
 func (n *node) Step(in *protocol.Input) []protocol.Output {
 	n.now, n.outputs = in.Now, n.outputs[:0]
 	n.sends, n.shownFollowers = n.sends[:0], n.shownFollowers[:0]
-	if n.afterWrites == nil {
+	if n.storage.isDurable() || in.Type == "persisted" {
+		n.diskWorkedAt = n.now
+	}
+	if !n.waitsForDisk {
 		n.passTime()
 	}
 	if in.Type == "persisted" {
@@ -103,7 +114,7 @@ func (n *node) Step(in *protocol.Input) []protocol.Output {
 	if len(n.outputs) == 0 {
 		n.show()
 	}
-	if n.afterWrites == nil && (n.leads() || n.isVoter()) {
+	if !n.waitsForDisk && (n.leads() || n.isVoter()) {
 		n.outputs[len(n.outputs)-1].Deadline = n.ticker.deadline(n.leads())
 	}
 	return n.outputs
@@ -122,15 +133,26 @@ func (n *node) passTime() {
 	n.drain()
 }
 
+// afterWrites calls do when all records so far are durable.
+func (n *node) afterWrites(do func()) {
+	if n.storage.isDurable() && len(n.pending) == 0 {
+		do()
+	} else {
+		n.pending = append(n.pending, pendingWork{n.storage.written, do})
+	}
+}
+
 func (n *node) onPersisted(count int) {
 	n.storage.onPersisted(count)
-	if resume := n.afterWrites; resume != nil && n.storage.isDurable() {
-		n.afterWrites = nil
-		resume()
+	waited := n.waitsForDisk
+	for len(n.pending) > 0 && n.pending[0].records <= count {
+		work := n.pending[0]
+		n.pending = n.pending[1:]
+		work.do()
 		n.drain()
-		if n.afterWrites == nil {
-			n.passTime()
-		}
+	}
+	if waited && !n.waitsForDisk {
+		n.passTime()
 	}
 	waiting := n.waiting
 	n.waiting = nil
@@ -169,28 +191,23 @@ func (n *node) onInput(in *protocol.Input) {
 	n.drain()
 }
 
-// mustWait reports whether an input has to wait for the disk. A leader counts its own copy of an entry as soon as it
-// appends it, so it must not get an acknowledgement before that copy is durable.
+// mustWait reports whether an input has to wait for the disk. Advance tells a leader that its own copy of an entry is
+// durable. handle calls it earlier, so the leader must not get an acknowledgement before that is true.
 func (n *node) mustWait(in *protocol.Input) bool {
 	m := &in.Message
-	acknowledges := m.Type == "AppendReply" && *m.Success
-	return n.afterWrites != nil || acknowledges && n.leads() && n.storage.durableIndex() < m.MatchIndex
+	acknowledges := !*asyncWrites && m.Type == "AppendReply" && *m.Success
+	return n.waitsForDisk || acknowledges && n.leads() && n.storage.durableIndex() < m.MatchIndex
 }
 
-func (n *node) receive(m pb.Message) {
-	// The library matches heartbeats to reads by their context. If a context came twice, a late answer to the first
-	// heartbeat would confirm all reads that have arrived in between.
-	if m.Type == pb.MsgReadIndex && !n.hasBug(reusesReadContext) {
-		n.forwardedReads++
-		m.Entries[0].Data = fmt.Appendf(m.Entries[0].Data, "/%d", n.forwardedReads)
-	}
-	if isRefusedVote(m) && !n.leads() && m.Term <= n.storage.hardState.Term {
-		n.learnCommit(m.Commit, m.LogTerm)
+func (n *node) receive(m *pb.Message) {
+	term := n.storage.hardState.term
+	if isRefusedVote(m) && !n.leads() && m.GetTerm() <= term {
+		n.learnCommit(m.GetCommit(), m.GetLogTerm())
 	}
 	// The library does not tell such a candidate the current term (Raft Figure 2). If their configurations differ, no other
 	// message may do so either.
-	if term := n.storage.hardState.Term; m.Type == pb.MsgVote && m.Term < term && !n.hasBug(ignoresStaleCandidate) {
-		n.send(pb.Message{Type: pb.MsgVoteResp, From: n.id, To: m.From, Term: term, Reject: true}, false)
+	if m.GetType() == pb.MsgVote && m.GetTerm() < term && !n.hasBug(ignoresStaleCandidate) {
+		n.send(&pb.Message{Type: pb.MsgVoteResp.Enum(), From: &n.id, To: m.From, Term: &term, Reject: new(true)}, false)
 		n.show()
 	}
 	_ = n.raft.Step(m)

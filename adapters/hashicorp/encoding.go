@@ -42,6 +42,10 @@ func (c *coder) message(message any) {
 		c.bool(&m.LeadershipTransfer)
 	case *raft.RequestVoteResponse:
 		c.header(&m.RPCHeader).uint(&m.Term).bytes(&m.Peers).bool(&m.Granted)
+	case *raft.RequestPreVoteRequest:
+		c.header(&m.RPCHeader).uint(&m.Term).uint(&m.LastLogIndex).uint(&m.LastLogTerm)
+	case *raft.RequestPreVoteResponse:
+		c.header(&m.RPCHeader).uint(&m.Term).bool(&m.Granted)
 	case *snapshotRequest:
 		c.header(&m.RPCHeader).int((*int)(&m.SnapshotVersion)).uint(&m.Term).bytes(&m.Leader)
 		c.uint(&m.LastLogIndex).uint(&m.LastLogTerm).bytes(&m.Peers).bytes(&m.Configuration).uint(&m.ConfigurationIndex)

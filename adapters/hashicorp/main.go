@@ -1,6 +1,3 @@
-// The library calls rand.Seed, which has no effect since Go 1.24. A build in a GOPATH would get older defaults.
-//go:debug default=go1.24
-
 // Command hashicorp runs hashicorp/raft, unmodified, as a system under test of Seaworthy. It needs the changes to the Go
 // runtime in _runtime.
 package main
@@ -15,10 +12,12 @@ import (
 
 var system = protocol.System{
 	Name:     "hashicorp",
-	Features: []string{"reads", "snapshots", "learners", "membership_changes", "transfers"},
+	Features: []string{"pre_vote", "persisted", "reads", "snapshots", "learners", "membership_changes", "transfers"},
 	Bugs:     bugs,
-	// An only voter would commit before the simulated disk has the entry.
+	// An only voter commits the addition of a second one by itself. That is safe, but the checkers demand the new quorum.
 	MinVoters: 2,
+	// The heartbeats of a leader wait for its own appends here: see storage.
+	Unchecked: []string{"leader_stability"},
 	// The library calls its peers over TCP. Calls can overtake each other, because they use several connections.
 	Assumes: []string{"no_duplicates"},
 	Batches: true,

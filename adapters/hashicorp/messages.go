@@ -19,6 +19,8 @@ func newRequest(messageType string) any {
 		return new(raft.AppendEntriesRequest)
 	case "RequestVote":
 		return new(raft.RequestVoteRequest)
+	case "PreVote":
+		return new(raft.RequestPreVoteRequest)
 	case "InstallSnapshot":
 		return new(snapshotRequest)
 	case "TimeoutNow":
@@ -36,6 +38,8 @@ func describeRequest(request any, currentTerm uint64) protocol.Message {
 		}
 	case *raft.RequestVoteRequest:
 		return protocol.Message{Type: "RequestVote", Term: r.Term, LastIndex: &r.LastLogIndex, LastTerm: &r.LastLogTerm}
+	case *raft.RequestPreVoteRequest:
+		return protocol.Message{Type: "PreVote", Term: r.Term, LastIndex: &r.LastLogIndex, LastTerm: &r.LastLogTerm}
 	case *snapshotRequest:
 		return protocol.Message{Type: "InstallSnapshot", Term: r.Term, LastIndex: &r.LastLogIndex, LastTerm: &r.LastLogTerm}
 	}
@@ -53,6 +57,8 @@ func describeReply(request, reply any) protocol.Message {
 		return protocol.Message{Type: "AppendReply", Term: r.Term, Success: &r.Success, MatchIndex: index}
 	case *raft.RequestVoteResponse:
 		return protocol.Message{Type: "VoteReply", Term: r.Term, Granted: &r.Granted}
+	case *raft.RequestPreVoteResponse:
+		return protocol.Message{Type: "PreVoteReply", Term: r.Term, Granted: &r.Granted}
 	case *raft.InstallSnapshotResponse:
 		return protocol.Message{Type: "SnapshotReply", Term: r.Term}
 	}

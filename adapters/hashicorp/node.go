@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"runtime"
 	"slices"
 	"time"
@@ -29,6 +30,7 @@ type node struct {
 	reads            []string // Wait for the next confirmation.
 	isConfirming     bool
 	lastTransferTerm uint64
+	asksForPreVotes  bool // Whether its last campaign has not got further.
 
 	shownCommit  uint64
 	shownServers []raft.Server
@@ -44,6 +46,7 @@ func newNode(start *protocol.Input) protocol.Node {
 		bubble: runtime.NewBubble(start.Seed),
 		config: raft.Config{
 			ProtocolVersion:    raft.ProtocolVersionMax,
+			PreVoteDisabled:    !start.Settings.PreVote,
 			LocalID:            serverID(start.Node),
 			HeartbeatTimeout:   timeout,
 			ElectionTimeout:    timeout,
@@ -81,6 +84,7 @@ func (n *node) Stop() {
 	n.bubble.Run(int64(n.now), func() {
 		n.raft.Shutdown()
 		close(n.transport.closed)
+		n.storage.onPersisted(math.MaxInt)
 	})
 }
 
@@ -90,19 +94,19 @@ var roleNames = [...]string{
 
 // run starts f as a goroutine, and shows the state in which all goroutines are blocked.
 func (n *node) run(f func()) {
+	wasBlocked := n.storage != nil && n.storage.isBlocked()
 	n.bubble.Run(int64(n.now), func() { go f() })
 	out := n.output
 	n.output = protocol.Output{}
-	_, leader := n.raft.LeaderWithID()
-	// The target of a transfer stays a candidate when it hears a leader, and still names that one in its next term.
-	if n.raft.State() == raft.Candidate {
-		leader = ""
-	}
-	out.Role, out.Leader = roleNames[n.raft.State()], nodeID(leader)
+	out.Role, out.Leader = n.role(), n.leader()
 	out.Term, out.Vote, out.Commit = n.storage.term, n.storage.vote, n.raft.AppliedIndex()
-	// Only a write changes the configuration.
-	if n.shownServers == nil || len(out.Writes) > 0 {
-		if conf := n.configuration(); !slices.Equal(conf.Servers, n.shownServers) {
+	// Only a write, or the return from one, changes the configuration.
+	if n.shownServers == nil || len(out.Writes) > 0 || wasBlocked && !n.storage.isBlocked() {
+		conf := n.configuration()
+		if n.storage.isBlocked() {
+			conf = n.storage.lastConfiguration()
+		}
+		if !slices.Equal(conf.Servers, n.shownServers) {
 			out.Membership, n.shownServers = toMembership(conf), conf.Servers
 		}
 	}
@@ -110,7 +114,7 @@ func (n *node) run(f func()) {
 		out.Deadline = protocol.Micros((time.Duration(next) - n.ahead + time.Microsecond - 1).Microseconds())
 	}
 	for i := range out.Sends {
-		out.Sends[i].Early = n.hasBug(sendsEarly)
+		out.Sends[i].Early = n.storage.lastUnawaited <= n.storage.durable || n.hasBug(sendsEarly)
 	}
 	// Checkers judge a commit by the configuration that they saw last, and a smaller one can commit entries at once.
 	if out.Role == "leader" && out.Membership != nil && n.shownCommit < out.Commit {
@@ -121,16 +125,32 @@ func (n *node) run(f func()) {
 	n.outputs, n.shownCommit = append(n.outputs, out), out.Commit
 }
 
+// role tells apart the states that the library calls Candidate.
+func (n *node) role() string {
+	state := n.raft.State()
+	switch {
+	case state == raft.Candidate && n.asksForPreVotes:
+		return "pre_candidate"
+	case state == raft.Candidate && n.storage.vote != nodeID(n.config.LocalID):
+		return "follower" // It is writing its new term.
+	}
+	return roleNames[state]
+}
+
 // onInput ignores most futures of the library: the simulator watches the log for the result.
 func (n *node) onInput(in *protocol.Input) {
 	switch in.Type {
 	case "start":
-		n.storage, n.transport = newStorage(in, &n.output), newTransport(in, n)
+		n.storage, n.transport = newStorage(in, n), newTransport(in, n)
 		n.startLibrary()
 	case "message":
 		n.transport.receive(in.From, in.Message)
+	case "persisted":
+		n.storage.onPersisted(in.Count)
 	case "propose":
-		n.raft.Apply(in.Data, 0)
+		if !n.storage.isBlocked() { // A proposal is appended at once or never.
+			n.raft.Apply(in.Data, 0)
+		}
 	case "read":
 		n.read(in.ID)
 	case "transfer":
@@ -165,7 +185,8 @@ func (n *node) read(id string) {
 func (n *node) takeSnapshot(in *protocol.Input) {
 	// The library takes it at the last entry that the state machine has got, which is never a no-op.
 	var last raft.Log
-	if in.Index != n.raft.AppliedIndex() || n.storage.GetLog(in.Index, &last) != nil || last.Type == raft.LogNoop {
+	isPossible := in.Index == n.raft.AppliedIndex() && n.storage.GetLog(in.Index, &last) == nil && last.Type != raft.LogNoop
+	if !isPossible || n.storage.isBlocked() {
 		n.output.WantsSnapshot = true
 		return
 	}

@@ -6,31 +6,26 @@ import (
 	"seaworthy/go/protocol"
 )
 
-// The keys under which the library stores term and vote.
-const (
-	termKey     = "CurrentTerm"
-	voteTermKey = "LastVoteTerm"
-	voteKey     = "LastVoteCand"
-)
-
 // storage is the library's LogStore, StableStore and SnapshotStore, and makes the records for the simulated disk.
 //
-// Its calls return at once. That is safe, because the simulator holds messages back until the records before them are
-// durable, and with two voters or more a node decides nothing without a message.
+// A call blocks until its records are durable, with two exceptions. A leader must append a proposal in the step in which
+// it arrives, and a snapshot is one record together with the compaction that follows it. These calls return at once,
+// and messages wait for their records instead.
 type storage struct {
 	*raft.InmemStore
-	term, vote uint64
-	snapshot   *snapshot
-	output     *protocol.Output
+	node          *node
+	term, vote    uint64
+	isWritingVote bool // Between the two writes.
+	snapshot      *snapshot
+
+	written, durable int           // Numbers of records since the start.
+	lastUnawaited    int           // The number of the last record whose call has returned at once.
+	lastAwaited      int           // The same for a call that has blocked.
+	progress         chan struct{} // Is closed and replaced when records have become durable.
 }
 
-func newStorage(start *protocol.Input, output *protocol.Output) *storage {
+func newStorage(start *protocol.Input, n *node) *storage {
 	memory := raft.NewInmemStore()
-	check(memory.SetUint64([]byte(termKey), start.Term))
-	if start.Vote != 0 {
-		check(memory.SetUint64([]byte(voteTermKey), start.Term))
-		check(memory.Set([]byte(voteKey), []byte(serverAddress(start.Vote))))
-	}
 	for i, entry := range start.Log {
 		log := raft.Log{Index: start.Base.Index + 1 + uint64(i), Term: entry.Term, Data: entry.Data}
 		if entry.Membership != nil {
@@ -40,25 +35,10 @@ func newStorage(start *protocol.Input, output *protocol.Output) *storage {
 		}
 		check(memory.StoreLog(&log))
 	}
-	return &storage{InmemStore: memory, term: start.Term, vote: start.Vote, snapshot: durableSnapshot(start), output: output}
-}
-
-// SetUint64 implements raft.StableStore.
-func (s *storage) SetUint64(key []byte, value uint64) error {
-	if string(key) == termKey && value != s.term {
-		s.term, s.vote = value, 0
-		s.write(protocol.Record{Type: "term", Term: s.term})
-	}
-	return s.InmemStore.SetUint64(key, value)
-}
-
-// Set implements raft.StableStore.
-func (s *storage) Set(key, value []byte) error {
-	if string(key) == voteKey {
-		s.vote = nodeID(raft.ServerID(value))
-		s.write(protocol.Record{Type: "term", Term: must(s.GetUint64([]byte(voteTermKey))), Vote: s.vote})
-	}
-	return s.InmemStore.Set(key, value)
+	s := &storage{InmemStore: memory, node: n, term: start.Term, vote: start.Vote, snapshot: durableSnapshot(start)}
+	s.progress = make(chan struct{})
+	s.restoreVote(start)
+	return s
 }
 
 // StoreLog implements raft.LogStore.
@@ -76,19 +56,36 @@ func (s *storage) StoreLogs(logs []*raft.Log) error {
 		}
 		record.Entries = append(record.Entries, entry)
 	}
-	s.write(record)
-	return s.InmemStore.StoreLogs(logs)
+	check(s.InmemStore.StoreLogs(logs))
+	if s.node.raft.State() == raft.Leader {
+		s.write(record)
+	} else {
+		s.writeAndWait(record)
+	}
+	return nil
 }
 
 // DeleteRange implements raft.LogStore. The library deletes entries that a new snapshot covers, or a conflicting suffix.
 func (s *storage) DeleteRange(first, last uint64) error {
+	// An empty log is compacted from index 0, at which the last index of InmemStore would wrap around.
+	check(s.InmemStore.DeleteRange(max(first, 1), last))
 	if last <= s.snapshot.meta.Index {
 		s.snapshot.compacted = max(s.snapshot.compacted, last)
 	} else {
-		s.write(protocol.Record{Type: "append", Index: first, Entries: []protocol.Entry{}})
+		s.writeAndWait(protocol.Record{Type: "append", Index: first, Entries: []protocol.Entry{}})
 	}
-	// An empty log is compacted from index 0, at which the last index of InmemStore would wrap around.
-	return s.InmemStore.DeleteRange(max(first, 1), last)
+	return nil
+}
+
+// lastConfiguration returns the configuration that the library will use when its blocked call returns.
+func (s *storage) lastConfiguration() raft.Configuration {
+	var log raft.Log
+	for index := must(s.LastIndex()); s.snapshot.meta.Index < index && s.GetLog(index, &log) == nil; index-- {
+		if log.Type == raft.LogConfiguration {
+			return raft.DecodeConfiguration(log.Data)
+		}
+	}
+	return s.snapshot.meta.Configuration
 }
 
 // lastCompacted returns the index before the library's first entry.
@@ -105,5 +102,30 @@ func (s *storage) hasEntry(index, term uint64) bool {
 }
 
 func (s *storage) write(record protocol.Record) {
-	s.output.Writes = append(s.output.Writes, record)
+	s.node.output.Writes = append(s.node.output.Writes, record)
+	s.written++
+	s.lastUnawaited = s.written
+}
+
+func (s *storage) writeAndWait(records ...protocol.Record) {
+	s.node.output.Writes = append(s.node.output.Writes, records...)
+	s.written += len(records)
+	// With this mistake, the library goes on as if the records were durable.
+	if s.node.hasBug(sendsEarly) {
+		return
+	}
+	s.lastAwaited = s.written
+	for last := s.written; s.durable < last; {
+		<-s.progress
+	}
+}
+
+func (s *storage) onPersisted(count int) {
+	s.durable = count
+	close(s.progress)
+	s.progress = make(chan struct{})
+}
+
+func (s *storage) isBlocked() bool {
+	return s.durable < s.lastAwaited
 }

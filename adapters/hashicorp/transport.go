@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"runtime"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +17,8 @@ type transport struct {
 	node     *node
 	timeout  time.Duration
 	requests chan raft.RPC
+	fastPath func(raft.RPC)
+	serving  chan struct{} // Holds a value while a request is being served.
 	closed   chan struct{}
 	lastCall uint64
 	replies  map[uint64]chan []byte // By the number of the call.
@@ -30,6 +33,7 @@ func newTransport(start *protocol.Input, n *node) *transport {
 		node:     n,
 		timeout:  duration(start.Settings.ElectionTimeoutMax),
 		requests: make(chan raft.RPC),
+		serving:  make(chan struct{}, 1),
 		closed:   make(chan struct{}),
 		// A reply to a call from before a crash must not match a new call.
 		lastCall:     start.Seed << 32,
@@ -46,8 +50,7 @@ func (*transport) EncodePeer(_ raft.ServerID, peer raft.ServerAddress) []byte { 
 
 func (*transport) DecodePeer(peer []byte) raft.ServerAddress { return raft.ServerAddress(peer) }
 
-// SetHeartbeatHandler declines the optional fast path. It bypasses a blocked main loop, and here that never blocks.
-func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
+func (t *transport) SetHeartbeatHandler(fastPath func(raft.RPC)) { t.fastPath = fastPath }
 
 func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
@@ -60,7 +63,7 @@ func (t *transport) AppendEntries(
 		return raft.ErrLeadershipLost
 	}
 	err := t.call(to, request, reply)
-	if isHeartbeat := lastIndex(request) == 0; err == nil && reply.Success && !isHeartbeat {
+	if err == nil && reply.Success && lastIndex(request) > 0 {
 		t.acknowledged[nodeID(to)] = acknowledgement{request.Term, lastIndex(request)}
 	}
 	return err
@@ -69,6 +72,18 @@ func (t *transport) AppendEntries(
 func (t *transport) RequestVote(
 	to raft.ServerID, _ raft.ServerAddress, request *raft.RequestVoteRequest, reply *raft.RequestVoteResponse,
 ) error {
+	// The library asks while it writes its own vote. That is safe, because its term is durable, but the checkers take a
+	// request for that vote.
+	for s := t.node.storage; (s.isBlocked() || s.isWritingVote) && s.term == request.Term; {
+		<-s.progress
+	}
+	return t.call(to, request, reply)
+}
+
+func (t *transport) RequestPreVote(
+	to raft.ServerID, _ raft.ServerAddress, request *raft.RequestPreVoteRequest, reply *raft.RequestPreVoteResponse,
+) error {
+	t.node.asksForPreVotes = true
 	return t.call(to, request, reply)
 }
 
@@ -109,11 +124,28 @@ func (t *transport) receive(from uint64, message protocol.Message) {
 	call := callNumber(message.Body)
 	if request := newRequest(message.Type); request != nil {
 		decode(message.Body, request)
-		reply := t.node.serve(request)
+		reply := t.serve(request)
 		t.send(from, describeReply(request, reply), encode(call, reply))
 	} else if replied, ok := t.replies[call]; ok {
 		replied <- message.Body
 	}
+}
+
+// serve passes a heartbeat to the fast path, as the library's NetworkTransport does. Other requests take turns, so that
+// the workarounds see the state in which the library will get each.
+func (t *transport) serve(request any) any {
+	if r, ok := request.(*raft.AppendEntriesRequest); ok && isHeartbeat(r) && t.node.mayTakeFastPath(r) {
+		replied := make(chan raft.RPCResponse, 1)
+		t.fastPath(raft.RPC{Command: r, RespChan: replied})
+		return t.await(replied)
+	}
+	t.serving <- struct{}{}
+	defer func() { <-t.serving }()
+	return t.node.serve(request)
+}
+
+func isHeartbeat(request *raft.AppendEntriesRequest) bool {
+	return lastIndex(request) == 0 && request.LeaderCommitIndex == 0
 }
 
 // deliver passes a request to the library, and waits for the reply.
@@ -123,9 +155,24 @@ func (t *transport) deliver(request any) any {
 	if snapshot, ok := request.(*snapshotRequest); ok {
 		rpc.Command, rpc.Reader = &snapshot.InstallSnapshotRequest, bytes.NewReader(snapshot.Data)
 	}
-	t.requests <- rpc
-	reply := <-replied
-	return must(reply.Response, reply.Error)
+	select {
+	case t.requests <- rpc:
+	case <-t.closed:
+	}
+	return t.await(replied)
+}
+
+// await ends its goroutine if the node has stopped.
+func (t *transport) await(replied chan raft.RPCResponse) any {
+	select {
+	case reply := <-replied:
+		if reply.Error != raft.ErrRaftShutdown {
+			return must(reply.Response, reply.Error)
+		}
+	case <-t.closed:
+	}
+	runtime.Goexit()
+	return nil
 }
 
 func (t *transport) send(to uint64, message protocol.Message, body []byte) {

@@ -26,11 +26,18 @@ const (
 	refusesUnknownCandidate = "refuses_unknown_candidate"
 	// A former leader sends entries and snapshots in a term that it has left.
 	replicatesInOldTerm = "replicates_in_old_term"
+	// The term and the candidate of a vote are two writes, as the library asks.
+	tearsVote = "tears_vote"
+	// Heartbeats take the fast path also if they change the term or the role.
+	heartbeatsRace = "heartbeats_race"
+	// A candidate is shown with the leader that the library names.
+	namesOldLeader = "names_old_leader"
 )
 
 var bugs = []string{
 	sendsEarly, readsByVerifyLeader, refusesCompactedEntries, installsOldSnapshot,
 	keepsConflictingLog, learnerCampaigns, repeatsTransfer, refusesUnknownCandidate, replicatesInOldTerm,
+	tearsVote, heartbeatsRace, namesOldLeader,
 }
 
 // confirmLeadership commits an entry. VerifyLeader counts replies of learners, and replies from before its call.
@@ -58,6 +65,23 @@ func (n *node) mayReplicateIn(term uint64) bool {
 	return term == n.storage.term || n.hasBug(replicatesInOldTerm)
 }
 
+// leader returns 0 for a candidate. The target of a transfer stays a candidate when it hears a leader, and the library
+// still names that one in the next term.
+func (n *node) leader() uint64 {
+	if n.raft.State() == raft.Candidate && !n.hasBug(namesOldLeader) {
+		return 0
+	}
+	_, leader := n.raft.LeaderWithID()
+	return nodeID(leader)
+}
+
+// mayTakeFastPath reports whether a heartbeat may bypass the main loop. That loop would not notice a new term or role: it
+// could count the votes of its old term, and lead in the new one.
+func (n *node) mayTakeFastPath(heartbeat *raft.AppendEntriesRequest) bool {
+	isSameTerm := heartbeat.Term == n.storage.term && heartbeat.Term == n.raft.CurrentTerm()
+	return isSameTerm && n.raft.State() == raft.Follower || n.hasBug(heartbeatsRace)
+}
+
 // serve returns the reply to a request of a peer. It first corrects requests that the library would get wrong.
 func (n *node) serve(request any) any {
 	switch request := request.(type) {
@@ -69,6 +93,11 @@ func (n *node) serve(request any) any {
 		// A voter's configuration may be outdated (thesis §4.1). Without an id, the library does not consult it.
 		if !n.hasBug(refusesUnknownCandidate) {
 			request.ID = nil
+		}
+	case *raft.RequestPreVoteRequest:
+		// Here it always consults it. The id serves no other purpose.
+		if !n.hasBug(refusesUnknownCandidate) {
+			request.ID = []byte(serverID(toMembership(n.configuration()).Voters[0]))
 		}
 	case *raft.TimeoutNowRequest:
 		isVoter := slices.Contains(toMembership(n.configuration()).Voters, nodeID(n.config.LocalID))

@@ -3,7 +3,7 @@ package libraryalone
 import (
 	"testing"
 
-	"go.etcd.io/etcd/raft/v3"
+	"go.etcd.io/raft/v3"
 )
 
 func TestPausedLeaderConfirmsAStaleReadOnItsLease(t *testing.T) {
@@ -18,7 +18,7 @@ func TestPausedLeaderConfirmsAStaleReadOnItsLease(t *testing.T) {
 	c[1].ReadIndex([]byte("read"))
 	c[1].step()
 
-	if index, commit := c[1].reads["read"], c[2].Status().Commit; index != 2 || commit != 3 {
+	if index, commit := c[1].reads["read"], c[2].Status().GetCommit(); index != 2 || commit != 3 {
 		t.Fatalf("read at %d after a commit of %d, want 2 after 3", index, commit)
 	}
 }

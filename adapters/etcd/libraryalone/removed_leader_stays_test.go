@@ -3,7 +3,7 @@ package libraryalone
 import (
 	"testing"
 
-	"go.etcd.io/etcd/raft/v3"
+	"go.etcd.io/raft/v3"
 )
 
 func TestRemovedLeaderStaysAndDropsProposals(t *testing.T) {

@@ -3,8 +3,8 @@ package libraryalone
 import (
 	"testing"
 
-	"go.etcd.io/etcd/raft/v3"
-	pb "go.etcd.io/etcd/raft/v3/raftpb"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
 )
 
 func TestCandidateNeverLearnsTheTermOfItsOnlyPeer(t *testing.T) {
@@ -12,7 +12,7 @@ func TestCandidateNeverLearnsTheTermOfItsOnlyPeer(t *testing.T) {
 	c.campaign(1, 2)
 
 	// Node 2 accepts the addition of node 3, but misses its commit and the removal of node 1.
-	check(c[1].ProposeConfChange(pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: 3}.AsV2()))
+	check(c[1].ProposeConfChange(change(pb.ConfChangeAddNode, 3)))
 	c[1].step(c[2].step(c[1].step()...)...)
 	c[1].Tick()
 	c.settle(1, 3)

@@ -73,7 +73,9 @@ func (r *reader) input(in *Input) bool {
 		case "log":
 			in.Log = readList(r, (*reader).entry)
 		case "other":
-			r.require(r.skipWord("null"))
+			if !r.skipWord("null") {
+				in.Other = readList(r, (*reader).number)
+			}
 		default:
 			return false
 		}

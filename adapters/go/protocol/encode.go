@@ -18,6 +18,9 @@ func appendOutput(b []byte, out *Output) []byte {
 	b = appendUnlessZero(b, `,"vote":`, out.Vote)
 	b = appendUnlessZero(b, `,"leader":`, out.Leader)
 	b = appendNumber(b, `,"commit":`, out.Commit)
+	if out.Applied != nil {
+		b = appendNumber(b, `,"applied":`, *out.Applied)
+	}
 	if out.Deadline != 0 {
 		b = strconv.AppendInt(append(b, `,"deadline":`...), int64(out.Deadline), 10)
 	}
@@ -58,7 +61,11 @@ func appendRecord(b []byte, record *Record) []byte {
 	if record.Compacted != nil {
 		b = appendNumber(b, `,"compacted":`, *record.Compacted)
 	}
-	return append(appendMembership(b, record.Membership), '}')
+	b = appendMembership(b, record.Membership)
+	if len(record.Value) > 0 {
+		b = appendJSON(append(b, `,"value":`...), record.Value)
+	}
+	return append(b, '}')
 }
 
 func appendEntry(b []byte, entry *Entry) []byte {

@@ -34,6 +34,7 @@ type Input struct {
 	Snapshot   Snapshot   `json:"snapshot"`   // start
 	Base       EntryID    `json:"base"`       // start
 	Log        []Entry    `json:"log"`        // start
+	Other      []uint64   `json:"other"`      // start
 	Term       uint64     `json:"term"`       // start, snapshot
 	Membership Membership `json:"membership"` // start, snapshot
 	Index      uint64     `json:"index"`      // snapshot
@@ -65,6 +66,7 @@ type Output struct {
 	Vote          uint64      `json:"vote,omitempty"`
 	Leader        uint64      `json:"leader,omitempty"`
 	Commit        uint64      `json:"commit"`
+	Applied       *uint64     `json:"applied,omitempty"`
 	Deadline      Micros      `json:"deadline,omitempty"`
 	Writes        []Record    `json:"writes,omitempty"`
 	Atomic        bool        `json:"atomic,omitempty"`
@@ -86,6 +88,7 @@ type Record struct {
 	Data       Hex         `json:"data,omitempty"`       // snapshot
 	Compacted  *uint64     `json:"compacted,omitempty"`  // snapshot
 	Membership *Membership `json:"membership,omitempty"` // snapshot
+	Value      []uint64    `json:"value,omitempty"`      // other
 }
 
 // Message carries a message of the library in Body. The other fields describe it for checkers and traces.

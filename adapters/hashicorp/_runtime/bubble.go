@@ -10,7 +10,7 @@ import _ "unsafe" // For go:linkname.
 // Its goroutines are deterministic if GOMAXPROCS is 1, no garbage is collected during Run, and they neither make system
 // calls nor depend on addresses.
 type Bubble struct {
-	group  synctestGroup
+	group  synctestBubble
 	random uint64
 	// The time of the first awaited timer at the end of Run, or maxWhen.
 	firstAwaited int64
@@ -30,7 +30,7 @@ func init() {
 func NewBubble(seed uint64) *Bubble {
 	b := &Bubble{random: seed, firstAwaited: maxWhen}
 	b.group.root, b.group.total, b.group.running = getg(), 1, 1 // The caller of Run.
-	b.group.timers.syncGroup = &b.group
+	b.group.id = bubbleGen.Add(1)
 	return b
 }
 
@@ -38,12 +38,17 @@ func NewBubble(seed uint64) *Bubble {
 // goroutines of the bubble are blocked and no timer is due.
 func (b *Bubble) Run(now int64, f func()) {
 	gp := getg()
-	gp.syncGroup, runningBubble = &b.group, b
-	defer func() { gp.syncGroup, runningBubble = nil, nil }()
+	gp.bubble, runningBubble = &b.group, b
+	defer func() { gp.bubble, runningBubble = nil, nil }()
 	b.group.now = bubbleEpoch + now
 	f()
 	for {
-		systemstack(func() { b.group.timers.check(b.group.now) })
+		systemstack(func() {
+			// As in synctestRun: a timer takes its bubble from the argument, and must find no goroutine on the thread.
+			gp.m.curg = nil
+			b.group.timers.check(b.group.now, &b.group)
+			gp.m.curg = gp
+		})
 		synctestWait()
 		b.firstAwaited = maxWhen
 		b.findFirstAwaited(0)
@@ -77,7 +82,7 @@ func (b *Bubble) findFirstAwaited(position int) {
 //
 //go:linkname bubbleRand
 func bubbleRand() uint64 {
-	if getg().syncGroup == nil {
+	if getg().bubble == nil {
 		return rand()
 	}
 	runningBubble.random += 0x9e3779b97f4a7c15

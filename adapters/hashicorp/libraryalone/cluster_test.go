@@ -1,5 +1,3 @@
-//go:debug default=go1.24
-
 // Package libraryalone reproduces the findings about hashicorp/raft without Seaworthy, on the ordinary Go runtime and in
 // the virtual time of testing/synctest. Each test passes as long as the library behaves as the finding says.
 package libraryalone
@@ -9,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"sync/atomic"
+	"testing"
 	"testing/synctest"
 	"time"
 
@@ -17,6 +16,8 @@ import (
 )
 
 var errLost = errors.New("lost")
+
+var founders = []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}
 
 // call is a request on its way. deliver passes it to the receiver and waits for the reply.
 type call struct {
@@ -38,21 +39,26 @@ func is[Request any](c call) bool {
 type node struct {
 	*raft.Raft
 	applied counter
+	memory  *raft.InmemTransport
 }
 
 type cluster struct {
 	nodes   map[raft.ServerID]*node
 	network atomic.Pointer[func(call) error]
+	// The only node to which replication is pipelined, if any.
+	pipelineTo atomic.Value
 }
 
-// run starts the voters 1, 2 and 3, and node 4, which is no member yet. It calls test when node 1 leads. The other nodes
-// have long timeouts, so that chance does not choose the leader.
-func run(test func(*cluster)) {
-	synctest.Run(func() {
+// run starts the voters 1, 2 and 3, and the nodes 4 and 5, which are no members yet. It calls test when node 1 leads.
+// The other nodes have long timeouts, so that chance does not choose the leader.
+func run(t *testing.T, test func(*cluster)) {
+	synctest.Test(t, func(*testing.T) {
 		c := &cluster{nodes: map[raft.ServerID]*node{}}
 		c.heal()
+		// Time stops when this function returns, and calls that are under way need it to fail.
+		defer sleep(time.Minute)
 		var transports []*raft.InmemTransport
-		for _, id := range []raft.ServerID{"1", "2", "3", "4"} {
+		for _, id := range []raft.ServerID{"1", "2", "3", "4", "5"} {
 			address, memory := raft.NewInmemTransport(raft.ServerAddress(id))
 			for _, other := range transports {
 				memory.Connect(other.LocalAddr(), other)
@@ -62,7 +68,6 @@ func run(test func(*cluster)) {
 			c.nodes[id] = startNode(transport{memory, id, c})
 			defer c.nodes[id].Shutdown()
 		}
-		founders := []raft.Server{{ID: "1", Address: "1"}, {ID: "2", Address: "2"}, {ID: "3", Address: "3"}}
 		wait(c.nodes["1"].BootstrapCluster(raft.Configuration{Servers: founders}))
 		sleep(3 * time.Second)
 		test(c)
@@ -75,7 +80,7 @@ func startNode(t transport) *node {
 	if t.id != "1" {
 		config.HeartbeatTimeout, config.ElectionTimeout = time.Hour, time.Hour
 	}
-	n, store := &node{}, raft.NewInmemStore()
+	n, store := &node{memory: t.InmemTransport}, raft.NewInmemStore()
 	var err error
 	n.Raft, err = raft.NewRaft(config, &n.applied, store, store, raft.NewInmemSnapshotStore(), t)
 	check(err)
@@ -114,6 +119,13 @@ func (c *cluster) drop(isLost func(call) bool) {
 	})
 }
 
+// elect makes a node campaign as the target of a transfer does, so that the other voters do not protect their leader.
+func (c *cluster) elect(id raft.ServerID) {
+	request := raft.TimeoutNowRequest{RPCHeader: from("1")}
+	check(c.nodes["1"].memory.TimeoutNow(id, raft.ServerAddress(id), &request, &raft.TimeoutNowResponse{}))
+	synctest.Wait()
+}
+
 func (c *cluster) isolate(id raft.ServerID) {
 	c.drop(func(m call) bool { return m.from == id || m.to == id })
 }
@@ -124,7 +136,7 @@ func (c *cluster) heal() {
 
 // transport passes all calls through the network of the cluster.
 type transport struct {
-	raft.Transport
+	*raft.InmemTransport
 	id      raft.ServerID
 	cluster *cluster
 }
@@ -133,33 +145,35 @@ func (t transport) call(to raft.ServerID, request any, deliver func() error) err
 	return (*t.cluster.network.Load())(call{t.id, to, request, deliver})
 }
 
-func (transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
-	return nil, raft.ErrPipelineReplicationNotSupported
-}
-
 func (t transport) AppendEntries(
 	to raft.ServerID, address raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse,
 ) error {
-	return t.call(to, request, func() error { return t.Transport.AppendEntries(to, address, request, reply) })
+	return t.call(to, request, func() error { return t.InmemTransport.AppendEntries(to, address, request, reply) })
 }
 
 func (t transport) RequestVote(
 	to raft.ServerID, address raft.ServerAddress, request *raft.RequestVoteRequest, reply *raft.RequestVoteResponse,
 ) error {
-	return t.call(to, request, func() error { return t.Transport.RequestVote(to, address, request, reply) })
+	return t.call(to, request, func() error { return t.InmemTransport.RequestVote(to, address, request, reply) })
+}
+
+func (t transport) RequestPreVote(
+	to raft.ServerID, address raft.ServerAddress, request *raft.RequestPreVoteRequest, reply *raft.RequestPreVoteResponse,
+) error {
+	return t.call(to, request, func() error { return t.InmemTransport.RequestPreVote(to, address, request, reply) })
 }
 
 func (t transport) TimeoutNow(
 	to raft.ServerID, address raft.ServerAddress, request *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse,
 ) error {
-	return t.call(to, request, func() error { return t.Transport.TimeoutNow(to, address, request, reply) })
+	return t.call(to, request, func() error { return t.InmemTransport.TimeoutNow(to, address, request, reply) })
 }
 
 func (t transport) InstallSnapshot(
 	to raft.ServerID, address raft.ServerAddress, request *raft.InstallSnapshotRequest, reply *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
-	return t.call(to, request, func() error { return t.Transport.InstallSnapshot(to, address, request, reply, data) })
+	return t.call(to, request, func() error { return t.InmemTransport.InstallSnapshot(to, address, request, reply, data) })
 }
 
 // counter is a state machine that counts its commands.

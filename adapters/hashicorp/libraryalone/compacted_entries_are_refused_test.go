@@ -6,7 +6,7 @@ import (
 )
 
 func TestFollowerThatCompactedUnacknowledgedEntriesNeverCatchesUp(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		// Node 3 gets an entry and its commit, but its replies are lost.
 		c.intercept(func(m call) error {
 			if err := m.deliver(); m.to != "3" {

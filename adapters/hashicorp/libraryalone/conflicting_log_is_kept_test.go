@@ -9,13 +9,13 @@ import (
 )
 
 func TestFollowerWithAConflictingLogGetsSnapshotsEndlessly(t *testing.T) {
-	run(func(c *cluster) {
-		// Node 1 hands over to node 2 without hearing of it, and appends entries that no other node gets.
-		c.drop(func(m call) bool { return (m.from == "1" || m.to == "1") && !is[raft.TimeoutNowRequest](m) })
-		wait(c.nodes["1"].LeadershipTransferToServer("2", "2"))
+	run(t, func(c *cluster) {
+		// Node 1 appends entries that no other node gets, and node 2 replaces it.
+		c.isolate("1")
 		for range 10 {
 			c.nodes["1"].Apply(nil, 0)
 		}
+		c.elect("2")
 		c.nodes["2"].write()
 		c.nodes["2"].compact()
 		c.nodes["2"].write()

@@ -8,7 +8,7 @@ import (
 )
 
 func TestVerifyLeaderCountsAReplyFromBeforeTheCall(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		old := c.nodes["1"]
 		arrive := make(chan struct{})
 		c.intercept(func(m call) error {

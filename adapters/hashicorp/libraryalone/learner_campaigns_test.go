@@ -7,7 +7,7 @@ import (
 )
 
 func TestTransferMakesANonvoterCampaign(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		wait(c.nodes["1"].AddNonvoter("4", "4", 0, 0))
 		wait(c.nodes["1"].LeadershipTransferToServer("4", "4"))
 

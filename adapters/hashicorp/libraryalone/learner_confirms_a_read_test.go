@@ -8,7 +8,7 @@ import (
 )
 
 func TestVerifyLeaderCountsANonvoter(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		old := c.nodes["1"]
 		wait(old.AddNonvoter("4", "4", 0, 0))
 

@@ -9,7 +9,7 @@ import (
 )
 
 func TestLateSnapshotRollsBackStateAndConfiguration(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		leader, follower := c.nodes["1"], c.nodes["3"]
 		c.isolate("3")
 		leader.write()

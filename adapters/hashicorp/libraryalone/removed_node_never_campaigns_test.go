@@ -9,7 +9,7 @@ import (
 )
 
 func TestUncommittedRemovalLeavesAMajorityWithoutALeader(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		wait(c.nodes["1"].AddVoter("4", "4", 0, 0))
 		sleep(time.Second)
 		wait(c.nodes["2"].Shutdown())
@@ -22,7 +22,7 @@ func TestUncommittedRemovalLeavesAMajorityWithoutALeader(t *testing.T) {
 		// Nodes 1, 3 and 4 are a majority with and without the removal, and reach each other for many election timeouts.
 		var requests atomic.Int64
 		c.intercept(func(m call) error {
-			if m.from == "1" || !is[raft.RequestVoteRequest](m) {
+			if m.from == "1" || !is[raft.RequestPreVoteRequest](m) {
 				t.Errorf("node %s sends a %T", m.from, m.request)
 			}
 			requests.Add(1)

@@ -7,7 +7,7 @@ import (
 )
 
 func TestFormerLeaderSendsEntriesOfALaterTerm(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		wait(c.nodes["1"].AddNonvoter("4", "4", 0, 0))
 		sleep(time.Second)
 

@@ -1,6 +1,8 @@
 package libraryalone
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,11 +12,11 @@ import (
 func TestInterruptedTransferBlocksALaterLeadership(t *testing.T) {
 	// The goroutines of the transfer stay blocked even after Shutdown, which makes synctest panic.
 	defer func() {
-		if cause := recover(); cause != "deadlock: all goroutines in bubble are blocked" {
+		if cause := recover(); !strings.HasPrefix(fmt.Sprint(cause), "deadlock: ") {
 			t.Errorf("ended with %v, want a deadlock", cause)
 		}
 	}()
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		leader := c.nodes["1"]
 		arrive := make(chan struct{})
 		c.intercept(func(m call) error {

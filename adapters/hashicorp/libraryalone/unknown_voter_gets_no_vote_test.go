@@ -9,7 +9,7 @@ import (
 )
 
 func TestMajorityWithANewVoterElectsNoLeader(t *testing.T) {
-	run(func(c *cluster) {
+	run(t, func(c *cluster) {
 		c.isolate("3")
 		wait(c.nodes["1"].AddVoter("4", "4", 0, 0))
 		wait(c.nodes["1"].RemoveServer("2", 0, 0))
@@ -19,7 +19,7 @@ func TestMajorityWithANewVoterElectsNoLeader(t *testing.T) {
 		// Nodes 3 and 4 are two of the three voters, and reach each other for a hundred election timeouts.
 		var requests atomic.Int64
 		c.intercept(func(m call) error {
-			if m.from == "4" && m.to == "3" && is[raft.RequestVoteRequest](m) {
+			if m.from == "4" && m.to == "3" && is[raft.RequestPreVoteRequest](m) {
 				requests.Add(1)
 			}
 			return m.deliver()

@@ -12,6 +12,8 @@ mod raft_rs {
     mod election_while_installing;
     mod removed_leader_stays;
     mod next_index_at_match_index;
+    mod duplicate_read_index;
+    mod stale_candidate_is_ignored;
     mod leader_on_a_hanging_disk;
     mod lease_of_a_paused_leader;
 }

@@ -11,6 +11,8 @@ mod snapshot_acknowledged_before_durable;
 mod snapshot_of_a_lower_term;
 #[cfg(debug_assertions)]
 mod snapshot_inside_the_log;
+#[cfg(debug_assertions)]
+mod snapshot_over_a_configuration;
 mod failed_transfer_never_ends;
 mod election_timeout_is_not_redrawn;
 mod leader_that_hears_no_quorum;
