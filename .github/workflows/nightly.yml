@@ -100,7 +100,12 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
       - run: adapters/crash-test/run --install --check
       - run: cargo build --locked --release -p seaworthy-examples
       - run: adapters/crash-test/search_benchmark.py
       - run: target/release/seaworthy bugs
+      - run: adapters/crash-test/run etcd etcd-async hashicorp --only sweeps

@@ -1,4 +1,5 @@
 # Publishes the playground, with the book in its folder book/.
+# It publishes only when a person starts it: the book shows defects of other libraries (CONTRIBUTING.md, "Release").
 # Once per repository: Settings → Pages → Source: GitHub Actions.
 name: pages
 
@@ -37,7 +38,7 @@ jobs:
           path: target/site
 
   publish:
-    if: github.ref == 'refs/heads/main'
+    if: github.event_name == 'workflow_dispatch' && github.ref == 'refs/heads/main'
     needs: build
     runs-on: ubuntu-latest
     permissions:
