@@ -102,6 +102,12 @@ impl<R: Replica> World<'_, R> {
                 _ => action,
             };
             self.observers.record_action(owner, action);
+            match action {
+                Action::Invoke { .. } => {}
+                // No leader needs its disk to keep its leadership.
+                Action::SlowDisk { .. } => self.environment_changed = true,
+                _ => self.disturb(),
+            }
             self.apply_resolved_action(owner, action)
         })
     }
@@ -119,12 +125,6 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
-        match action {
-            Action::Invoke { .. } => {}
-            // No leader needs its disk to keep its leadership.
-            Action::SlowDisk { .. } => self.environment_changed = true,
-            _ => self.disturb(),
-        }
         match action {
             Action::Crash(targets) => {
                 for node in self.resolve_targets(owner, targets) {

@@ -18,10 +18,8 @@ const LISTED_MAX: usize = 100;
 
 /// Prints the counts of a sweep, and the declared names that it has not tested.
 pub(super) fn print_sweep(output: &mut Output, reached: &Reached) -> io::Result<()> {
-    if !is_quiet() {
-        print_list(output, FAINT, "marks:", counts(&reached.marks))?;
-        print_list(output, FAINT, "fault points fired:", counts(&reached.fault_points_fired))?;
-    }
+    print_list(output, FAINT, "marks:", counts(&reached.marks))?;
+    print_list(output, FAINT, "fault points fired:", counts(&reached.fault_points_fired))?;
     print_list(output, UNSURE, "marks never reached:", zeros(&reached.marks).map(shown).collect())?;
     let silent = zeros(&reached.fault_points_fired).map(|name| match reached.fault_points_asked.get(name) {
         None | Some(0) => format!("{} (never asked)", shown(name)),
@@ -32,9 +30,6 @@ pub(super) fn print_sweep(output: &mut Output, reached: &Reached) -> io::Result<
 
 /// Prints the counts of a run, as further rows of its figures.
 pub(super) fn print_run(output: &mut Output, reached: &Reached) -> io::Result<()> {
-    if is_quiet() {
-        return Ok(());
-    }
     print_list(output, FAINT, "  fired     ", counts(&reached.fault_points_fired))?;
     print_list(output, FAINT, "  marks     ", counts(&reached.marks))
 }
@@ -66,5 +61,5 @@ fn print_list(output: &mut Output, style: Style, title: &str, mut items: Vec<Str
         let more = items.split_off(LISTED_MAX).len();
         items.push(format!("and {more} more"));
     }
-    if items.is_empty() { Ok(()) } else { list(output, style, title, &items) }
+    if items.is_empty() || is_quiet() { Ok(()) } else { list(output, style, title, &items) }
 }

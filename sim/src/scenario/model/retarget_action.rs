@@ -8,15 +8,7 @@ impl Action {
     /// becomes one action per new target. The result is empty if `aim` returns none for a target that the action needs.
     /// `aim` is called for the targets in the order of the fields.
     pub fn map_targets(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
-        let mut list = |targets: &[Target]| {
-            let mut aimed = Vec::new();
-            for target in targets.iter().flat_map(|target| aim(*target)) {
-                if !aimed.contains(&target) {
-                    aimed.push(target);
-                }
-            }
-            aimed
-        };
+        let mut list = |targets: &[Target]| distinct(targets, aim);
         match self {
             Self::Partition { groups } => partition(groups.iter().map(|group| list(group)).collect()),
             Self::Cut { from, to } => {
@@ -89,6 +81,17 @@ impl Action {
             | Self::Invoke { node: None, .. } => vec![self.clone()],
         }
     }
+}
+
+/// The new targets for `targets`, each once.
+fn distinct(targets: &[Target], aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Target> {
+    let mut aimed = Vec::new();
+    for target in targets.iter().flat_map(|target| aim(*target)) {
+        if !aimed.contains(&target) {
+            aimed.push(target);
+        }
+    }
+    aimed
 }
 
 /// Two roles may resolve to the same node, which then belongs to the first of its groups.
