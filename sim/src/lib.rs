@@ -52,12 +52,12 @@
 //! Then `seaworthy_sim::main::<S>()` is the whole command line for it, and [`Sweep::<S>`](Sweep) runs it in `cargo test`.
 //! A [`System`] adds properties, commands or a model of your own. The [`prelude`] imports all of this. In the repository,
 //! `docs/your-application.md` and `docs/your-protocol.md` are the guides, and `examples/` has complete programs.
-//! A Raft in another language needs no Rust: see the module `process`, with the feature of that name.
+//! A system in another language needs no Rust: see the module `process`, with the feature of that name.
 //!
 //! # Modules
 //! | for | modules |
 //! |---|---|
-//! | the system under test | [`replica`], [`capabilities`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
+//! | the system under test | [`replica`], [`capabilities`], [`replica::guarantees`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
 //! | what happens in a run | [`scenario`], [`fault`], [`swarm`], [`time`], [`randomness`] |
 //! | running | [`cargo_test`], [`run`], [`sweep`], [`shrink`] |
 //! | results | [`report`], [`property`], [`history`], [`explanation`], [`artifact`], [`viewer`], `link` |
@@ -145,6 +145,7 @@ pub use custom_property::Cluster;
 #[cfg(feature = "cli")]
 pub use frontend::cli::main;
 pub use property::Property;
+pub use replica::guarantees::{ClientCommand, Guarantees, NodeRole, Requests, WithoutModel};
 pub use replica::{Replica, Service};
 pub use seaworthy_core::{Application, Raft};
 pub use system::System;

@@ -116,6 +116,37 @@ fn chain_replication_passes_a_sweep() {
 }
 
 #[test]
+fn each_guarantee_of_the_gossiped_set_finds_its_bug_and_nothing_without_it() {
+    let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_gossip_set"));
+    fs::copy("scenarios/gossip_set/storage-crashes.json", folder.path().join("a.json")).unwrap();
+    run(&folder, program, "run a.json", 0);
+    run(&folder, program, "sweep --seeds 1 --swarm-seeds 10", 0);
+    let only_states = " --without read_your_writes --without monotonic_reads";
+    for (bug, options, property, words) in [
+        ("answers_before_sync", only_states, "no_lost_updates", "had it when it crashed"),
+        ("merge_keeps_removed", only_states, "no_lost_updates", "but no node has it"),
+        ("gossips_only_once", "", "convergence", "still lacks operation"),
+        (
+            "proxy_picks_any_node",
+            " --without monotonic_reads",
+            "read_your_writes",
+            "an earlier update of the same",
+        ),
+        ("gossip_not_stored", "", "monotonic_reads", "the same client had read"),
+    ] {
+        let report = run(&folder, program, &format!("sweep --inject {bug} --max-failures 1{options}"), 1);
+        let report = report.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(report.contains(&format!("VIOLATION {property}")) && report.contains(words), "{report}");
+        if bug == "gossips_only_once" {
+            run(&folder, program, "keep --candidates 100 -o kept.json", 0);
+            run(&folder, program, "run kept.json#without-bugs", 0);
+            run(&folder, program, "run kept.json", 1);
+            run(&folder, program, "run kept.json --without convergence", 0);
+        }
+    }
+}
+
+#[test]
 fn each_mistake_of_a_protocol_has_a_scenario_that_fails_only_with_it() {
     for (protocol, program) in [
         ("viewstamped", env!("CARGO_BIN_EXE_viewstamped")),

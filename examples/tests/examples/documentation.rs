@@ -10,6 +10,8 @@ fn the_documents_show_code_that_is_compiled() {
     let compiled = without_spaces(concat!(
         include_str!("../../src/bank.rs"),
         include_str!("../../src/batching.rs"),
+        include_str!("../../src/bin/gossip_set.rs"),
+        include_str!("convergent_counter.rs"),
         include_str!("marks_and_fault_points.rs"),
         include_str!("documentation.rs")
     ));

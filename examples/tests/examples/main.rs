@@ -6,6 +6,8 @@ mod custom_properties;
 mod replica_without_raft_state;
 mod replica_with_raft_state;
 mod marks_and_fault_points;
+mod convergent_counter;
+mod roles_and_requests;
 mod campaign;
 mod command_line;
 mod own_words;

@@ -11,7 +11,8 @@ type Entry = (Token, Request<Order>);
 
 const MARKUP: &str = "</script>\n\u{1b}[2J";
 
-/// Node 1 writes each request twice, and answers it when both copies are durable. Other nodes do nothing.
+/// Node 1 writes each request twice, and answers it when both copies are durable. The second is applied as an empty
+/// entry. Other nodes do nothing.
 struct Server<const SHOWS_ENTRIES: bool> {
     id: NodeId,
     bug: String,
@@ -44,7 +45,11 @@ impl<const SHOWS_ENTRIES: bool> Replica for Server<SHOWS_ENTRIES> {
     fn boot(boot: &Boot<'_>, _: Instant, log: &Vec<Entry>, effects: &mut Effects<Self>) -> Self {
         assert!(log.len().is_multiple_of(2), "half of a write has survived");
         let mut service = Service::new(boot);
-        log.iter().step_by(2).for_each(|(token, request)| service.apply(*token, request, effects));
+        for (token, request) in log.iter().step_by(2) {
+            service.apply(*token, request, effects);
+            service.apply_empty(effects);
+        }
+        assert_eq!(service.applied(), log.len(), "the indexes are those of the log");
         Self { id: boot.config.id, bug: boot.injected.concat(), service, unsynced: Vec::new() }
     }
 
@@ -69,6 +74,7 @@ impl<const SHOWS_ENTRIES: bool> Replica for Server<SHOWS_ENTRIES> {
         }
         for (_, (token, request)) in self.unsynced.extract_if(.., |(seq, _)| *seq <= durable) {
             self.service.apply(token, &request, effects);
+            self.service.apply_empty(effects);
         }
         if self.bug == "describes_badly" {
             effects.log_with(|| MARKUP.to_owned());

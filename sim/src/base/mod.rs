@@ -14,3 +14,5 @@ pub mod property;
 pub mod observation;
 pub mod history;
 pub mod capabilities;
+pub(crate) mod node_role;
+pub(crate) mod contract;

@@ -114,6 +114,14 @@ impl Property {
     pub const ELECTION_PROGRESS: Self = Self::Custom(PropertyName("seaworthy::election_progress"));
     /// A node stops replicating in a term when it leaves that term.
     pub const APPENDS_IN_TERM: Self = Self::Custom(PropertyName("seaworthy::appends_in_term"));
+    /// After the last fault, all nodes of a convergent system get the same value.
+    pub const CONVERGENCE: Self = Self::Custom(PropertyName("seaworthy::convergence"));
+    /// A convergent system keeps each update that it has acknowledged.
+    pub const NO_LOST_UPDATES: Self = Self::Custom(PropertyName("seaworthy::no_lost_updates"));
+    /// A read reflects the earlier updates of its client.
+    pub const READ_YOUR_WRITES: Self = Self::Custom(PropertyName("seaworthy::read_your_writes"));
+    /// A read reflects the updates that earlier reads of its client have reflected.
+    pub const MONOTONIC_READS: Self = Self::Custom(PropertyName("seaworthy::monotonic_reads"));
 
     /// The custom property with this name.
     pub fn custom(name: &str) -> Self {

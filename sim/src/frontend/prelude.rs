@@ -1,6 +1,9 @@
 //! All that an application, a replica or their tests usually need: `use seaworthy_sim::prelude::*;`
 
 pub use crate::base::observation::View;
+pub use crate::interface::replica::guarantees::{
+    ClientCommand, Guarantees, NodeRole, Requests, WithoutModel,
+};
 pub use crate::interface::replica::{Boot, Effects, Input, InputOf, WriteMethods as _};
 pub use crate::{Capabilities, Cluster, Feature, Property, Replica, Service, Shows, Sweep, System};
 pub use seaworthy_core::kv::{self, Store};

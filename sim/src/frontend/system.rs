@@ -175,7 +175,8 @@ impl<S: Simulated> System<S> {
 
     pub(crate) fn description(&self) -> SystemDescription {
         let Specification { has_store_commands, properties, unchecked, .. } = &self.specification;
-        let name = match has_store_commands {
+        let Declaration { capabilities, contract, .. } = Declaration::of::<S::Replica>();
+        let name = match *has_store_commands || contract.converges {
             true => S::Replica::SYSTEM.to_owned(),
             false => format!("{} on {}", short_name::<S::Application>(), S::Replica::SYSTEM),
         };
@@ -186,7 +187,8 @@ impl<S: Simulated> System<S> {
             marks: S::Replica::MARKS,
             fault_points: S::Replica::FAULT_POINTS,
             type_in_tests: Some(short_name::<S>()),
-            ..SystemDescription::new(name, S::Replica::CAPABILITIES, bugs, commands)
+            contract,
+            ..SystemDescription::new(name, capabilities, bugs, commands)
         };
         S::describe(description, &self.specification)
     }

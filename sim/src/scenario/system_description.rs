@@ -3,6 +3,7 @@
 use super::model::{Action, FaultPointRule, HoldsFor, Scenario};
 use super::restrictions::restrict;
 use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::contract::Contract;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::{Property, Unchecked};
@@ -20,6 +21,7 @@ const LISTED_BUGS_MAX: usize = 20;
 pub struct SystemDescription {
     pub(crate) name: String,
     pub(crate) capabilities: Capabilities,
+    pub(crate) contract: Contract,
     /// The narrowest class of bundled scenarios that it must pass.
     pub(crate) class: HoldsFor,
     pub(crate) bugs: Arc<[InjectedBug]>,
@@ -69,6 +71,7 @@ impl SystemDescription {
         Self {
             name,
             capabilities,
+            contract: Contract::default(),
             class: if capabilities.shows_raft_state() { HoldsFor::AnyRaft } else { HoldsFor::AnySystem },
             bugs: bugs.into(),
             marks: &[],
@@ -94,8 +97,11 @@ impl SystemDescription {
         unchecked.into_iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))
     }
 
-    /// When a custom property is checked; `None` if the system has no such property.
+    /// When a custom property or one of convergence is checked; `None` for all others.
     pub(crate) fn when(&self, property: Property) -> Option<When> {
+        if matches!(property, Property::CONVERGENCE | Property::NO_LOST_UPDATES) {
+            return Some(When::Eventually);
+        }
         self.properties.iter().find(|(other, _)| *other == property).map(|(_, when)| *when)
     }
 
@@ -104,7 +110,10 @@ impl SystemDescription {
         let unchecked = Unchecked([self.capabilities.unchecked, &self.unchecked].concat());
         let applies =
             property != Property::NODE_AVAILABILITY || self.capabilities.has(Feature::FollowerReads);
-        applies && self.capabilities.shows.is_enough_for(property) && !unchecked.contains(property)
+        applies
+            && self.contract.includes(property)
+            && self.capabilities.shows.is_enough_for(property)
+            && !unchecked.contains(property)
     }
 
     /// The injected bug with this name.

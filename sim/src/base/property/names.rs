@@ -41,7 +41,7 @@ const VARIANTS: [(Property, &str); 31] = [
 ];
 
 /// The built-in properties that are constants, with their descriptions for the schema.
-const CONSTANTS: [(Property, &str, &str); 4] = [
+const CONSTANTS: [(Property, &str, &str); 8] = [
     (
         Property::NODE_AVAILABILITY,
         "node_availability",
@@ -65,6 +65,28 @@ const CONSTANTS: [(Property, &str, &str); 4] = [
         "appends_in_term",
         "A node that has moved to a later term no longer sends entries, heartbeats or snapshots as the leader of an \
          earlier one (Raft §5.1).",
+    ),
+    (
+        Property::CONVERGENCE,
+        "convergence",
+        "After the last fault, all nodes of a convergent system soon have the same updates and the same value (Shapiro et \
+         al. 2011).",
+    ),
+    (
+        Property::NO_LOST_UPDATES,
+        "no_lost_updates",
+        "A convergent system keeps each update that it has acknowledged, unless a later update overrides it.",
+    ),
+    (
+        Property::READ_YOUR_WRITES,
+        "read_your_writes",
+        "A read reflects the earlier updates of its client (Terry et al. 1994). Only for a system that promises it.",
+    ),
+    (
+        Property::MONOTONIC_READS,
+        "monotonic_reads",
+        "A read reflects the updates that earlier reads of its client have reflected (Terry et al. 1994). Only for a \
+         system that promises it.",
     ),
 ];
 

@@ -41,6 +41,7 @@ pub use raft::availability::Patience;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::base::capabilities::{Activation, Capabilities, Shows};
+use crate::base::node_role::NodeRoles;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::time::{Span, Time};
@@ -127,10 +128,15 @@ impl Checkers {
     }
 
     /// Checks only the properties that apply to a system, and are not switched off.
-    pub(crate) fn for_system(mut self, system: &Capabilities, unchecked: Unchecked) -> Self {
+    pub(crate) fn for_system(
+        mut self,
+        system: &Capabilities,
+        roles: NodeRoles,
+        unchecked: Unchecked,
+    ) -> Self {
         if !system.shows_raft_state() {
             self.visibility = Visibility::Clients;
-            self.without_raft_state = Some(WithoutRaftState::new(system.shows));
+            self.without_raft_state = Some(WithoutRaftState::new(system.shows, roles));
         }
         if system.shows == Shows::Answers {
             // Such a node may be catching up for any time.

@@ -32,6 +32,8 @@ pub(super) struct Client<A: Application> {
     stopped: bool,
     /// An answered request that is to be sent again, late and without need.
     late_duplicate: Option<(NodeId, Request<A::Command>, ReadMode)>,
+    /// The number of its last operations that have ended without an answer.
+    unanswered_probes: u64,
 }
 
 /// The source of a client's operations.
@@ -135,6 +137,7 @@ impl<A: Application> Client<A> {
             probes: VecDeque::new(),
             stopped: false,
             late_duplicate: None,
+            unanswered_probes: 0,
         }
     }
 
@@ -161,6 +164,7 @@ impl<A: Application> Client<A> {
         match &mut self.open {
             None => self.begin_next(context),
             Some(open) if open.deadline <= context.now => self.give_up(context),
+            Some(open) if open.waiting.is_some() && open.is_sent_once(context) => self.give_up(context),
             Some(open) => {
                 // No reply: the node may be down or cut off. A sticky client asks it again.
                 if open.waiting.is_some() && !open.stay && !open.sticky {
@@ -178,9 +182,10 @@ impl<A: Application> Client<A> {
         }
     }
 
-    pub(super) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) {
+    pub(super) fn stop(&mut self, now: Time, probes: bool, effects: &mut Vec<ClientEffect<A>>) {
         self.stopped = true;
         self.probes = match self.kind {
+            _ if !probes => VecDeque::new(),
             // First a read: it needs a committed entry of the leader's term, and the leader must not rely on a write
             // for it.
             ClientKind::Workload | ClientKind::StickyWriter => {
@@ -224,6 +229,7 @@ impl<A: Application> Client<A> {
             }
             // Not a reply to this request. A correct server does not send it; the client waits for its timeout.
             (Ok(_), _) => {}
+            (Err(Refusal::Unknown { .. }), _) if open.is_sent_once(context) => self.give_up(context),
             (Err(refusal), _) => {
                 if !matches!(refusal, Refusal::Unknown { .. }) {
                     open.undecided.retain(|undecided| *undecided != token);
@@ -248,7 +254,7 @@ impl<A: Application> Client<A> {
         // back and forth.
         let trusts = open.refusals.is_multiple_of(2);
         let hint =
-            leader.filter(|leader| trusts && *leader != open.target && leader.get() <= context.shared.nodes);
+            leader.filter(|leader| trusts && *leader != open.target && context.shared.nodes.contains(leader));
         if !open.stay {
             match hint {
                 Some(leader) => (open.target, self.contact) = (leader, Some(leader)),
@@ -294,7 +300,10 @@ impl<A: Application> Client<A> {
             self.kind == ClientKind::Workload && context.random.chance(stream, context.shared.misdirected);
         // Any node may answer these reads.
         let any_node = matches!(task.mode, ReadMode::Follower | ReadMode::Stale);
-        let known = task.node.or(self.contact.filter(|_| !misdirects && !any_node));
+        // A write that is sent only once would be lost at a node that stays down.
+        let misdirects = misdirects && !(context.shared.at_most_once && task.probe.is_some());
+        let named = task.node.filter(|node| context.shared.nodes.contains(node));
+        let known = named.or(self.contact.filter(|_| !misdirects && !any_node));
         let target = known.unwrap_or_else(|| context.shared.any_node(context.random, stream));
         if let Some((node, request, mode)) = self.late_duplicate.take() {
             let token = context.shared.token();
@@ -320,7 +329,7 @@ impl<A: Application> Client<A> {
             deadline: task.probe.map_or(context.now + context.shared.operation_timeout, |_| Time(u64::MAX)),
             stage: Stage::Registering,
             target,
-            last_scanned: NodeId::new(context.shared.nodes),
+            last_scanned: *context.shared.nodes.last().expect("a node takes requests"),
             first_token: context.shared.next_token,
             waiting: None,
             undecided: Vec::new(),
@@ -357,10 +366,12 @@ impl<A: Application> Client<A> {
     /// Sends the request of the open operation, or opens a session first if it needs one.
     fn begin_request(&mut self, context: &mut Context<'_, A>) {
         let open = self.open.as_mut().expect("there is an open operation");
-        if self.session.is_some() || A::is_read(&open.command) {
+        let session =
+            if context.shared.has_sessions { self.session } else { Some(SessionId(u64::from(self.id.0))) };
+        if session.is_some() || A::is_read(&open.command) {
             self.sequence += 1;
             open.stage = Stage::Asking(Request {
-                session: self.session.unwrap_or(SessionId::ZERO),
+                session: session.unwrap_or(SessionId::ZERO),
                 sequence: self.sequence,
                 operation: Operation::Command(open.command.clone()),
             });
@@ -383,7 +394,7 @@ impl<A: Application> Client<A> {
         };
         open.waiting = Some(context.shared.next_token);
         let twice = self.kind != ClientKind::Timeline && context.random.chance(stream, context.shared.resend);
-        let copies = if twice { 2 } else { 1 };
+        let copies = if twice && !open.is_sent_once(context) { 2 } else { 1 };
         for _ in 0..copies {
             let token = context.shared.token();
             open.undecided.push(token);
@@ -391,16 +402,19 @@ impl<A: Application> Client<A> {
             let (client, to, mode) = (self.id, open.target, open.mode);
             context.effects.push(ClientEffect::Send { client, to, token, request, mode });
         }
-        let at =
-            (context.now + context.shared.attempt_timeout).min(open.deadline.max(context.now + MIN_PAUSE));
+        // The only attempt gets more time, and more with each last operation, so that a slow system can answer in the end.
+        let timeouts = if open.is_sent_once(context) { 2 + self.unanswered_probes } else { 1 };
+        let at = (context.now + Span(context.shared.attempt_timeout.0.saturating_mul(timeouts)))
+            .min(open.deadline.max(context.now + MIN_PAUSE));
         self.sleep(at, context.effects);
     }
 
-    /// The deadline of the open operation passed.
+    /// The deadline of the open operation has passed, or its only attempt has no answer.
     fn give_up(&mut self, context: &mut Context<'_, A>) {
         let open = self.open.as_ref().expect("there is an open operation");
         let completion = open.without_answer();
         self.contact = match self.kind {
+            _ if open.probe.is_some() => Some(context.shared.next_node(open.target)),
             ClientKind::StickyWriter | ClientKind::StickyReader if open.heard => self.contact,
             ClientKind::StickyWriter | ClientKind::StickyReader => {
                 Some(context.shared.next_node(open.target))
@@ -415,8 +429,9 @@ impl<A: Application> Client<A> {
         let open = self.open.take().expect("there is an open operation");
         context.shared.commands.ended(self.id, &open.command, &completion);
         let answered = matches!(completion, Completion::Ok(_));
+        let may_repeat = answered && !open.is_sent_once(context);
         if let Stage::Asking(request) = open.stage
-            && answered
+            && may_repeat
             && self.kind != ClientKind::Timeline
             && context.random.chance(self.stream(), context.shared.resend)
         {
@@ -425,6 +440,7 @@ impl<A: Application> Client<A> {
         // Without an answer, as after the loss of the session, the probe is repeated.
         if let Some(probe) = open.probe.filter(|_| !answered) {
             self.probes.push_front(probe);
+            self.unanswered_probes += 1;
         }
         context.effects.push(ClientEffect::History(HistoryEvent::Completed {
             operation: open.operation,
@@ -449,6 +465,11 @@ impl<A: Application> Client<A> {
 }
 
 impl<A: Application> OpenOperation<A> {
+    /// Whether its request may be sent again only after a refusal.
+    fn is_sent_once(&self, context: &Context<'_, A>) -> bool {
+        context.shared.at_most_once && matches!(self.stage, Stage::Asking(_)) && !A::is_read(&self.command)
+    }
+
     /// How the operation ends without an answer. Reads have no effect, nor has a write that was never sent or whose
     /// attempts were all refused.
     fn without_answer(&self) -> Completion<A::Answer> {

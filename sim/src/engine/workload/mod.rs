@@ -1,8 +1,8 @@
 //! The simulated clients: which commands they send, to which nodes, and how they retry.
 //!
 //! A client has one operation at a time. Before its first write it opens a session. Its requests are numbered within
-//! the session, and a retry has the number of the original, so that the servers execute it once (thesis §6.3). If a
-//! client cannot know the outcome it reports [`Completion::Unknown`](crate::history::Completion::Unknown);
+//! the session, and a retry has the number of the original, so that the servers execute it once (thesis §6.3). A
+//! system can ask for other [`Requests`]. If a client cannot know the outcome it reports [`Completion::Unknown`](crate::history::Completion::Unknown);
 //! [`Completion::Failed`](crate::history::Completion::Failed) means that no attempt can ever take effect.
 //!
 //! Clients have no network and no clock. The caller carries out their effects and calls them back.
@@ -17,6 +17,8 @@ pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_smal
 pub(crate) use command_source::{CommandSource, Wanted};
 pub(crate) use store_commands::StoreCommands;
 
+use crate::base::capabilities::Shows;
+use crate::base::contract::{Contract, Requests};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::{Span, Time};
@@ -70,11 +72,19 @@ pub(crate) struct Clients<A: Application> {
     shared: Shared<A>,
     /// The time at which the workload begins.
     start: Time,
+    /// Whether the system promises convergence.
+    converges: bool,
 }
 
 /// The state that all clients share.
 struct Shared<A: Application> {
-    nodes: u64,
+    /// The nodes that take requests, ascending.
+    nodes: Vec<NodeId>,
+    has_sessions: bool,
+    /// Whether a write is sent again only after a refusal.
+    at_most_once: bool,
+    /// Whether the clients of the workload check with last operations that the cluster answers.
+    probes: bool,
     think: Sampler,
     attempt_timeout: Span,
     operation_timeout: Span,
@@ -109,7 +119,10 @@ impl<A: Application> Clients<A> {
         let idle = Workload::default();
         let workload = scenario.workload.as_ref().unwrap_or(&idle);
         let shared = Shared {
-            nodes: scenario.cluster.servers(),
+            nodes: (1..=scenario.cluster.servers()).map(NodeId::new).collect(),
+            has_sessions: true,
+            at_most_once: false,
+            probes: true,
             think: Sampler::from(&workload.think_time),
             attempt_timeout: workload.attempt_timeout.max(MIN_PAUSE),
             operation_timeout: workload.operation_timeout.max(MIN_PAUSE),
@@ -132,11 +145,26 @@ impl<A: Application> Clients<A> {
             };
             (ClientId(number), Client::new(ClientId(number), kind))
         };
-        Self { clients: (1..=count).map(client).collect(), shared, start: Time::ZERO + workload.start }
+        Self {
+            clients: (1..=count).map(client).collect(),
+            shared,
+            start: Time::ZERO + workload.start,
+            converges: false,
+        }
+    }
+
+    /// The same clients, which send their requests as a system wants them.
+    pub(crate) fn for_system(mut self, contract: &Contract, shows: Shows) -> Self {
+        self.shared.nodes.retain(|node| contract.roles.of(*node).has_clients);
+        self.shared.has_sessions = contract.has_sessions(shows);
+        self.shared.at_most_once = contract.requests == Requests::AtMostOnce;
+        Self { converges: contract.converges, ..self }
     }
 
     /// Begins the workload. Each client waits for a random time before its first operation.
     pub(crate) fn start(&mut self, random: &mut Randomness, effects: &mut Vec<ClientEffect<A>>) {
+        // Last operations could spread updates that the nodes would never send again by themselves.
+        self.shared.probes = !self.converges || random.chance(Stream::Client(1), 500_000);
         for client in self.clients.values_mut() {
             let think = self.shared.think.draw(random, client.stream());
             client.sleep(self.start + think.max(MIN_PAUSE), effects);
@@ -190,10 +218,10 @@ impl<A: Application> Clients<A> {
 
     /// Ends the workload: its clients begin no more random operations. Each of them still reads, writes and reads
     /// again, and repeats these until they are answered. The first read checks that the cluster answers before it gets
-    /// a write in its newest term. Sticky readers only read.
+    /// a write in its newest term. Sticky readers only read. In half of the runs of a convergent system, clients just stop.
     pub(crate) fn stop(&mut self, now: Time, effects: &mut Vec<ClientEffect<A>>) {
         for client in self.clients.values_mut() {
-            client.stop(now, effects);
+            client.stop(now, self.shared.probes, effects);
         }
     }
 
@@ -238,12 +266,12 @@ impl<A: Application> Shared<A> {
     }
 
     fn any_node(&self, random: &mut Randomness, stream: Stream) -> NodeId {
-        NodeId::new(1 + random.below(stream, self.nodes))
+        self.nodes[random.below(stream, self.nodes.len() as u64) as usize]
     }
 
-    /// The node after `node`, and node 1 after the last one.
+    /// The node after `node`, and the first after the last one.
     fn next_node(&self, node: NodeId) -> NodeId {
-        NodeId::new(node.get() % self.nodes + 1)
+        self.nodes.iter().copied().find(|next| node < *next).unwrap_or(self.nodes[0])
     }
 }
 

@@ -107,7 +107,8 @@ impl<R: Replica> World<'_, R> {
                 if let Some(waits) = &mut self.waits {
                     waits.on_client(&event);
                 }
-                self.observers.record_client_event(&event)
+                self.observers.record_client_event(&event)?;
+                Ok(self.check_guarantees(&event)?)
             }
             ClientEffect::KeyRetired(key) => {
                 self.observers.operations.checkers.iter_mut().for_each(|checker| checker.on_retired(&key));

@@ -22,6 +22,7 @@ mod step_facts;
 mod descriptions;
 mod client_operations;
 mod custom_properties;
+mod convergence;
 mod time_limits;
 mod verdict;
 mod expected_violation;
@@ -33,6 +34,7 @@ mod tests;
 mod toy_replica;
 
 use crate::base::capabilities::Capabilities;
+use crate::base::contract::Contract;
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::{LogFacts, View};
@@ -53,6 +55,7 @@ use crate::interface::custom_property::CustomCheckers;
 use crate::interface::replica::{Effects, Replica, deviations};
 use crate::scenario::model::Expectation;
 use crate::scenario::model::{Action, Scenario};
+use convergence::Convergence;
 use descriptions::Descriptions;
 use expected_violation::Beginning;
 use membership_operator::Operators;
@@ -104,14 +107,19 @@ impl From<Violation> for Stop {
 #[derive(Clone, Copy)]
 pub(crate) struct Declaration<'a> {
     pub(crate) capabilities: Capabilities,
+    pub(crate) contract: Contract,
     /// Each node gets this when it starts.
     pub(crate) context: &'a dyn Any,
 }
 
 impl Declaration<'static> {
-    /// That of a system in this process.
+    /// That of a system in this process. Panics if its roles are not valid.
     pub(crate) fn of<R: Replica>() -> Self {
-        Self { capabilities: R::CAPABILITIES, context: &() }
+        let contract = R::guarantees().contract(R::ROLES);
+        if let Err(mistake) = contract.validate(&R::CAPABILITIES) {
+            panic!("the `ROLES` of {} are not valid: {mistake}", R::SYSTEM);
+        }
+        Self { capabilities: contract.capabilities(R::CAPABILITIES), contract, context: &() }
     }
 }
 
@@ -138,6 +146,8 @@ pub struct World<'a, R: Replica> {
     descriptions: Option<Descriptions<R>>,
     /// `None` if the system has no custom properties.
     custom: Option<CustomCheckers<R::Application>>,
+    /// `None` if the system promises only linearizability.
+    convergence: Option<Box<Convergence<R>>>,
     unchecked: Unchecked,
     /// `None` if the scenario expects no violation.
     beginning: Option<Beginning<R::Application>>,
@@ -228,8 +238,7 @@ impl<'a, R: Replica> World<'a, R> {
         let bugs = deviations(&R::declared_bugs(), scenario.injected.iter().map(String::as_str));
         let unchecked = Unchecked([declaration.capabilities.unchecked, &specification.unchecked].concat());
         let custom = specification.properties.iter().filter(|custom| !unchecked.contains(custom.property));
-        let checkers =
-            || setup::checkers(scenario, &declaration.capabilities, &nodes, &membership, &unchecked);
+        let checkers = || setup::checkers(scenario, &declaration, &nodes, &membership, &unchecked);
         let mut world = Self {
             scenario,
             declaration,
@@ -240,7 +249,8 @@ impl<'a, R: Replica> World<'a, R> {
             queue: Queue::default(),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
             network: Network::new(scenario),
-            clients: Clients::new(scenario, (specification.commands)(scenario)),
+            clients: Clients::new(scenario, (specification.commands)(scenario))
+                .for_system(&declaration.contract, declaration.capabilities.shows),
             nemeses: Nemeses::new(scenario),
             operators: Operators::default(),
             recovery_check: RecoveryCheck::new(
@@ -248,12 +258,13 @@ impl<'a, R: Replica> World<'a, R> {
             ),
             observers: Observers::new(
                 options.check.then(checkers),
-                setup::operations::<R>(specification, scenario, &unchecked, options),
+                setup::operations(specification, scenario, &declaration, &unchecked, options),
                 specification,
                 options,
             ),
             descriptions: None,
             custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
+            convergence: Convergence::new(&declaration.contract, &specification.text, &unchecked),
             unchecked,
             founders: membership,
             written_configurations: Vec::new(),

@@ -341,6 +341,7 @@ impl<R: Replica> World<'_, R> {
     /// Marks a node as down. `pending` writes were not yet reported durable.
     pub(super) fn go_down(&mut self, node: usize, pending: usize) -> Result<(), Stop> {
         self.disturb();
+        self.keep_crashed_replica(node);
         let host = &mut self.hosts[node];
         let id = host.id;
         host.go_down();
@@ -380,6 +381,7 @@ impl<R: Replica> World<'_, R> {
             injected: &self.scenario.injected,
             bugs: self.bugs,
             context: self.declaration.context,
+            roles: self.declaration.contract.roles,
         };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
@@ -391,7 +393,9 @@ impl<R: Replica> World<'_, R> {
         }
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);
-        host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
+        let blank = (!boot.roles.of(host.id).has_disk).then(R::DurableState::default);
+        host.replica =
+            Some(R::boot(&boot, local, blank.as_ref().unwrap_or(host.disk.durable()), &mut self.effects));
         if host.cpu.takes_time() {
             host.busy_until =
                 self.observers.now + host.cpu.state_duration(R::state_size(host.disk.durable()));

@@ -1,7 +1,7 @@
 //! Builds the hosts, the settings and the checkers that a scenario describes.
 
 use super::client_operations::ClientOperations;
-use super::{Options, environment_report};
+use super::{Declaration, Options, environment_report};
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::observation::{HardStateFact, View};
 use crate::base::property::{Property, Unchecked};
@@ -16,6 +16,7 @@ use crate::engine::specification::Specification;
 use crate::interface::replica::{InitialState, Replica};
 use crate::scenario::model::{Cluster, Scenario};
 use crate::scenario::scalar::Ppm;
+use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
@@ -26,23 +27,29 @@ use std::num::{NonZeroU32, NonZeroU64};
 use std::sync::Arc;
 
 /// The checkers of the clients' operations.
-pub(super) fn operations<R: Replica>(
-    specification: &Specification<R::Application>,
+pub(super) fn operations<A: Application>(
+    specification: &Specification<A>,
     scenario: &Scenario,
+    Declaration { capabilities, contract, .. }: &Declaration<'_>,
     unchecked: &Unchecked,
     options: Options,
-) -> ClientOperations<R::Application> {
-    let linearizability =
-        (!unchecked.contains(Property::Linearizability)).then_some(&specification.linearizability);
-    let makers = specification.mistakes.iter().chain(linearizability).filter(|_| options.check);
-    let checkers = makers.map(|make| make(scenario, R::CAPABILITIES.shows)).collect();
+) -> ClientOperations<A> {
+    let is_linearizable = !contract.converges && !unchecked.contains(Property::Linearizability);
+    let linearizability = is_linearizable.then_some(&specification.linearizability);
+    // It follows commands by their sessions, and runs them on the application.
+    let mistakes = specification
+        .mistakes
+        .iter()
+        .filter(|_| !contract.converges && contract.has_sessions(capabilities.shows));
+    let makers = mistakes.chain(linearizability).filter(|_| options.check);
+    let checkers = makers.map(|make| make(scenario, capabilities.shows)).collect();
     ClientOperations::new(checkers, unchecked.clone(), !specification.properties.is_empty())
 }
 
 /// The checkers that `scenario` needs.
 pub(super) fn checkers(
     scenario: &Scenario,
-    system: &Capabilities,
+    Declaration { capabilities: system, contract, .. }: &Declaration<'_>,
     nodes: &[NodeId],
     membership: &Membership,
     unchecked: &Unchecked,
@@ -56,7 +63,7 @@ pub(super) fn checkers(
         checkers = checkers.with_availability_checks(patience);
     }
     let checkers = checkers.with_progress_checks(environment_report::progress_settings(scenario, system));
-    checkers.for_system(system, unchecked.clone())
+    checkers.for_system(system, contract.roles, unchecked.clone())
 }
 
 /// The limits with which all members start.

@@ -46,6 +46,7 @@ impl<R: Replica> World<'_, R> {
     /// Checks an expectation.
     pub(super) fn check_expectation(&mut self, position: usize) -> Result<(), Stop> {
         self.expectations_checked[position] = true;
+        self.show_values();
         let that = &self.scenario.expect[position].that;
         self.has_occurred(that).unwrap_or_else(|| self.run_state(|run_state| holds(that, run_state))).map_err(
             |what| {
@@ -61,7 +62,11 @@ impl<R: Replica> World<'_, R> {
         let settled = |checkers: &Checkers| checkers.has_converged();
         let settled = due && self.observers.checkers.as_ref().is_none_or(settled);
         let waits = || self.custom.as_ref().is_some_and(|custom| custom.has(When::Eventually));
-        if settled && !waits() { self.continue_recovery_check() } else { Ok(()) }
+        if settled && !waits() && self.have_values_converged() {
+            self.continue_recovery_check()
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn check_liveness_deadline(&mut self) -> Result<(), Stop> {
@@ -71,10 +76,11 @@ impl<R: Replica> World<'_, R> {
         let liveness = |missing: Option<String>| {
             missing.map_or(Ok(()), |missing| Err(Violation::new(Property::Liveness, missing)))
         };
-        // The recovery check begins only after the other two.
+        // The recovery check begins only after the others.
         let verdict = self
             .unchecked
             .filter(liveness(self.missing_for_convergence()))
+            .and_then(|()| self.check_convergence())
             .and_then(|()| self.check_custom(When::Eventually))
             .and_then(|()| self.unchecked.filter(liveness(self.recovery_check.outstanding())));
         let Err(violation) = verdict else { return Err(Stop::Ended) };
@@ -184,7 +190,11 @@ impl<R: Replica> World<'_, R> {
             .iter()
             .map(|(client, last)| (*client, last.map(self.observers.text.answer)));
         look(&RunState {
-            nodes: self.nodes().collect(),
+            // A node without state counts as down, so that it need not converge.
+            nodes: self
+                .nodes()
+                .map(|(up, view)| (up && self.declaration.contract.roles.of(view.node).has_state, view))
+                .collect(),
             log_terms: &|node| self.log(node).iter().map(|entry| entry.id.term).collect(),
             elections: self.counts.elections,
             answered: self.counts.operations.ok,

@@ -9,6 +9,7 @@ mod injected_bug;
 mod message_facts;
 mod message_name;
 mod storage_format;
+pub mod guarantees;
 pub mod disk_content;
 pub mod kv_service;
 
@@ -26,7 +27,9 @@ pub use storage_format::StorageFormat;
 pub use write_methods::WriteMethods;
 
 use crate::base::capabilities::Capabilities;
+use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use guarantees::Guarantees;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
@@ -56,7 +59,8 @@ use std::ops::AddAssign;
 /// # Optional, for any system
 /// | to | implement |
 /// |---|---|
-/// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES) |
+/// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES), [`guarantees`](Self::guarantees) |
+/// | give nodes different parts, such as that of a proxy | [`ROLES`](Self::ROLES) |
 /// | show the replicated state to checkers and properties | [`service`](Self::service), or else [`application`](Self::application) |
 /// | have reports in its own words | [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
 /// | have rare paths counted and provoked | [`MARKS`](Self::MARKS), [`FAULT_POINTS`](Self::FAULT_POINTS) |
@@ -78,6 +82,8 @@ pub trait Replica: Sized + 'static {
     const CAPABILITIES: Capabilities = Capabilities::BASIC;
     /// The names of the bugs that a scenario can inject: see [`Boot::has_bug`].
     const BUGS: &'static [&'static str] = &[];
+    /// The parts that its nodes play, such as proxy and storage; none if all are alike. See [`Boot::role`].
+    const ROLES: &'static [NodeRole] = &[];
     /// The names of [`Effects::mark`] that a sweep lists if no run reaches them.
     const MARKS: &'static [&'static str] = &[];
     /// The names of all [`Effects::fault_point`]s.
@@ -127,6 +133,11 @@ pub trait Replica: Sized + 'static {
     /// and `list` also use a description, the properties that must find a bug, and a scenario that shows it.
     fn declared_bugs() -> Vec<InjectedBug> {
         Self::BUGS.iter().copied().map(InjectedBug::named).collect()
+    }
+
+    /// What the system promises its clients, and how they send their requests. By default linearizability.
+    fn guarantees() -> Guarantees<Self> {
+        Guarantees::linearizability()
     }
 
     /// The node's [`Service`], if it has one.
@@ -216,12 +227,27 @@ pub struct Boot<'a> {
     /// The connection to the process, for a system in another one.
     #[cfg_attr(not(feature = "process"), expect(dead_code))]
     pub(crate) context: &'a dyn Any,
+    pub(crate) roles: NodeRoles,
 }
 
 impl Boot<'_> {
     /// Whether the scenario injects this one of [`Replica::BUGS`].
     pub fn has_bug(&self, name: &str) -> bool {
         self.injected.iter().any(|injected| injected == name)
+    }
+
+    /// The name of the node's role among [`Replica::ROLES`]; empty in a system without roles.
+    pub fn role(&self) -> &'static str {
+        self.roles.of(self.config.id).name
+    }
+
+    /// The nodes that have this role, ascending.
+    ///
+    /// # Panics
+    /// If it is none of [`Replica::ROLES`].
+    pub fn nodes_with_role(&self, name: &str) -> Vec<NodeId> {
+        assert!(self.roles.0.iter().any(|role| role.name == name), "{name:?} is none of `Replica::ROLES`");
+        self.founders.nodes().filter(|node| self.roles.of(*node).name == name).collect()
     }
 }
 

@@ -52,9 +52,21 @@ impl<A: Application> Service<A> {
                 (result.outcome, result.request, result.executed)
             }
         };
-        let id = EntryId { term: Term::ZERO, index: self.applied };
-        effects.applied.push(AppliedEntry { id, request, executed, state_hash: self.machine.hash() });
+        effects.applied.push(AppliedEntry { request, executed, ..self.last_entry() });
         effects.reply(token, Ok(outcome));
+    }
+
+    /// Applies the next entry, which holds no request: a no-op that fills a gap, or an entry of the protocol itself. So
+    /// [`applied`](Self::applied) and the indexes in reports stay those of the protocol's log.
+    pub fn apply_empty<R: Replica<Application = A>>(&mut self, effects: &mut Effects<R>) {
+        self.applied = self.applied.next();
+        effects.applied.push(self.last_entry());
+    }
+
+    /// The entry that was applied last, without its request.
+    fn last_entry(&self) -> AppliedEntry {
+        let id = EntryId { term: Term::ZERO, index: self.applied };
+        AppliedEntry { id, request: None, executed: false, state_hash: self.machine.hash() }
     }
 
     /// The answer to a read in the current state, for a protocol that reads without an entry; `None` if the request is

@@ -153,7 +153,10 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
         let connection = Rc::new(RefCell::new(connection));
-        let declaration = Declaration { capabilities: self.description.capabilities, context: &connection };
+        let declaration = {
+            let SystemDescription { capabilities, contract, .. } = self.description;
+            Declaration { capabilities, contract, context: &connection }
+        };
         let (mut report, recording) =
             run_world::<ProcessReplica>(declaration, &self.specification, scenario, random, settings);
         let mut connection = connection.borrow_mut();

@@ -4,6 +4,7 @@ use super::bounded_resources::{self, Limits};
 use super::exactly_once::{ExactlyOnce, Execution};
 use super::replicas_agree::ReplicasAgree;
 use crate::base::capabilities::Shows;
+use crate::base::node_role::NodeRoles;
 use crate::base::observation::{Fact, View};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::checking::check::violation;
@@ -19,6 +20,7 @@ type RequestId = (SessionId, u64);
 #[derive(Debug)]
 pub(crate) struct WithoutRaftState {
     shows: Shows,
+    roles: NodeRoles,
     /// From index 1 on: the request of the entry, and the first node that applied it.
     entries: Vec<(Option<RequestId>, NodeId)>,
     /// The highest index of a request whose client has its answer.
@@ -30,9 +32,10 @@ pub(crate) struct WithoutRaftState {
 }
 
 impl WithoutRaftState {
-    pub(crate) fn new(shows: Shows) -> Self {
+    pub(crate) fn new(shows: Shows, roles: NodeRoles) -> Self {
         Self {
             shows,
+            roles,
             entries: Vec::new(),
             acknowledged: LogIndex::ZERO,
             running: BTreeMap::new(),
@@ -58,7 +61,9 @@ impl WithoutRaftState {
                 let Some(request) = request.filter(|_| executed) else { return Ok(()) };
                 unchecked.filter(self.exactly_once.on_executed(node, id, request))
             }
-            Fact::Stepped { view, .. } => unchecked.filter(self.on_step(view)),
+            Fact::Stepped { view, .. } if self.roles.of(view.node).has_state => {
+                unchecked.filter(self.on_step(view))
+            }
             Fact::Acknowledged { session, sequence } => {
                 unchecked.filter(self.on_acknowledged((session, sequence)))
             }

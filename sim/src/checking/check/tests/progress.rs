@@ -103,7 +103,8 @@ fn a_follower_must_answer_reads_if_it_is_healthy_and_keeps_up() {
 #[test]
 fn without_raft_state_the_answers_of_other_nodes_show_that_the_cluster_works() {
     let basic = || {
-        let shows_less = |it: Checkers| it.for_system(&Capabilities::BASIC, Unchecked::default());
+        let shows_less =
+            |it: Checkers| it.for_system(&Capabilities::BASIC, Default::default(), Unchecked::default());
         let mut cluster = cluster(SETTINGS, healthy()).map_checkers(shows_less);
         cluster.step(1);
         cluster

@@ -1,0 +1,122 @@
+//! Convergence and no lost updates (Shapiro et al. 2011): after the last fault, all nodes have the same value, and it has
+//! every acknowledged update.
+//!
+//! An update that some node has and another lacks violates `convergence`. One that all nodes lack violates
+//! `no_lost_updates`. Before the deadline neither is a violation, because the update may wait in a message or on a disk.
+
+use super::{ConvergentHistory, Update};
+use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::short_text::printable;
+use crate::base::time::Time;
+use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
+
+/// The number of bytes that a report quotes before the first difference of two values.
+const CONTEXT_BYTES: usize = 40;
+
+/// The nodes that hold a copy of the state.
+pub(crate) trait Replicas<A: Application> {
+    fn running(&self) -> Vec<NodeId>;
+    fn is_any_down(&self) -> bool;
+    fn contains(&self, node: NodeId, update: (&A::Command, &A::Answer)) -> bool;
+    fn are_equal(&self, nodes: [NodeId; 2]) -> bool;
+    fn value_text(&self, node: NodeId) -> String;
+    /// The last crash of a node that had the update.
+    fn last_crashed_with(&self, update: (&A::Command, &A::Answer)) -> Option<(NodeId, Time)>;
+    /// `None` if the update has no id that must be unique.
+    fn update_id(&self, update: (&A::Command, &A::Answer)) -> Option<String>;
+}
+
+/// Why the nodes have not converged.
+enum Missing<'a, A: Application> {
+    Everywhere(&'a Update<A>),
+    At { update: &'a Update<A>, lacks: NodeId, has: NodeId },
+    EqualValues([NodeId; 2]),
+}
+
+impl<A: Application> ConvergentHistory<A> {
+    /// The same as [`Self::check_convergence`], without the cost of a report.
+    pub(crate) fn has_converged(&self, replicas: &dyn Replicas<A>, unchecked: &Unchecked) -> bool {
+        self.missing(replicas, unchecked).next().is_none()
+    }
+
+    /// Names a lost update, or else one that a node lacks, or else two values that differ.
+    pub(crate) fn check_convergence(
+        &self,
+        replicas: &dyn Replicas<A>,
+        unchecked: &Unchecked,
+    ) -> Result<(), Violation> {
+        let first = self.missing(replicas, unchecked).min_by_key(|missing| match missing {
+            Missing::Everywhere(_) => 0,
+            Missing::At { .. } => 1,
+            Missing::EqualValues(_) => 2,
+        });
+        let Some(missing) = first else { return Ok(()) };
+        let (node, detail) = match missing {
+            Missing::Everywhere(Update { answered, first_holder, .. }) => {
+                let crashed = replicas.last_crashed_with(answered.pair());
+                let cause = match (crashed, first_holder) {
+                    (None, Some(node)) => format!("; {node} had it then, and has dropped it without a crash"),
+                    _ => crash_text(crashed),
+                };
+                let update = answered.describe(&self.text);
+                let node = crashed.map(|(node, _)| node).or(*first_holder);
+                (node, format!("{update} was acknowledged, but no node has it{cause}"))
+            }
+            Missing::At { update, lacks, has } => {
+                let update = update.answered.describe(&self.text);
+                (Some(lacks), format!("{lacks} still lacks {update}, which {has} has"))
+            }
+            Missing::EqualValues(nodes @ [one, other]) => {
+                let [first, second] = around_difference(nodes.map(|node| replicas.value_text(node)));
+                (Some(other), format!("{one} has the value {first}, but {other} has {second}"))
+            }
+        };
+        Err(Violation { property: missing.property(), node, detail })
+    }
+
+    /// All that is missing and not switched off, the cheapest to find first.
+    fn missing<'a>(
+        &'a self,
+        replicas: &'a dyn Replicas<A>,
+        unchecked: &'a Unchecked,
+    ) -> impl Iterator<Item = Missing<'a, A>> {
+        let nodes = replicas.running();
+        let unequal = nodes.windows(2).map(|pair| [pair[0], pair[1]]).find(|pair| !replicas.are_equal(*pair));
+        let updates = self.updates.iter().filter_map(move |update| {
+            let find = |has| {
+                nodes.iter().copied().find(|node| replicas.contains(*node, update.answered.pair()) == has)
+            };
+            match (find(false)?, find(true)) {
+                (lacks, Some(has)) => Some(Missing::At { update, lacks, has }),
+                // It may be safe on the disk of a node that stays down.
+                (_, None) => (!replicas.is_any_down()).then_some(Missing::Everywhere(update)),
+            }
+        });
+        let all = unequal.map(Missing::EqualValues).into_iter().chain(updates);
+        all.filter(|missing| !unchecked.contains(missing.property()))
+    }
+}
+
+impl<A: Application> Missing<'_, A> {
+    fn property(&self) -> Property {
+        match self {
+            Self::Everywhere(_) => Property::NO_LOST_UPDATES,
+            Self::At { .. } | Self::EqualValues(_) => Property::CONVERGENCE,
+        }
+    }
+}
+
+/// The end of a sentence about a lost update.
+pub(super) fn crash_text(crashed: Option<(NodeId, Time)>) -> String {
+    crashed
+        .map_or(String::new(), |(node, at)| format!("; {node} had it when it crashed at {}", at - Time::ZERO))
+}
+
+/// The parts of two texts in which they first differ.
+fn around_difference(texts: [String; 2]) -> [String; 2] {
+    let common = texts[0].bytes().zip(texts[1].bytes()).take_while(|(one, other)| one == other).count();
+    let start = texts[0].floor_char_boundary(common.saturating_sub(CONTEXT_BYTES));
+    let cut = if start == 0 { "" } else { "…" };
+    texts.map(|text| format!("{cut}{}", printable(&text[start..], super::QUOTED_MAX)))
+}

@@ -1,0 +1,127 @@
+//! The checkers of a system that promises convergence instead of linearizability.
+//!
+//! They know no data type. Whether a state or an answer has the effect of an update is decided by functions of the system
+//! under test. Only acknowledged updates are followed: any other may take effect at any time, or never.
+
+mod convergence;
+mod session_guarantees;
+
+pub(crate) use convergence::Replicas;
+pub(crate) use session_guarantees::SessionGuarantees;
+
+use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::property::{Property, Violation};
+use crate::base::short_text::printable;
+use seaworthy_core::Application;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
+
+/// The most characters of a command or an answer in a report.
+const QUOTED_MAX: usize = 100;
+
+/// The operations of a run, as far as these checkers need them.
+pub(crate) struct ConvergentHistory<A: Application> {
+    text: Text<A>,
+    /// At most one per client.
+    open: Vec<(OperationId, A::Command, ReadMode)>,
+    /// In the order of their answers.
+    updates: Vec<Update<A>>,
+    /// The position in `updates` of each id.
+    ids: BTreeMap<String, usize>,
+    sessions: SessionGuarantees<A>,
+}
+
+/// Writes commands and answers as scenarios do.
+pub(crate) struct Text<A: Application> {
+    pub(crate) command: fn(&A::Command) -> String,
+    pub(crate) answer: fn(&A::Answer) -> String,
+}
+
+/// An operation that has ended with an answer.
+struct Answered<A: Application> {
+    operation: OperationId,
+    client: ClientId,
+    command: A::Command,
+    answer: A::Answer,
+}
+
+/// An acknowledged update.
+struct Update<A: Application> {
+    answered: Answered<A>,
+    /// A node that had it when its client got the answer.
+    first_holder: Option<NodeId>,
+    /// The clients that have read it, each with the first such read.
+    read_by: Vec<(ClientId, OperationId)>,
+}
+
+impl<A: Application> ConvergentHistory<A> {
+    pub(crate) fn new(text: Text<A>, sessions: SessionGuarantees<A>) -> Self {
+        Self { text, open: Vec::new(), updates: Vec::new(), ids: BTreeMap::new(), sessions }
+    }
+
+    /// A client began an operation, or learned how it ended.
+    pub(crate) fn on_client(
+        &mut self,
+        event: &HistoryEvent<A::Command, A::Answer>,
+        replicas: &dyn Replicas<A>,
+    ) -> Result<(), Violation> {
+        let (operation, client, completion) = match event {
+            HistoryEvent::Invoked { operation, command, mode, .. } => {
+                self.open.push((*operation, command.clone(), *mode));
+                return Ok(());
+            }
+            HistoryEvent::Completed { operation, client, completion, .. } => {
+                (*operation, *client, completion)
+            }
+        };
+        let position = self.open.iter().position(|(open, ..)| *open == operation);
+        let (_, command, mode) =
+            self.open.swap_remove(position.expect("an operation ends after it has begun"));
+        let Completion::Ok(answer) = completion else { return Ok(()) };
+        let answered = Answered { operation, client, command, answer: answer.clone() };
+        if !A::is_read(&answered.command) {
+            self.on_update(answered, replicas)
+        } else if mode == ReadMode::Stale {
+            // Its client has asked for any earlier state.
+            Ok(())
+        } else {
+            self.sessions.on_read(answered, &mut self.updates, &self.text)
+        }
+    }
+
+    fn on_update(&mut self, answered: Answered<A>, replicas: &dyn Replicas<A>) -> Result<(), Violation> {
+        let id = replicas.update_id(answered.pair());
+        let first_holder =
+            replicas.running().into_iter().find(|node| replicas.contains(*node, answered.pair()));
+        if let Some(id) = id
+            && let Some(earlier) = self.ids.insert(id.clone(), self.updates.len())
+        {
+            let mut both = [&self.updates[earlier].answered, &answered];
+            both.sort_by_key(|update| update.operation);
+            let (earlier, later) = (both[0], both[1].describe(&self.text));
+            let crash = convergence::crash_text(replicas.last_crashed_with(earlier.pair()));
+            let (earlier, id) = (earlier.describe(&self.text), printable(&id, QUOTED_MAX));
+            let detail =
+                format!("{earlier} was acknowledged, and is lost: {later} has got the same id, {id}{crash}");
+            return Err(Violation { property: Property::NO_LOST_UPDATES, node: first_holder, detail });
+        }
+        let mut update = Update { answered, first_holder, read_by: Vec::new() };
+        let verdict = self.sessions.on_update(&mut update, &self.text);
+        self.updates.push(update);
+        verdict
+    }
+}
+
+impl<A: Application> Answered<A> {
+    fn pair(&self) -> (&A::Command, &A::Answer) {
+        (&self.command, &self.answer)
+    }
+
+    /// `operation 5 (c2: {"Add":3} → true)`. Explanations find the operation by its number.
+    fn describe(&self, text: &Text<A>) -> String {
+        let [command, answer] = [(text.command)(&self.command), (text.answer)(&self.answer)]
+            .map(|text| printable(&text, QUOTED_MAX));
+        format!("operation {} (c{}: {command} → {answer})", self.operation.0, self.client.0)
+    }
+}

@@ -1,0 +1,83 @@
+//! Read your writes and monotonic reads (Terry et al. 1994): a read reflects the earlier updates of its client, and all
+//! that earlier reads of its client have reflected.
+//!
+//! A client has one operation at a time, so that the order of its answers is that of its operations.
+
+use super::{Answered, Text, Update};
+use crate::base::property::{Property, Violation};
+use seaworthy_core::Application;
+use std::collections::VecDeque;
+
+/// A read is compared with this many of the latest updates, and an update with as many reads. Otherwise the cost would
+/// grow with the square of a run's length.
+const WINDOW: usize = 1_000;
+
+type Pair<'a, A> = (&'a <A as Application>::Command, &'a <A as Application>::Answer);
+type Reflects<A> = fn(Pair<'_, A>, Pair<'_, A>) -> Option<bool>;
+
+/// The checker of both guarantees.
+pub(crate) struct SessionGuarantees<A: Application> {
+    /// `None` if the guarantee is not checked.
+    read_your_writes: Option<Reflects<A>>,
+    monotonic_reads: Option<Reflects<A>>,
+    /// The latest reads, in the order of their answers.
+    reads: VecDeque<Answered<A>>,
+}
+
+impl<A: Application> SessionGuarantees<A> {
+    pub(crate) fn new(read_your_writes: Option<Reflects<A>>, monotonic_reads: Option<Reflects<A>>) -> Self {
+        Self { read_your_writes, monotonic_reads, reads: VecDeque::new() }
+    }
+
+    pub(super) fn on_read(
+        &mut self,
+        read: Answered<A>,
+        updates: &mut [Update<A>],
+        text: &Text<A>,
+    ) -> Result<(), Violation> {
+        if let Some(reflects) = self.read_your_writes {
+            let latest = updates.iter().rev().take(WINDOW).map(|update| &update.answered);
+            let mut own = latest.filter(|update| update.client == read.client);
+            if let Some(update) = own.find(|update| reflects(read.pair(), update.pair()) == Some(false)) {
+                let [read, update] = [&read, update].map(|answered| answered.describe(text));
+                let detail = format!("{read} lacks {update}, an earlier update of the same client");
+                return Err(Violation::new(Property::READ_YOUR_WRITES, detail));
+            }
+        }
+        let Some(reflects) = self.monotonic_reads else { return Ok(()) };
+        let mut latest = updates.iter_mut().rev().take(WINDOW);
+        latest.try_for_each(|update| check_monotonic(reflects, &read, update, text))?;
+        if self.reads.len() == WINDOW {
+            self.reads.pop_front();
+        }
+        self.reads.push_back(read);
+        Ok(())
+    }
+
+    /// Other clients may have read the update before its own client got the answer.
+    pub(super) fn on_update(&self, update: &mut Update<A>, text: &Text<A>) -> Result<(), Violation> {
+        let Some(reflects) = self.monotonic_reads else { return Ok(()) };
+        self.reads.iter().try_for_each(|read| check_monotonic(reflects, read, update, text))
+    }
+}
+
+/// Compares an update with the next read of a client.
+fn check_monotonic<A: Application>(
+    reflects: Reflects<A>,
+    read: &Answered<A>,
+    update: &mut Update<A>,
+    text: &Text<A>,
+) -> Result<(), Violation> {
+    let Some(is_reflected) = reflects(read.pair(), update.answered.pair()) else { return Ok(()) };
+    match update.read_by.iter().find(|(client, _)| *client == read.client) {
+        None if is_reflected => update.read_by.push((read.client, read.operation)),
+        Some((_, earlier)) if !is_reflected => {
+            let [read, update] = [read, &update.answered].map(|answered| answered.describe(text));
+            let detail =
+                format!("{read} lacks {update}, which the same client had read in operation {}", earlier.0);
+            return Err(Violation::new(Property::MONOTONIC_READS, detail));
+        }
+        _ => {}
+    }
+    Ok(())
+}

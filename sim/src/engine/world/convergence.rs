@@ -1,0 +1,169 @@
+//! Shows the nodes and the clients of a convergent system to its checkers.
+
+use super::World;
+use crate::base::contract::Contract;
+use crate::base::history::HistoryEvent;
+use crate::base::node_role::NodeRoles;
+use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::time::Time;
+use crate::checking::convergent::{ConvergentHistory, Replicas, SessionGuarantees, Text};
+use crate::engine::host::{Host, position};
+use crate::engine::specification::TextForm;
+use crate::interface::replica::Replica;
+use crate::interface::replica::guarantees::{CommandAndAnswer, Guarantees};
+use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
+use std::collections::VecDeque;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The number of crashed replicas that are kept, to tell which crash has lost an update.
+const CRASHES_KEPT: usize = 64;
+
+type Operation<'a, R> = CommandAndAnswer<'a, <R as Replica>::Application>;
+type ClientEvent<A> = HistoryEvent<<A as Application>::Command, <A as Application>::Answer>;
+
+/// The checkers of the guarantees other than linearizability.
+pub(super) struct Convergence<R: Replica> {
+    history: ConvergentHistory<R::Application>,
+    states: States<R>,
+}
+
+/// What is known of the nodes, besides their hosts.
+struct States<R: Replica> {
+    guarantees: Guarantees<R>,
+    roles: NodeRoles,
+    /// The replicas as they were when they crashed, the latest last.
+    crashed: VecDeque<(NodeId, Time, R)>,
+}
+
+impl<R: Replica> Convergence<R> {
+    /// `None` if the system promises only linearizability.
+    pub(super) fn new(
+        contract: &Contract,
+        text: &TextForm<R::Application>,
+        unchecked: &Unchecked,
+    ) -> Option<Box<Self>> {
+        if !(contract.converges || contract.read_your_writes || contract.monotonic_reads) {
+            return None;
+        }
+        let is_checked = |property| contract.includes(property) && !unchecked.contains(property);
+        let mut guarantees = R::guarantees();
+        guarantees.update_id.take_if(|_| !is_checked(Property::NO_LOST_UPDATES));
+        let sessions = SessionGuarantees::new(
+            guarantees.read_your_writes.filter(|_| is_checked(Property::READ_YOUR_WRITES)),
+            guarantees.monotonic_reads.filter(|_| is_checked(Property::MONOTONIC_READS)),
+        );
+        Some(Box::new(Self {
+            history: ConvergentHistory::new(Text { command: text.command, answer: text.answer }, sessions),
+            states: States { guarantees, roles: contract.roles, crashed: VecDeque::new() },
+        }))
+    }
+}
+
+impl<R: Replica> World<'_, R> {
+    /// Checks what a client has learned against what it was promised.
+    pub(super) fn check_guarantees(&mut self, event: &ClientEvent<R::Application>) -> Result<(), Violation> {
+        let Some(convergence) = self.convergence.as_mut().filter(|_| self.options.check) else {
+            return Ok(());
+        };
+        convergence.history.on_client(event, &Nodes { hosts: &self.hosts, states: &convergence.states })
+    }
+
+    /// Takes the replica of a node that goes down.
+    pub(super) fn keep_crashed_replica(&mut self, node: usize) {
+        let Some(convergence) = &mut self.convergence else { return };
+        let (States { roles, crashed, .. }, host) = (&mut convergence.states, &mut self.hosts[node]);
+        let Some(replica) = host.replica.take_if(|_| roles.of(host.id).has_state) else { return };
+        if crashed.len() == CRASHES_KEPT {
+            crashed.pop_front();
+        }
+        crashed.push_back((host.id, self.observers.now, replica));
+    }
+
+    pub(super) fn have_values_converged(&self) -> bool {
+        self.convergent().is_none_or(|(history, nodes)| history.has_converged(&nodes, &self.unchecked))
+    }
+
+    pub(super) fn check_convergence(&self) -> Result<(), Violation> {
+        self.convergent()
+            .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &self.unchecked))
+    }
+
+    /// Gives nodes the same `state_hash` if their values are equal, for the expectation `converged`.
+    pub(super) fn show_values(&mut self) {
+        let Some(convergence) = &self.convergence else { return };
+        let nodes = Nodes { hosts: &self.hosts, states: &convergence.states };
+        let running = nodes.running();
+        let hash = |node: &NodeId| {
+            // Equal values may differ as text.
+            let first = running.iter().find(|first| nodes.are_equal([**first, *node])).unwrap_or(node);
+            xxh3_64(nodes.value_text(*first).as_bytes())
+        };
+        let hashes: Vec<u64> = running.iter().map(hash).collect();
+        for (node, hash) in running.into_iter().zip(hashes) {
+            self.hosts[position(node)].view.state_hash = hash;
+        }
+    }
+
+    fn convergent(&self) -> Option<(&ConvergentHistory<R::Application>, Nodes<'_, R>)> {
+        let Convergence { history, states } = self.convergence.as_deref().filter(|_| self.options.check)?;
+        Some((history, Nodes { hosts: &self.hosts, states }))
+    }
+}
+
+struct Nodes<'a, R: Replica> {
+    hosts: &'a [Host<R>],
+    states: &'a States<R>,
+}
+
+impl<R: Replica> Nodes<'_, R> {
+    /// None of a linearizable system, which shows no state.
+    fn with_state(&self) -> impl Iterator<Item = &Host<R>> {
+        let States { guarantees, roles, .. } = self.states;
+        self.hosts.iter().filter(|host| guarantees.state.is_some() && roles.of(host.id).has_state)
+    }
+
+    fn replica(&self, node: NodeId) -> &R {
+        self.hosts[position(node)].replica.as_ref().expect("only running nodes are looked at")
+    }
+
+    fn has(&self, replica: &R, (update, answer): Operation<'_, R>) -> bool {
+        self.states.guarantees.state.as_ref().is_some_and(|state| (state.contains)(replica, update, answer))
+    }
+}
+
+impl<R: Replica> Replicas<R::Application> for Nodes<'_, R> {
+    fn running(&self) -> Vec<NodeId> {
+        // Spares and removed members get no updates.
+        let running = || self.with_state().filter(|host| host.replica.is_some());
+        let newest = running().max_by_key(|host| host.view.membership_index);
+        let is_member = |node: &NodeId| newest.is_some_and(|newest| newest.view.membership.contains(*node));
+        running().map(|host| host.id).filter(is_member).collect()
+    }
+
+    fn is_any_down(&self) -> bool {
+        self.with_state().any(|host| host.replica.is_none())
+    }
+
+    fn contains(&self, node: NodeId, update: Operation<'_, R>) -> bool {
+        self.has(self.replica(node), update)
+    }
+
+    fn are_equal(&self, nodes: [NodeId; 2]) -> bool {
+        let state = self.states.guarantees.state.as_ref();
+        state.is_none_or(|state| (state.are_equal)(nodes.map(|node| self.replica(node))))
+    }
+
+    fn value_text(&self, node: NodeId) -> String {
+        self.states.guarantees.state.as_ref().map_or(String::new(), |state| (state.text)(self.replica(node)))
+    }
+
+    fn last_crashed_with(&self, update: Operation<'_, R>) -> Option<(NodeId, Time)> {
+        let found = self.states.crashed.iter().rev().find(|(.., replica)| self.has(replica, update));
+        found.map(|(node, at, _)| (*node, *at))
+    }
+
+    fn update_id(&self, update: Operation<'_, R>) -> Option<String> {
+        self.states.guarantees.update_id.as_ref()?(update)
+    }
+}
