@@ -3,6 +3,7 @@
 The statement runs after each step. It sees `node`, `event` and `output`, and `shared`, which all nodes share.
 """
 
+import json
 import os
 import random
 import sys
@@ -24,4 +25,4 @@ class Broken(raft.Node):
         return names["output"]
 
 
-raft.serve(Broken, name="broken", features=sys.argv[2:])
+raft.serve(Broken, name="broken", features=sys.argv[2:], **json.loads(os.environ.get("HELLO", "{}")))

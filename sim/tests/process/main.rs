@@ -3,6 +3,7 @@
 #![cfg(unix)]
 
 mod batches;
+mod other_systems;
 mod same_commands;
 #[path = "../skip/mod.rs"]
 mod skip;

@@ -213,7 +213,7 @@ pub(super) enum Command {
     Keep(KeepArguments),
     /// Check whether recorded histories of any system are linearizable
     Check(CheckArguments),
-    /// Check or debug a Raft in another language, for --system
+    /// Check or debug a system in another language, for --system
     Process(ProcessArguments),
     /// List scenarios, injected bugs and properties
     List(ListArguments),

@@ -1,4 +1,4 @@
-//! `--system` and `seaworthy process`: a Raft in another process.
+//! `--system` and `seaworthy process`: a system in another process.
 
 use super::argument_values::seed;
 use super::human_output::counted;
@@ -22,7 +22,7 @@ Examples:
 /// The system under test.
 #[derive(Debug, Args)]
 pub(super) struct SystemArguments {
-    /// Test the Raft that this shell command starts, in any language
+    /// Test the system that this shell command starts, in any language
     #[arg(long, value_name = "COMMAND")]
     system: Option<String>,
     /// Real time after which that process counts as hanging [default: 5s]

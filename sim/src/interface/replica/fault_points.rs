@@ -84,7 +84,7 @@ impl FaultPoints {
     }
 
     /// Whether the next question of the current node at this point gets a yes.
-    #[cfg_attr(not(test), allow(dead_code))]
+    #[cfg_attr(not(feature = "process"), allow(dead_code))]
     pub(crate) fn would_fire(&self, name: &str) -> bool {
         let point = self.points.iter().find(|point| point.name == name);
         let nth =

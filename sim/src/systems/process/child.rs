@@ -31,8 +31,7 @@ impl Child {
 
     fn greet(&mut self) -> Result<Hello, Violation> {
         let line = self.exchange(HELLO)?;
-        let hello = parse::<Hello>(&line).and_then(|hello| hello.validate().map(|()| hello));
-        let hello = hello.map_err(|mistake| invalid(&mistake, HELLO, &line))?;
+        let hello = Hello::parse(&line).map_err(|mistake| invalid(&mistake, HELLO, &line))?;
         self.reset()?;
         Ok(hello)
     }
@@ -52,8 +51,9 @@ impl Child {
     }
 
     pub(super) fn confirms_reset(line: &str) -> bool {
-        parse::<Map<String, Value>>(line)
-            .is_ok_and(|fields| ["role", "protocol", "error"].iter().all(|key| !fields.contains_key(*key)))
+        parse::<Map<String, Value>>(line).is_ok_and(|fields| {
+            ["role", "deadline", "protocol", "error"].iter().all(|key| !fields.contains_key(*key))
+        })
     }
 
     /// The outputs for `count` inputs, of which each ends with a line break.

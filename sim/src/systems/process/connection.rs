@@ -85,10 +85,21 @@ impl Connection {
         mem::take(&mut self.transcript)
     }
 
-    /// The outputs for an input. A process that gives none is killed, unless it has reported an error.
+    /// The outputs of a Raft for an input.
     pub(super) fn exchange(&mut self, node: NodeId, input: &str) -> Result<Vec<Output>, Violation> {
+        self.exchange_with(node, input, Output::parse_all)
+    }
+
+    /// What `parse` reads from an input and its line. A process that gives no valid line is killed, unless it has reported
+    /// an error.
+    pub(super) fn exchange_with<T>(
+        &mut self,
+        node: NodeId,
+        input: &str,
+        parse: fn(&str, &str) -> Result<T, Violation>,
+    ) -> Result<T, Violation> {
         if let Some(run) = &self.batched {
-            let outputs = run.exchange(input, |line| Output::parse_all(input, line).ok());
+            let outputs = run.exchange(input, |line| parse(input, line).ok());
             self.has_failed_in_batch |= outputs.is_none();
             return outputs.ok_or_else(failure_in_batch);
         }
@@ -108,7 +119,7 @@ impl Connection {
             self.transcript.push(Exchange { node, input: input.to_owned(), output: line.clone().ok() });
         }
         let has_line = line.is_ok();
-        let outputs = line.and_then(|line| Output::parse_all(input, &line));
+        let outputs = line.and_then(|line| parse(input, &line));
         if let Err(violation) = &outputs {
             let is_usable = has_line && violation.property == Property::NoPanic && child.reset().is_ok();
             if !is_usable {

@@ -1,14 +1,15 @@
 //! What a process declares in its first output.
 
+use super::any_system::Promises;
+use super::output::parse;
 use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
+use crate::base::contract::Contract;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
-use crate::engine::specification::TestedApplication;
 use crate::interface::replica::InjectedBug;
-use crate::scenario::SystemDescription;
-use seaworthy_core::kv::Store;
-use serde::de::Error;
+use crate::scenario::{CommandText, SystemDescription};
+use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer, Serialize};
 use std::sync::Arc;
 
@@ -17,6 +18,9 @@ const VERSION: u64 = 1;
 
 /// Random scenarios with more voters are too rare to be drawn.
 const MIN_VOTERS_MAX: u64 = 3;
+
+/// The most marks, and the most fault points.
+const NAMES_MAX: usize = 200;
 
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object with `protocol` and `name`")]
@@ -38,6 +42,15 @@ pub(super) struct Hello {
     /// Whether a process can serve several runs at once.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) batches: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) fault_points: Vec<String>,
+    /// `None` for a Raft.
+    guarantee: Option<IgnoredAny>,
+    /// That field and those that go with it.
+    #[serde(skip)]
+    pub(super) promises: Option<Promises>,
 }
 
 /// An optional part of the protocol.
@@ -54,6 +67,7 @@ pub(super) enum ProcessFeature {
     Transfers,
     StepDown,
     MembershipChanges,
+    MinorityDown,
 }
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
@@ -64,6 +78,15 @@ enum Assumption {
 }
 
 impl Hello {
+    /// Reads a line, and checks it.
+    pub(super) fn parse(line: &str) -> Result<Self, String> {
+        let mut hello: Self = parse(line)?;
+        hello.promises = hello.guarantee.map(|_| parse(line)).transpose()?;
+        hello.validate()?;
+        hello.promises.as_ref().map_or(Ok(()), |promises| hello.validate_promises(promises))?;
+        Ok(hello)
+    }
+
     pub(super) fn has(&self, feature: ProcessFeature) -> bool {
         self.features.contains(&feature)
     }
@@ -77,12 +100,20 @@ impl Hello {
     }
 
     /// Checks what the types of the fields do not.
-    pub(super) fn validate(&self) -> Result<(), String> {
-        let is_name = |name: &String| (1..=100).contains(&name.len()) && !name.contains(char::is_control);
+    fn validate(&self) -> Result<(), String> {
+        let are_names = |names: &[String]| {
+            let is_new =
+                |(position, name): (usize, &String)| is_name(name) && !names[..position].contains(name);
+            names.len() <= NAMES_MAX && names.iter().enumerate().all(is_new)
+        };
         if self.protocol != VERSION {
             Err(format!("`protocol` is {}, but this simulator speaks version {VERSION}", self.protocol))
-        } else if !self.bugs.iter().chain([&self.name]).all(is_name) {
+        } else if !self.bugs.iter().chain([&self.name]).all(|name| is_name(name)) {
             Err("`name` and each of `bugs` must be one line of 1 to 100 bytes".into())
+        } else if !are_names(&self.marks) || !are_names(&self.fault_points) {
+            Err(format!(
+                "`marks` and `fault_points` each have up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
+            ))
         } else if !(1..=MIN_VOTERS_MAX).contains(&self.min_voters()) {
             Err(format!("`min_voters` must be from 1 to {MIN_VOTERS_MAX}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
@@ -95,8 +126,41 @@ impl Hello {
         }
     }
 
+    fn validate_promises(&self, promises: &Promises) -> Result<(), String> {
+        if self
+            .features
+            .iter()
+            .any(|feature| ![ProcessFeature::Persisted, ProcessFeature::MinorityDown].contains(feature))
+        {
+            return Err(
+                "a system with a `guarantee` can have only the features `persisted` and `minority_down`"
+                    .into(),
+            );
+        }
+        promises.validate()?;
+        promises.contract().validate(&self.capabilities()).map_err(|mistake| format!("in `roles`, {mistake}"))
+    }
+
     /// The system as scenarios see it. Its few lists are leaked, because those of all other systems are constants.
-    pub(super) fn description(&self) -> SystemDescription {
+    pub(super) fn description(&self, commands: Arc<dyn CommandText>) -> SystemDescription {
+        let leaked =
+            |names: &[String]| &*Vec::from_iter(names.iter().map(|name| &*name.clone().leak())).leak();
+        let contract = self.promises.as_ref().map_or_else(Contract::default, Promises::contract);
+        let bugs = leaked(&self.bugs).iter().copied().map(InjectedBug::named).collect();
+        SystemDescription {
+            contract,
+            marks: leaked(&self.marks),
+            fault_points: leaked(&self.fault_points),
+            ..SystemDescription::new(
+                self.name.clone(),
+                contract.capabilities(self.capabilities()),
+                bugs,
+                commands,
+            )
+        }
+    }
+
+    fn capabilities(&self) -> Capabilities {
         let declared = self.features.iter().filter_map(|feature| match feature {
             ProcessFeature::Learners => Some(Feature::Learners),
             ProcessFeature::Snapshots => Some(Feature::Snapshots),
@@ -106,24 +170,32 @@ impl Hello {
             ProcessFeature::PreVote => Some(Feature::PreVote),
             ProcessFeature::CheckQuorum => Some(Feature::CheckQuorum),
             ProcessFeature::FollowerReads => Some(Feature::FollowerReads),
+            ProcessFeature::MinorityDown => Some(Feature::MinorityDown),
             ProcessFeature::Persisted | ProcessFeature::Reads => None,
         });
         let mut unchecked = [&self.unchecked[..], &[Property::BoundedResources]].concat();
         unchecked.extend((!self.has(ProcessFeature::CheckQuorum)).then_some(Property::Availability));
         unchecked.extend((!self.has(ProcessFeature::Persisted)).then_some(Property::LeaderStability));
-        let capabilities = Capabilities {
-            shows: Shows::RaftState,
+        let (shows, implied): (_, &[_]) = match self.promises {
+            Some(_) => (Shows::Answers, &[]),
+            None => (Shows::RaftState, &[Feature::MinorityDown, Feature::InitialLogs]),
+        };
+        Capabilities {
+            shows,
             assumes_ordered_links: self.assumes.contains(&Assumption::OrderedLinks),
             assumes_no_duplicates: self.assumes.contains(&Assumption::NoDuplicates),
             min_voters: self.min_voters(),
             activation: self.activation(),
-            features: Vec::from_iter(declared.chain([Feature::MinorityDown, Feature::InitialLogs])).leak(),
+            features: Vec::from_iter(declared.chain(implied.iter().copied())).leak(),
             unsupported_faults: self.unsupported_faults.clone().leak(),
             unchecked: unchecked.leak(),
-        };
-        let bugs = self.bugs.iter().map(|name| InjectedBug::named(name.clone().leak())).collect();
-        SystemDescription::new(self.name.clone(), capabilities, bugs, Arc::new(Store::specification()))
+        }
     }
+}
+
+/// Whether a text can be the name of a system, a bug, a mark or a fault point.
+pub(super) fn is_name(name: &str) -> bool {
+    (1..=100).contains(&name.len()) && !name.contains(char::is_control)
 }
 
 fn faults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<FaultKind>, D::Error> {

@@ -3,6 +3,7 @@
 use super::shared_fields::{Data, EntryJson, MembershipJson};
 use crate::interface::replica::Boot;
 use crate::interface::replica::disk_content::Disk;
+use seaworthy_core::config::Config;
 use seaworthy_core::membership::Change;
 use seaworthy_core::types::{EntryId, Instant, NodeId};
 use serde::Serialize;
@@ -25,6 +26,7 @@ pub(super) enum NodeInput<'a> {
     Timeout,
     Message { from: u64, message: &'a RawValue },
     Propose { data: Data },
+    Request { token: u64, client: u64, sequence: u64, command: &'a RawValue },
     Campaign,
     Persisted { count: u64 },
     Read { id: Data },
@@ -86,22 +88,10 @@ impl<'a> Start<'a> {
     pub(super) fn new(boot: &Boot<'a>, disk: &Disk, other: &'a Value) -> Self {
         let (config, hard_state) = (boot.config, disk.hard_state());
         let snapshot = disk.snapshot().expect("a running node has a snapshot");
-        let micros = |duration: Duration| duration.as_micros().max(1) as u64;
         Self {
-            // Hashed, so that all 64 bits count.
-            seed: xxhash_rust::xxh3::xxh3_64(&config.seed.to_le_bytes()) as u32,
+            seed: seed(config),
             bugs: boot.injected,
-            settings: Settings {
-                heartbeat_interval: micros(config.heartbeat_interval),
-                election_timeout_min: micros(config.election_timeout_min),
-                election_timeout_max: micros(config.election_timeout_max)
-                    .max(micros(config.election_timeout_min) + 1),
-                max_batch_entries: config.max_batch_entries,
-                max_inflight_messages: config.max_inflight_messages,
-                max_chunk_bytes: config.max_chunk_bytes,
-                pre_vote: config.pre_vote,
-                check_quorum: config.check_quorum,
-            },
+            settings: Settings::of(config),
             membership: (&snapshot.membership).into(),
             term: hard_state.term.0,
             vote: hard_state.vote.map(NodeId::get),
@@ -119,7 +109,7 @@ impl<'a> Start<'a> {
 }
 
 #[derive(Serialize)]
-struct Settings {
+pub(super) struct Settings {
     heartbeat_interval: u64,
     election_timeout_min: u64,
     election_timeout_max: u64,
@@ -128,6 +118,28 @@ struct Settings {
     max_chunk_bytes: usize,
     pre_vote: bool,
     check_quorum: bool,
+}
+
+impl Settings {
+    pub(super) fn of(config: &Config) -> Self {
+        let micros = |duration: Duration| duration.as_micros().max(1) as u64;
+        Self {
+            heartbeat_interval: micros(config.heartbeat_interval),
+            election_timeout_min: micros(config.election_timeout_min),
+            election_timeout_max: micros(config.election_timeout_max)
+                .max(micros(config.election_timeout_min) + 1),
+            max_batch_entries: config.max_batch_entries,
+            max_inflight_messages: config.max_inflight_messages,
+            max_chunk_bytes: config.max_chunk_bytes,
+            pre_vote: config.pre_vote,
+            check_quorum: config.check_quorum,
+        }
+    }
+}
+
+/// The seed of a node. It is hashed, so that all 64 bits count.
+pub(super) fn seed(config: &Config) -> u32 {
+    xxhash_rust::xxh3::xxh3_64(&config.seed.to_le_bytes()) as u32
 }
 
 #[derive(Serialize)]

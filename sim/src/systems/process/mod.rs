@@ -1,4 +1,4 @@
-//! A Raft in any language: a child process that answers each line of JSON with one line, in virtual time.
+//! A system in any language: a child process that answers each line of JSON with one line, in virtual time.
 //! `docs/process-protocol.md` specifies the lines.
 //!
 //! ```no_run
@@ -18,8 +18,10 @@ mod input;
 mod output;
 mod message;
 mod shared_fields;
+mod annotations;
 mod replica;
 mod remote_node;
+mod any_system;
 mod connection;
 mod batch;
 mod pool;
@@ -38,6 +40,7 @@ use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
 use crate::engine::world::Declaration;
 use crate::scenario::{Scenario, SystemDescription};
+use any_system::{AnyReplica, Commands};
 use child::Child;
 pub use connection::Exchange;
 use connection::{Connection, Placement};
@@ -61,7 +64,14 @@ pub struct ProcessSystem {
     pool: Arc<Pool>,
     hello: Arc<Hello>,
     description: SystemDescription,
-    specification: Specification<Store>,
+    kind: Kind,
+}
+
+/// The kind of a program, with the way in which it is tested.
+#[derive(Clone)]
+enum Kind {
+    Raft(Specification<Store>),
+    Other(Specification<Commands>),
 }
 
 /// A program did not start, or gave no valid answer to `hello`.
@@ -82,11 +92,15 @@ impl ProcessSystem {
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
         let (child, hello) = Child::start(command, timeout)
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
+        let (description, kind) = match hello.promises.as_ref().map(any_system::specification) {
+            Some(other) => (hello.description(Arc::new(other.clone())), Kind::Other(other)),
+            None => (hello.description(Arc::new(Store::specification())), Kind::Raft(Store::specification())),
+        };
         Ok(Self {
             pool: Arc::new(Pool::new(command, timeout, child)),
-            description: hello.description(),
             hello: Arc::new(hello),
-            specification: Store::specification(),
+            description,
+            kind,
         })
     }
 
@@ -153,12 +167,14 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
         let connection = Rc::new(RefCell::new(connection));
-        let declaration = {
-            let SystemDescription { capabilities, contract, .. } = self.description;
-            Declaration { capabilities, contract, context: &connection }
+        let SystemDescription { capabilities, contract, .. } = self.description;
+        let declaration = Declaration { capabilities, contract, context: &connection };
+        let (mut report, recording) = match &self.kind {
+            Kind::Raft(store) => run_world::<ProcessReplica>(declaration, store, scenario, random, settings),
+            Kind::Other(commands) => {
+                run_world::<AnyReplica>(declaration, commands, scenario, random, settings)
+            }
         };
-        let (mut report, recording) =
-            run_world::<ProcessReplica>(declaration, &self.specification, scenario, random, settings);
         let mut connection = connection.borrow_mut();
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {

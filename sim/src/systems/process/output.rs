@@ -1,5 +1,6 @@
 //! The lines that a process prints, and the violations for lines that are not valid.
 
+use super::annotations::Annotations;
 use super::message::SentMessage;
 use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
 use crate::base::property::{Property, Violation};
@@ -38,6 +39,13 @@ pub(super) struct Output {
     pub(super) reads: Vec<ConfirmedRead>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) wants_snapshot: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    notes: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    asked: Vec<String>,
+    state_text: Option<String>,
     error: Option<IgnoredAny>,
 }
 
@@ -72,6 +80,7 @@ pub(super) enum Record {
     },
     Other {
         value: Value,
+        text: Option<String>,
     },
 }
 
@@ -99,16 +108,16 @@ impl Output {
             Ok(_) => "`error` must be a string, and not inside an array".into(),
             Err(mistake) => mistake,
         };
-        Err(match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
-            Some(error) => {
-                let error = printable(error, QUOTED_MAX);
-                Violation::new(
-                    Property::NoPanic,
-                    format!("the process reported an error: {error}{}", quote("input", input)),
-                )
-            }
-            None => invalid(&mistake, input, line),
-        })
+        Err(error_or_invalid(&mistake, input, line))
+    }
+
+    pub(super) fn annotations(&self) -> Annotations<'_> {
+        Annotations {
+            marks: &self.marks,
+            notes: &self.notes,
+            asked: &self.asked,
+            state_text: &self.state_text,
+        }
     }
 
     /// The last entry with this data that the output appends.
@@ -134,6 +143,20 @@ pub(super) fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
             _ => "it is not one JSON value on one line; print debugging text to stderr".into(),
         }
     })
+}
+
+/// The violation for a `line` that reports an error, or else has this `mistake`.
+pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violation {
+    match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
+        Some(error) => {
+            let error = printable(error, QUOTED_MAX);
+            Violation::new(
+                Property::NoPanic,
+                format!("the process reported an error: {error}{}", quote("input", input)),
+            )
+        }
+        None => invalid(mistake, input, line),
+    }
 }
 
 /// The violation for a `line` that is no valid answer to `input`.

@@ -1,5 +1,6 @@
 //! The consensus part of a node, which is in the process: sends it inputs, and keeps its last state.
 
+use super::annotations::Annotator;
 use super::connection::Connection;
 use super::hello::{Hello, ProcessFeature};
 use super::input::{MICROSECOND, NodeInput};
@@ -23,6 +24,7 @@ pub(super) struct RemoteNode {
     pub(super) connection: Rc<RefCell<Connection>>,
     pub(super) hello: Arc<Hello>,
     pub(super) nodes: NodeCount,
+    pub(super) annotator: Annotator,
     /// The time of the current step.
     pub(super) now: Instant,
     /// The fields that the process reports.
@@ -43,6 +45,7 @@ impl RemoteNode {
             hello: Arc::clone(&connection.borrow().hello),
             nodes: connection.borrow().nodes,
             connection: Rc::clone(connection),
+            annotator: Annotator::default(),
             now,
             view: View::new(id, Arc::new(membership)),
             deadline: Instant::NEVER,
@@ -54,7 +57,8 @@ impl RemoteNode {
 
     pub(super) fn send(&mut self, input: &NodeInput<'_>) {
         let node = self.view.node;
-        self.outputs = self.connection.borrow_mut().exchange(node, &input.line(node, self.now));
+        let line = self.annotator.with_fires(input.line(node, self.now));
+        self.outputs = self.connection.borrow_mut().exchange(node, &line);
     }
 
     /// Takes over the state in an output.

@@ -4,6 +4,7 @@
 //! check demands only what every Raft does. Messages are those that the process itself has sent.
 
 mod cluster;
+mod short_runs;
 
 use super::ProcessSystem;
 use super::hello::ProcessFeature;
@@ -76,7 +77,10 @@ pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
         let failed = after.filter(|name| !results.contains(&(*name, CheckResult::Passed)))?;
         Some(CheckResult::Skipped(format!("`{failed}` must pass first")))
     };
-    for check in CHECKS {
+    if let Some(promises) = &system.hello.promises {
+        results.extend(short_runs::of_any_system(system, promises));
+    }
+    for check in CHECKS.iter().filter(|_| system.hello.promises.is_none()) {
         let result = match check.feature.filter(|feature| !system.hello.has(*feature)) {
             Some(feature) => CheckResult::Skipped(format!(
                 "optional: the feature `{}` is not declared",
@@ -86,6 +90,8 @@ pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
         };
         results.push((check.name, result));
     }
+    let marks = || short_runs::marks_and_fault_points(system);
+    results.push(("marks, fault points", missing(&results, Some("start")).unwrap_or_else(marks)));
     let determinism =
         || system.check_determinism().map_or_else(CheckResult::Failed, |()| CheckResult::Passed);
     results.push(("determinism", missing(&results, Some("start")).unwrap_or_else(determinism)));
@@ -264,15 +270,33 @@ fn change_membership(cluster: &mut Cluster) -> Result<(), String> {
 mod tests {
     use super::cluster::EXAMPLES;
     use crate::base::property::Property;
+    use crate::systems::process::any_system::NodeOutput;
     use crate::systems::process::hello::Hello;
     use crate::systems::process::input::{HELLO, RESET};
     use crate::systems::process::output::{Output, Record, parse};
 
-    fn lines(prefix: &str) -> Vec<&'static str> {
+    /// The parts of the specification for a Raft, and for other systems.
+    fn parts() -> (&'static str, &'static str) {
         include_str!("../../../../included/process-protocol.md")
-            .lines()
-            .filter_map(|line| line.strip_prefix(prefix))
-            .collect()
+            .split_once("\n## Systems other than Raft")
+            .unwrap()
+    }
+
+    fn lines(prefix: &str) -> Vec<&'static str> {
+        parts().0.lines().filter_map(|line| line.strip_prefix(prefix)).collect()
+    }
+
+    #[test]
+    fn the_outputs_for_other_systems_are_valid() {
+        let outputs = Vec::from_iter(parts().1.lines().filter_map(|line| line.strip_prefix("< ")));
+        assert!(4 < outputs.len());
+        for line in outputs {
+            if line.contains("protocol") {
+                assert!(Hello::parse(line).unwrap().promises.is_some());
+            } else {
+                NodeOutput::parse("", line).unwrap();
+            }
+        }
     }
 
     #[test]
@@ -284,7 +308,7 @@ mod tests {
     #[test]
     fn the_outputs_and_records_of_the_specification_are_valid() {
         let outputs = lines("< ");
-        parse::<Hello>(outputs[0]).unwrap().validate().unwrap();
+        Hello::parse(outputs[0]).unwrap();
         for line in &outputs[2..] {
             let violated = Output::parse_all("", line).err().map(|violation| violation.property);
             assert_eq!(violated, line.contains("error").then_some(Property::NoPanic), "{line}");

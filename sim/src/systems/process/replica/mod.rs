@@ -43,7 +43,8 @@ pub(super) struct ProcessReplica {
 #[derive(Clone)]
 pub(super) enum ProcessWrite {
     Raft(Write),
-    Other(Value),
+    /// A value, and its description.
+    Other(Value, Option<String>),
 }
 
 #[derive(Clone, Default)]
@@ -72,6 +73,7 @@ impl Replica for ProcessReplica {
         let mut node = RemoteNode::new(connection, boot.config.id, now, disk);
         let hash = node.disk.snapshot().map(|snapshot| xxh3_64(&snapshot.data));
         node.connection.borrow_mut().snapshot_hashes.extend(hash);
+        node.annotator.prepare(&node.hello, effects);
         node.send(&NodeInput::Start(Box::new(Start::new(boot, &node.disk, &durable.other))));
         let mut replica = Self {
             config: boot.config.clone(),
@@ -89,6 +91,7 @@ impl Replica for ProcessReplica {
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         self.node.now = now;
+        self.node.annotator.prepare(&self.node.hello, effects);
         let mut received = None;
         match input {
             Input::Timeout => self.node.send(&NodeInput::Timeout),
@@ -121,7 +124,7 @@ impl Replica for ProcessReplica {
     fn persist(durable: &mut ProcessDisk, write: ProcessWrite) {
         match write {
             ProcessWrite::Raft(write) => durable.raft.write(write),
-            ProcessWrite::Other(value) => durable.other = value,
+            ProcessWrite::Other(value, _) => durable.other = value,
         }
     }
 
@@ -138,6 +141,14 @@ impl Replica for ProcessReplica {
         };
     }
 
+    fn state_text(&self) -> Option<String> {
+        self.node.annotator.state_text.clone()
+    }
+
+    fn write_text(write: &ProcessWrite) -> Option<String> {
+        if let ProcessWrite::Other(_, text) = write { text.clone() } else { None }
+    }
+
     fn founding_disk(initial: &InitialState) -> ProcessDisk {
         ProcessDisk { raft: Disk::founding(initial), other: Value::Null }
     }
@@ -149,7 +160,7 @@ impl Replica for ProcessReplica {
     fn describe_write<'a>(write: &'a ProcessWrite, log: &mut LogFacts) -> WriteFacts<'a> {
         match write {
             ProcessWrite::Raft(write) => write.describe(log),
-            ProcessWrite::Other(_) => WriteFacts::Other,
+            ProcessWrite::Other(..) => WriteFacts::Other,
         }
     }
 
@@ -219,6 +230,7 @@ impl ProcessReplica {
         (self.last_snapshot, self.wants_snapshot) = (index, false);
         self.node.connection.borrow_mut().snapshot_hashes.insert(xxh3_64(&data.0));
         self.show_state(effects);
+        self.node.annotator.prepare(&self.node.hello, effects);
         self.node.send(&NodeInput::Snapshot { index: index.0, term: term.0, data, compacted, membership });
         self.take_outputs(None, effects)
     }

@@ -78,6 +78,8 @@ impl ProcessReplica {
     ) -> Result<(), Violation> {
         let leader_before = (self.node.view.term, self.node.leader());
         self.node.update(&output).map_err(|mistake| self.invalid(&mistake))?;
+        let annotated = self.node.annotator.take(output.annotations(), &self.node.hello, effects);
+        annotated.map_err(|mistake| self.invalid(&mistake))?;
         self.wants_snapshot |= output.wants_snapshot;
         let first_write = effects.last_write().next();
         for record in output.writes {
@@ -116,7 +118,7 @@ impl ProcessReplica {
         effects: &mut Effects<Self>,
     ) -> Result<ProcessWrite, Violation> {
         let write = match record {
-            Record::Other { value } => return Ok(ProcessWrite::Other(value)),
+            Record::Other { value, text } => return Ok(ProcessWrite::Other(value, text)),
             Record::Term { term, vote, commit } => {
                 let vote =
                     self.node.nodes.optional_node("vote", vote).map_err(|mistake| self.invalid(&mistake))?;

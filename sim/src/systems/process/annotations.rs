@@ -1,0 +1,70 @@
+//! What a node of any process can tell besides its effects: marks, notes, its state, and the fault points that it has asked.
+
+use super::hello::{Hello, is_name};
+use crate::interface::replica::{Effects, Replica};
+
+/// These fields of one output.
+pub(super) struct Annotations<'a> {
+    pub(super) marks: &'a [String],
+    pub(super) notes: &'a [String],
+    pub(super) asked: &'a [String],
+    pub(super) state_text: &'a Option<String>,
+}
+
+/// The annotations of one node.
+#[derive(Default)]
+pub(super) struct Annotator {
+    /// The last `state_text` since its start.
+    pub(super) state_text: Option<String>,
+    /// The fault points that fire in the current input.
+    fires: Vec<String>,
+    /// Those that it has asked in the current input.
+    asked: Vec<String>,
+}
+
+impl Annotator {
+    /// Decides the fault points of the next input. A process cannot ask in the middle of a step.
+    pub(super) fn prepare<R: Replica>(&mut self, hello: &Hello, effects: &Effects<R>) {
+        self.asked.clear();
+        self.fires.clear();
+        self.fires
+            .extend(hello.fault_points.iter().filter(|name| effects.fault_points.would_fire(name)).cloned());
+    }
+
+    /// Adds the fault points that fire to an input, which is a JSON object.
+    pub(super) fn with_fires(&self, mut input: String) -> String {
+        if !self.fires.is_empty() {
+            input.pop();
+            input += &format!(r#","fires":{}}}"#, serde_json::Value::from(self.fires.clone()));
+        }
+        input
+    }
+
+    /// Passes on those of an output. The error says what is wrong with them.
+    pub(super) fn take<R: Replica>(
+        &mut self,
+        Annotations { marks, notes, asked, state_text }: Annotations<'_>,
+        hello: &Hello,
+        effects: &mut Effects<R>,
+    ) -> Result<(), String> {
+        for name in asked {
+            if !hello.fault_points.contains(name) {
+                return Err("each name in `asked` must be among the `fault_points` of `hello`".into());
+            }
+            // The input has given one answer for all questions.
+            if !self.asked.contains(name) {
+                self.asked.push(name.clone());
+                effects.fault_point_by_text(name);
+            }
+        }
+        if !marks.iter().all(|name| is_name(name)) {
+            return Err("each of `marks` must be one line of 1 to 100 bytes".into());
+        }
+        marks.iter().for_each(|name| effects.mark_by_text(name));
+        notes.iter().for_each(|note| effects.log_with(|| note.clone()));
+        if state_text.is_some() {
+            self.state_text.clone_from(state_text);
+        }
+        Ok(())
+    }
+}

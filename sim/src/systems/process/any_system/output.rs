@@ -1,0 +1,135 @@
+//! The line with which a node of such a process answers an input.
+
+use super::commands::Versions;
+use crate::base::property::Violation;
+use crate::base::short_text::printable;
+use crate::interface::replica::MessageName;
+use crate::systems::process::annotations::Annotations;
+use crate::systems::process::output::{QUOTED_MAX, error_or_invalid, parse};
+use crate::systems::process::shared_fields::{Number, or_default};
+use serde::de::{Error, IgnoredAny};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+use std::fmt;
+
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object with `deadline`")]
+pub(in crate::systems::process) struct NodeOutput {
+    /// Required, so that an output cannot be taken for that of `reset`.
+    #[serde(deserialize_with = "Option::deserialize")]
+    pub(super) deadline: Option<Number>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) writes: Vec<Record>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) atomic: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) sends: Vec<Message>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) replies: Vec<Reply>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) leads: bool,
+    pub(super) value: Option<Value>,
+    #[serde(default, deserialize_with = "versions")]
+    pub(super) versions: Option<Versions>,
+    #[serde(default, deserialize_with = "or_default")]
+    marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    notes: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    asked: Vec<String>,
+    state_text: Option<String>,
+    error: Option<IgnoredAny>,
+}
+
+/// Stores a value under a key, or removes the key.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(expecting = "a record, as in {\"key\":\"a\",\"value\":1}")]
+pub(in crate::systems::process) struct Record {
+    pub(super) key: String,
+    #[serde(default)]
+    pub(super) value: Value,
+    pub(super) text: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "a reply, as in {\"token\":1,\"answer\":true}")]
+pub(super) struct Reply {
+    pub(super) token: Number,
+    #[serde(default)]
+    pub(super) answer: Value,
+    #[serde(default, deserialize_with = "versions")]
+    pub(super) versions: Option<Versions>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) refused: bool,
+    pub(super) leader: Option<Number>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) early: bool,
+}
+
+/// A message, whose JSON is delivered unchanged.
+#[derive(Clone)]
+pub(in crate::systems::process) struct Message {
+    /// 0 until it is sent.
+    pub(super) from: u64,
+    pub(super) fields: MessageFields,
+    pub(super) json: Box<RawValue>,
+}
+
+#[derive(Clone, Deserialize)]
+#[serde(expecting = "a message with `to` and `type`")]
+pub(super) struct MessageFields {
+    pub(super) to: Number,
+    #[serde(rename = "type")]
+    pub(super) kind: MessageName,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) early: bool,
+}
+
+impl NodeOutput {
+    /// The output on the `line` that answers `input`.
+    pub(in crate::systems::process) fn parse(input: &str, line: &str) -> Result<Self, Violation> {
+        let mistake = match parse::<Self>(line) {
+            _ if line.trim_start().starts_with('[') => "only a Raft may print an array of outputs".into(),
+            Ok(output) if output.error.is_none() => return Ok(output),
+            Ok(_) => "`error` must be a string".into(),
+            Err(mistake) => mistake,
+        };
+        Err(error_or_invalid(&mistake, input, line))
+    }
+
+    pub(super) fn annotations(&self) -> Annotations<'_> {
+        Annotations {
+            marks: &self.marks,
+            notes: &self.notes,
+            asked: &self.asked,
+            state_text: &self.state_text,
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Message {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let json = Box::<RawValue>::deserialize(deserializer)?;
+        Ok(Self { from: 0, fields: parse(json.get()).map_err(D::Error::custom)?, json })
+    }
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&printable(self.json.get(), 100 * QUOTED_MAX))
+    }
+}
+
+fn versions<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Versions>, D::Error> {
+    let Some(map) = Option::<Map<String, Value>>::deserialize(deserializer)? else { return Ok(None) };
+    let version = |(key, version): (String, Value)| {
+        let numbers = version.as_array().map_or(std::slice::from_ref(&version), Vec::as_slice);
+        Some((key, numbers.iter().map(Value::as_u64).collect::<Option<_>>()?))
+    };
+    let versions: Option<Versions> = map.into_iter().map(version).collect();
+    let mut versions =
+        versions.ok_or_else(|| D::Error::custom("a version is a whole number, or an array of them"))?;
+    versions.sort();
+    Ok(Some(versions))
+}

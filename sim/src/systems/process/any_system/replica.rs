@@ -1,0 +1,279 @@
+//! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
+
+use super::commands::{Answer, Command, Commands, Versions};
+use super::declaration::Promises;
+use super::output::{Message, NodeOutput, Record, Reply};
+use crate::base::capabilities::{Capabilities, Shows};
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
+use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
+use crate::systems::process::annotations::Annotator;
+use crate::systems::process::connection::Connection;
+use crate::systems::process::hello::{Hello, ProcessFeature};
+use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
+use crate::systems::process::shared_fields::NodeCount;
+use seaworthy_core::raft::Refusal;
+use seaworthy_core::role::Role;
+use seaworthy_core::state_machine::{Operation, Outcome};
+use seaworthy_core::types::{Instant, NodeId, Token, WriteSeq};
+use serde_json::{Map, Value, json};
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::fmt;
+use std::rc::Rc;
+use std::sync::Arc;
+
+pub(in crate::systems::process) struct AnyReplica {
+    connection: Rc<RefCell<Connection>>,
+    hello: Arc<Hello>,
+    id: NodeId,
+    annotator: Annotator,
+    deadline: Instant,
+    leads: bool,
+    /// The last that it has reported since its start.
+    value: Option<Value>,
+    versions: Option<Versions>,
+    /// The requests without a reply, by ascending token.
+    requests: Vec<(Token, Command)>,
+    /// Replies, each with the write that must be durable before it leaves.
+    held_replies: Vec<(WriteSeq, Token, ReplyOf<Self>)>,
+    durable: WriteSeq,
+    /// For each record that is not durable yet, the write that contains it.
+    pending_records: VecDeque<WriteSeq>,
+    durable_records: u64,
+}
+
+/// What must become equal on all nodes.
+#[derive(PartialEq)]
+struct ConvergentValue(Value);
+
+impl fmt::Debug for ConvergentValue {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.0)
+    }
+}
+
+impl Replica for AnyReplica {
+    // The answer to `hello` replaces the name and the capabilities, and says which of the guarantees are checked.
+    const SYSTEM: &'static str = "process";
+    const CAPABILITIES: Capabilities = Capabilities { shows: Shows::Answers, ..Capabilities::BASIC };
+
+    type Application = Commands;
+    type Message = Message;
+    type Write = Record;
+    type DurableState = Map<String, Value>;
+
+    fn guarantees() -> Guarantees<Self> {
+        let value = |node: &Self| ConvergentValue(node.value.clone().unwrap_or_else(|| json!(node.versions)));
+        let contains = |node: &Self, _: &Command, update: &Answer| {
+            let known = node.versions.as_deref().unwrap_or_default();
+            update.versions.iter().all(|(key, version)| version_of(known, key) >= Some(version))
+        };
+        Guarantees::convergence(value, contains)
+            .unique_ids(|_, answer| answer.is_unique.then(|| answer.versions.clone()))
+            .read_your_writes(reflects)
+            .monotonic_reads(reflects)
+    }
+
+    fn boot(boot: &Boot<'_>, now: Instant, disk: &Map<String, Value>, effects: &mut Effects<Self>) -> Self {
+        let connection: &Rc<RefCell<Connection>> =
+            boot.context.downcast_ref().expect("the run of a process has a connection");
+        let mut node = Self {
+            hello: Arc::clone(&connection.borrow().hello),
+            connection: Rc::clone(connection),
+            id: boot.config.id,
+            annotator: Annotator::default(),
+            deadline: Instant::NEVER,
+            leads: false,
+            value: None,
+            versions: None,
+            requests: Vec::new(),
+            held_replies: Vec::new(),
+            durable: WriteSeq::ZERO,
+            pending_records: VecDeque::new(),
+            durable_records: 0,
+        };
+        let nodes = node.node_count().0;
+        let roles =
+            boot.roles.with_numbers(nodes).map(|(role, numbers)| (role.name, Value::from_iter(numbers)));
+        let mut start = json!({
+            "type": "start", "node": node.id.get(), "now": now.0 / MICROSECOND, "seed": seed(boot.config),
+            "bugs": boot.injected, "settings": Settings::of(boot.config), "nodes": Value::from_iter(1..=nodes),
+            "role": boot.role(), "roles": Value::from_iter(roles), "disk": disk,
+        });
+        start.sort_all_objects();
+        node.exchange(start.to_string(), effects);
+        if node.promises().converges() && boot.roles.of(node.id).has_state && node.versions.is_none() {
+            effects
+                .violation
+                .get_or_insert(node.invalid("`start` needs `versions`, which is {} on a blank disk"));
+        }
+        node
+    }
+
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        let line = match input {
+            Input::Timeout => NodeInput::Timeout.line(self.id, now),
+            Input::Message(Message { from, json, .. }) => {
+                NodeInput::Message { from, message: &json }.line(self.id, now)
+            }
+            Input::Request { token, request, .. } => {
+                let Operation::Command(command) = request.operation else { return };
+                let json = serde_json::from_str(&command.text).expect("a command is JSON");
+                let (client, sequence) = (request.session.0, request.sequence);
+                let line =
+                    NodeInput::Request { token: token.0, client, sequence, command: json }.line(self.id, now);
+                let position = self.requests.partition_point(|(other, _)| *other < token);
+                self.requests.insert(position, (token, command));
+                line
+            }
+            Input::Persisted { seq } => {
+                self.durable = seq;
+                self.release_replies(effects);
+                let count = self.pending_records.partition_point(|pending| *pending <= seq);
+                self.pending_records.drain(..count);
+                self.durable_records += count as u64;
+                if count == 0 || !self.hello.has(ProcessFeature::Persisted) {
+                    return;
+                }
+                NodeInput::Persisted { count: self.durable_records }.line(self.id, now)
+            }
+            Input::Instruct { token, .. } => return effects.reply(token, Err(Refusal::Busy)),
+            Input::Campaign | Input::WorkFinished(_) => return,
+        };
+        self.exchange(line, effects);
+    }
+
+    fn deadline(&self) -> Instant {
+        self.deadline
+    }
+
+    fn persist(disk: &mut Map<String, Value>, Record { key, value, .. }: Record) {
+        if value.is_null() {
+            disk.remove(&key);
+        } else {
+            disk.insert(key, value);
+        }
+    }
+
+    fn view(&self, view: &mut View) {
+        view.role = if self.leads { Role::Leader } else { Role::Follower };
+    }
+
+    fn state_text(&self) -> Option<String> {
+        self.annotator.state_text.clone().or_else(|| self.value.as_ref().map(Value::to_string))
+    }
+
+    fn write_text(Record { key, value, text }: &Record) -> Option<String> {
+        Some(text.clone().unwrap_or_else(|| format!("{key} = {value}")))
+    }
+
+    fn durable_text(disk: &Map<String, Value>) -> Option<String> {
+        serde_json::to_string(disk).ok()
+    }
+
+    fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
+        MessageFacts::named(from, to, message.fields.kind.as_str())
+    }
+}
+
+impl AnyReplica {
+    fn exchange(&mut self, input: String, effects: &mut Effects<Self>) {
+        self.annotator.prepare(&self.hello, effects);
+        let input = self.annotator.with_fires(input);
+        let output = self.connection.borrow_mut().exchange_with(self.id, &input, NodeOutput::parse);
+        effects.logged.append(&mut self.connection.borrow_mut().stderr);
+        let result = output
+            .and_then(|output| self.take_output(output, effects).map_err(|mistake| self.invalid(&mistake)));
+        effects.violation = result.err().map(|violation| Violation { node: Some(self.id), ..violation });
+    }
+
+    fn take_output(&mut self, output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
+        self.annotator.take(output.annotations(), &self.hello, effects)?;
+        self.deadline = output.deadline.map_or(Instant::NEVER, |deadline| Instant(deadline.0 * MICROSECOND));
+        self.leads = output.leads;
+        self.value = output.value.or(self.value.take());
+        self.versions = output.versions.or(self.versions.take());
+        let first_write = effects.last_write().next();
+        for record in output.writes {
+            let seq = if output.atomic { first_write } else { effects.last_write().next() };
+            effects.writes.push((seq, record));
+            self.pending_records.push_back(seq);
+        }
+        for message in output.sends {
+            let to = self.node_count().node("to", message.fields.to.0)?;
+            let after = if message.fields.early { WriteSeq::ZERO } else { effects.last_write() };
+            effects.sends.push((after, to, Message { from: self.id.get(), ..message }));
+        }
+        for reply in output.replies {
+            let token = Token(reply.token.0);
+            let after = if reply.early { WriteSeq::ZERO } else { effects.last_write() };
+            // The request may have been answered, or may have come before a restart.
+            let Ok(position) = self.requests.binary_search_by_key(&token, |(token, _)| *token) else {
+                continue;
+            };
+            let (_, command) = self.requests.remove(position);
+            self.held_replies.push((after, token, self.result(command, reply)?));
+        }
+        self.release_replies(effects);
+        Ok(())
+    }
+
+    fn result(&self, command: Command, reply: Reply) -> Result<ReplyOf<Self>, String> {
+        if reply.refused {
+            return Ok(Err(Refusal::NotLeader {
+                leader: self.node_count().optional_node("leader", reply.leader)?,
+            }));
+        }
+        let (promises, is_read) = (self.promises(), command.is_read());
+        // Without these fields, a check could never fail.
+        if promises.converges() && !is_read && reply.versions.as_ref().is_none_or(Vec::is_empty) {
+            return Err("the reply to an update needs `versions`, with at least one key".into());
+        } else if promises.has_session_guarantees() && is_read && reply.versions.is_none() {
+            return Err("with `session_guarantees`, the reply to a read needs `versions`".into());
+        } else if !promises.converges() && command.kind == "cas" && !reply.answer.is_boolean() {
+            return Err("the `answer` to `cas` must be true or false".into());
+        }
+        Ok(Ok(Outcome::Answer(Answer {
+            json: reply.answer.to_string(),
+            kind: command.kind,
+            versions: reply.versions.unwrap_or_default(),
+            is_unique: promises.unique_versions,
+        })))
+    }
+
+    fn release_replies(&mut self, effects: &mut Effects<Self>) {
+        let released = self.held_replies.extract_if(.., |(after, ..)| *after <= self.durable);
+        released.for_each(|(_, token, result)| effects.reply(token, result));
+    }
+
+    fn promises(&self) -> &Promises {
+        self.hello.promises.as_ref().expect("the process has declared a guarantee")
+    }
+
+    fn node_count(&self) -> NodeCount {
+        self.connection.borrow().nodes
+    }
+
+    fn invalid(&self, mistake: &str) -> Violation {
+        Violation::new(
+            Property::ProcessProtocol,
+            format!("the output of {} is not valid: {mistake}", self.id),
+        )
+    }
+}
+
+fn version_of<'a>(versions: &'a [(String, Vec<u64>)], key: &str) -> Option<&'a Vec<u64>> {
+    versions.binary_search_by_key(&key, |(key, _)| key).ok().map(|position| &versions[position].1)
+}
+
+/// A read of one `key` says nothing about versions that it does not list. Any other read lacks them.
+fn reflects(
+    (read, answer): CommandAndAnswer<'_, Commands>,
+    (_, update): CommandAndAnswer<'_, Commands>,
+) -> Option<bool> {
+    let known = update.versions.iter().map(|(key, version)| (version_of(&answer.versions, key), version));
+    let covered = known.filter(|(known, _)| known.is_some() || !read.has_key);
+    covered.map(|(known, version)| known >= Some(version)).min()
+}
