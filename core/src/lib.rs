@@ -142,6 +142,7 @@
 //! | [`background_work`] | work on the whole state, which the driver does beside the steps |
 //! | [`raft`] | consensus, sessions and application as one state machine; start here to use the crate |
 //! | `injected_bug` | the catalogue of injected bugs; their code is in the modules called `injected_bugs` |
+//! | `mark` | the names of rare paths, which the simulator counts |
 //!
 //! The modules without a link are internal.
 //!
