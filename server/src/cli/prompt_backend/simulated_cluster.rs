@@ -42,6 +42,10 @@ const UNLIMITED: Span = Span::seconds(10 * 365 * 86_400);
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+/// How long a command waits at the pace of the wall clock, and how much virtual time passes per poll after that.
+const REAL_WAIT_MAX: Duration = Duration::from_millis(700);
+const SKIPPED_PER_POLL: Duration = Duration::from_millis(200);
+
 /// Actions of the prompt happen at multiples of this time.
 const TICK: Span = Span::millis(1);
 
@@ -54,10 +58,17 @@ pub(in super::super) struct SimulatedCluster {
     retired: BTreeSet<NodeId>,
 }
 
+/// How long a command has waited.
+struct Wait {
+    begun: Instant,
+    skipped: Duration,
+}
+
 /// A request to the thread of the simulator.
 enum Request {
     Execute { command: Command, reply: oneshot::Sender<std::result::Result<Answer, ClientError>> },
     Apply { actions: Vec<Action>, reply: oneshot::Sender<std::result::Result<(), String>> },
+    Skip(Duration),
     Status(oneshot::Sender<Vec<ServerStatus>>),
     Scenario(oneshot::Sender<(Scenario, u64)>),
 }
@@ -93,13 +104,29 @@ impl SimulatedCluster {
         command: Command,
     ) -> std::result::Result<Answer, ClientError> {
         // The client asks the leader first. Without a leader it would ask all servers in turn, the spares as well.
-        let deadline = Instant::now() + LEADER_TIMEOUT;
-        while leader(&self.statuses().await).is_none() && Instant::now() < deadline {
+        let mut wait = Wait { begun: Instant::now(), skipped: Duration::ZERO };
+        while leader(&self.statuses().await).is_none() && wait.begun.elapsed() + wait.skipped < LEADER_TIMEOUT
+        {
             tokio::time::sleep(POLL_INTERVAL).await;
+            self.skip_if_long(&mut wait);
         }
-        let (reply, answer) = oneshot::channel();
+        let (reply, mut answer) = oneshot::channel();
         self.send(Request::Execute { command, reply });
-        answer.await.unwrap_or_else(|_| Err(ClientError::Unknown { reason: STOPPED.to_owned() }))
+        loop {
+            match tokio::time::timeout(POLL_INTERVAL, &mut answer).await {
+                Ok(Ok(answer)) => return answer,
+                Ok(Err(_)) => return Err(ClientError::Unknown { reason: STOPPED.to_owned() }),
+                Err(_) => self.skip_if_long(&mut wait),
+            }
+        }
+    }
+
+    /// Lets virtual time run ahead once a command has waited long, as it does without a majority.
+    fn skip_if_long(&self, wait: &mut Wait) {
+        if REAL_WAIT_MAX < wait.begun.elapsed() {
+            wait.skipped += SKIPPED_PER_POLL;
+            self.send(Request::Skip(SKIPPED_PER_POLL));
+        }
     }
 
     pub(in super::super) async fn statuses(&self) -> Vec<ServerStatus> {
@@ -216,6 +243,7 @@ fn run_world(scenario: &Scenario, seed: u64, inbox: &Receiver<Request>) {
         scenario,
         seed,
         begun: Instant::now(),
+        skipped: Duration::ZERO,
         tick: Time::ZERO,
         timeline: Vec::new(),
         waiting: None,
@@ -240,6 +268,8 @@ struct RealTimeWorld<'a> {
     scenario: &'a Scenario,
     seed: u64,
     begun: Instant,
+    /// How far virtual time is ahead of the wall clock.
+    skipped: Duration,
     /// The virtual time at which the next action of the prompt happens.
     tick: Time,
     timeline: Vec<TimelineEvent>,
@@ -252,7 +282,7 @@ struct RealTimeWorld<'a> {
 impl RealTimeWorld<'_> {
     /// Processes all events that are due by the wall clock.
     fn catch_up(&mut self) {
-        let elapsed = u64::try_from(self.begun.elapsed().as_nanos()).unwrap_or(u64::MAX);
+        let elapsed = u64::try_from((self.begun.elapsed() + self.skipped).as_nanos()).unwrap_or(u64::MAX);
         // Round up, so that the world has started (at time 0) before the first action.
         self.tick = Time(elapsed - elapsed % TICK.0) + TICK;
         while self.end_reason.is_none() && self.world.next_event_at() < self.tick {
@@ -293,7 +323,7 @@ impl RealTimeWorld<'_> {
             return Duration::from_secs(1);
         }
         let due = Duration::from_nanos(self.world.next_event_at().0);
-        due.saturating_sub(self.begun.elapsed()).min(Duration::from_secs(1))
+        due.saturating_sub(self.begun.elapsed() + self.skipped).min(Duration::from_secs(1))
     }
 
     fn on_request(&mut self, request: Request) {
@@ -310,6 +340,7 @@ impl RealTimeWorld<'_> {
                 self.apply(actions);
                 let _ = reply.send(self.end_reason.clone().map_or(Ok(()), Err));
             }
+            Request::Skip(time) => self.skipped += time,
             Request::Status(reply) => drop(reply.send(self.statuses())),
             Request::Scenario(reply) => drop(reply.send((self.recorded_scenario(), self.seed))),
         }
