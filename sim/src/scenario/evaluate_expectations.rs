@@ -173,8 +173,12 @@ fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), String> {
         members.iter().all(equal) == wanted,
         || expected.to_owned(),
         || {
-            let word =
-                |view: &&View| format!("{} ends at {}, applied {}", view.node, view.last, view.applied);
+            let word = |view: &&View| match (view.term, view.last.term) {
+                (Term::ZERO, Term::ZERO) => {
+                    format!("{} ends at {}, applied {}", view.node, view.last.index, view.applied)
+                }
+                _ => format!("{} ends at {}, applied {}", view.node, view.last, view.applied),
+            };
             members.iter().map(word).collect::<Vec<_>>().join(", ")
         },
     )

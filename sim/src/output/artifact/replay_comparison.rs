@@ -71,12 +71,13 @@ pub fn compare(
 fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
     let now = RunRecord::new(report, None);
     let property = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.property);
-    // Another version may have other words for the same violation.
+    // Another version may have other words for the same failure.
     let place = |run: &RunRecord| run.violation.as_ref().map(|violation| violation.step);
+    let missed = |run: &RunRecord| run.missed.as_ref().map(|text| text.replace("@0", ""));
     if now.verdict == saved.verdict
         && now.fingerprint == saved.fingerprint
         && (property(&now), place(&now)) == (property(saved), place(saved))
-        && now.missed == saved.missed
+        && missed(&now) == missed(saved)
     {
         return ReplayOutcome::Same;
     }
@@ -92,7 +93,7 @@ fn outcome(saved: &RunRecord, report: &RunReport) -> ReplayOutcome {
         verdict
             if verdict == saved.verdict
                 && property(&now) == property(saved)
-                && now.missed == saved.missed =>
+                && missed(&now) == missed(saved) =>
         {
             ReplayOutcome::SameFailure
         }
