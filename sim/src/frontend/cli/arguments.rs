@@ -430,7 +430,7 @@ pub(super) struct ShrinkLimits {
 #[derive(Debug, Args)]
 #[command(after_help = "With --quiet, only the names are printed.")]
 pub(super) struct ListArguments {
-    /// "scenarios", "bugs", "properties", a topic such as "elections", or a folder [default: the first three]
+    /// "scenarios", "bugs", "properties", a topic such as "disks", or a folder [default: the first three]
     #[arg(value_name = "LIST")]
     pub(super) lists: Vec<String>,
     /// Output format
