@@ -20,10 +20,10 @@ fn run(scenario: &Scenario, seed: u64) -> (RunReport, Vec<TraceLine>) {
     (report, recording.trace)
 }
 
-/// The instructions of operators in order, without repetitions.
+/// The kinds of instructions of operators in order, without repetitions.
 fn instructions(trace: &[TraceLine]) -> Vec<&str> {
     let sent = trace.iter().filter_map(|line| line.text.split_once(" told to "));
-    let mut sent: Vec<&str> = sent.map(|(_, what)| what).collect();
+    let mut sent: Vec<&str> = sent.filter_map(|(_, what)| what.split(':').next()).collect();
     sent.dedup();
     sent
 }
@@ -93,7 +93,7 @@ fn a_transfer_to_a_server_that_lost_its_vote_is_not_awaited() {
         actions.iter().any(to_it)
             && instructions.windows(2).any(|pair| {
                 pair[0].at == pair[1].at
-                    && pair[0].text.ends_with("change the membership")
+                    && pair[0].text.contains("change the membership")
                     && pair[1].text.ends_with("transfer leadership")
             })
     };
