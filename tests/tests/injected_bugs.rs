@@ -207,6 +207,8 @@ enum Proof {
     Example(&'static str),
     /// A test of a broken process.
     Process,
+    /// An injected bug of the example `gossip_set`.
+    GossipSet,
 }
 
 /// For each property, a proof that its checker can find a bug. A new variant does not compile here without one.
@@ -247,11 +249,12 @@ fn proof(property: Property) -> Proof {
         P::CATCH_UP => Scenario("compacts-past-sent-snapshot"),
         P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
         P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
+        P::CONVERGENCE | P::NO_LOST_UPDATES | P::READ_YOUR_WRITES | P::MONOTONIC_READS => Proof::GossipSet,
         P::Custom(_) => Example("custom_properties.rs"),
     }
 }
 
-const PROPERTIES: [Property; 35] = [
+const PROPERTIES: [Property; 39] = [
     P::ElectionSafety,
     P::VoteOnce,
     P::LeaderQuorum,
@@ -285,8 +288,12 @@ const PROPERTIES: [Property; 35] = [
     P::CompleteEncoding,
     P::APPENDS_IN_TERM,
     P::CATCH_UP,
+    P::CONVERGENCE,
     P::ELECTION_PROGRESS,
+    P::MONOTONIC_READS,
+    P::NO_LOST_UPDATES,
     P::NODE_AVAILABILITY,
+    P::READ_YOUR_WRITES,
 ];
 
 #[test]
@@ -313,6 +320,10 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
             }
             Proof::Process => assert!(
                 include_str!("../../sim/tests/process/main.rs").contains(&format!("VIOLATION {property}"))
+            ),
+            Proof::GossipSet => assert!(
+                include_str!("../../examples/tests/examples/command_line.rs")
+                    .contains(&format!("\"{property}\""))
             ),
             Proof::Swarm(name) => {
                 assert!(finds(find(name), property), "{property:?} did not find {name} in {SEEDS} seeds");
