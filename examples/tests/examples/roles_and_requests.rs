@@ -87,7 +87,9 @@ fn with_lost_answers() -> Sweep<Node> {
 
 #[test]
 fn a_server_without_sessions_is_linearizable_only_if_requests_are_sent_at_most_once() {
-    with_lost_answers().assert_holds();
+    with_lost_answers()
+        .always("the proxy is no member", |cluster| cluster.members().count() == 2)
+        .assert_holds();
     Sweep::<Node>::swarm().seeds(0..5).assert_holds();
     *REQUESTS.lock().unwrap() = Requests::Retried;
     with_lost_answers().assert_violates(Property::Linearizability);

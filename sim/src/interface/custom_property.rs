@@ -1,5 +1,6 @@
 //! Properties that a user writes, and the cluster as they see it.
 
+use crate::base::node_role::NodeRole;
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -26,11 +27,14 @@ impl<'a, A: Application> Cluster<'a, A> {
         self.nodes.iter()
     }
 
-    /// Those of them that must converge: without spares, removed members, and nodes that have lost their disk.
+    /// Those of them that must converge: without spares, removed members, roles without state, and nodes that have lost
+    /// their disk.
     pub fn members(&self) -> impl Iterator<Item = &RunningNode<'a, A>> + Clone {
         let newest = self.nodes().max_by_key(|node| (node.view.applied, node.view.last));
         self.nodes().filter(move |node| {
-            !node.has_lost_disk && newest.is_some_and(|newest| newest.view.membership.contains(node.id()))
+            node.role.has_state
+                && !node.has_lost_disk
+                && newest.is_some_and(|newest| newest.view.membership.contains(node.id()))
         })
     }
 
@@ -51,6 +55,7 @@ impl<'a, A: Application> Cluster<'a, A> {
 pub struct RunningNode<'a, A: Application> {
     pub(crate) has_applied: bool,
     pub(crate) has_lost_disk: bool,
+    pub(crate) role: NodeRole,
     pub(crate) view: &'a View,
     pub(crate) application: Option<&'a A>,
     pub(crate) commands: &'a [A::Command],
