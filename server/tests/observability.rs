@@ -210,10 +210,39 @@ async fn metrics_count_operations_and_contain_no_data() {
     let head = fetch(&address, "HEAD /metrics HTTP/1.1\r\nHost: here\r\n\r\n").await;
     assert!(head.starts_with("HTTP/1.1 200 OK\r\n") && head.ends_with("\r\n\r\n"), "{head}");
     assert!(!head.contains("Content-Length: 0") && !head.contains("seaworthy_"), "{head}");
+    assert!(fetch(&address, "PUT /metrics HTTP/1.1\r\n\r\n").await.starts_with("HTTP/1.1 405 "));
+    for request in ["GET /metrics?a=b HTTP/1.0\r\n\r\n", "GET http://here/metrics HTTP/1.1\r\n\r\n"] {
+        assert_eq!(value(&fetch(&address, request).await, "seaworthy_leader"), 1);
+    }
+    assert_has_the_released_names(&page);
     let endless = format!("GET /metrics{}", "x".repeat(64 << 10));
     let mut stream = TcpStream::connect(&address).await.expect("the server listens");
-    // Fails if the server closes the connection before it has read everything.
+    // Both fail if the server closes the connection before it has read everything.
     let _ = stream.write_all(endless.as_bytes()).await;
-    let ended = timeout(TIMEOUT, stream.read(&mut [0; 64])).await.expect("the server closes the connection");
-    assert_eq!(ended.unwrap_or(0), 0);
+    let mut refusal = String::new();
+    let ended = timeout(TIMEOUT, stream.read_to_string(&mut refusal)).await;
+    let _ = ended.expect("the server closes the connection");
+    assert!(refusal.is_empty() || refusal.starts_with("HTTP/1.1 431 "), "{refusal}");
+}
+
+/// Dashboards and alarms depend on the names, the types and the texts of the labels.
+fn assert_has_the_released_names(page: &str) {
+    let gauges = "term leader role voters learners commit_index applied_index last_index snapshot_index snapshot_bytes keys";
+    let counters = "proposals_total reads_total refusals_total messages_received_total messages_sent_total \
+                    records_total snapshots_total";
+    let histograms = "sync_seconds write_seconds read_seconds";
+    for (kind, names) in [("gauge", gauges), ("counter", counters), ("histogram", histograms)] {
+        for name in names.split(' ') {
+            assert!(page.contains(&format!("\n# TYPE seaworthy_{name} {kind}\n")), "{name}: {page}");
+        }
+    }
+    let bounds = page
+        .lines()
+        .filter_map(|line| line.strip_prefix("seaworthy_read_seconds_bucket{le=")?.split('"').nth(1));
+    assert_eq!(
+        Vec::from_iter(bounds).join(" "),
+        "0.000100 0.000250 0.000500 0.001000 0.002500 0.005000 0.010000 0.025000 0.050000 0.100000 0.250000 \
+         0.500000 1.000000 +Inf"
+    );
+    assert!(page.contains("\r\nContent-Type: text/plain; version=0.0.4\r\n"), "{page}");
 }

@@ -1,12 +1,13 @@
 //! Counters of a running server, for its metrics.
 
 use super::state_hashes::StateHashes;
+use prometheus::{Histogram, HistogramOpts};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// Upper bounds of the buckets of [`Durations`], in microseconds.
-pub(crate) const DURATION_BOUNDS: [u64; 13] =
-    [100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000];
+/// Upper bounds of the buckets of [`Durations`], in seconds.
+pub(crate) const DURATION_BOUNDS: [f64; 13] =
+    [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0];
 
 /// What a server has counted and noticed since it started.
 #[derive(Debug, Default)]
@@ -23,12 +24,8 @@ pub(crate) struct Counters {
     pub(crate) sent: AtomicU64,
     /// Records written to disk and synced.
     pub(crate) records: AtomicU64,
-    /// How long it took to write and sync each batch of records.
-    pub(crate) syncs: Durations,
-    /// How long it took to answer each request that writes, unless it was refused.
-    pub(crate) writes: Durations,
-    /// How long it took to answer each request that only reads, unless it was refused.
-    pub(crate) answered_reads: Durations,
+    /// How long syncs and requests took.
+    pub(crate) durations: Durations,
     /// Snapshots written to disk, taken here or received from the leader.
     pub(crate) snapshots: AtomicU64,
     /// The size of the latest snapshot in bytes, also if it is from before the start. It holds the whole state.
@@ -37,28 +34,35 @@ pub(crate) struct Counters {
     pub(crate) state_hashes: StateHashes,
 }
 
-/// A histogram of durations.
-#[derive(Debug, Default)]
+/// Histograms of durations, in seconds.
+#[derive(Debug)]
 pub(crate) struct Durations {
-    /// Bucket `i` counts those of at most `DURATION_BOUNDS[i]` and more than the bound before it, the last one the rest.
-    pub(crate) buckets: [AtomicU64; DURATION_BOUNDS.len() + 1],
-    /// Their sum, in microseconds.
-    pub(crate) micros: AtomicU64,
+    pub(crate) syncs: Histogram,
+    pub(crate) writes: Histogram,
+    pub(crate) reads: Histogram,
 }
 
-impl Durations {
-    pub(super) fn record(&self, duration: Duration) {
-        let micros = duration.as_micros() as u64;
-        let bucket = DURATION_BOUNDS.iter().position(|bound| micros <= *bound);
-        count(&self.buckets[bucket.unwrap_or(DURATION_BOUNDS.len())], 1);
-        count(&self.micros, micros);
+impl Default for Durations {
+    fn default() -> Self {
+        let histogram = |name: &str, help: &str| {
+            Histogram::with_opts(HistogramOpts::new(name, help).buckets(DURATION_BOUNDS.into()))
+                .expect("the name is valid, and the bounds ascend")
+        };
+        Self {
+            syncs: histogram("sync_seconds", "Time to write a batch of records to disk and sync it."),
+            writes: histogram("write_seconds", "Time to answer a request that writes, without refused ones."),
+            reads: histogram(
+                "read_seconds",
+                "Time to answer a request that only reads, without refused ones.",
+            ),
+        }
     }
 }
 
 impl Counters {
     /// Counts a sync that made this number of records durable, with the size of the snapshot among them.
     pub(super) fn on_sync(&self, records: usize, snapshot_bytes: Option<u64>, duration: Duration) {
-        self.syncs.record(duration);
+        self.durations.syncs.observe(duration.as_secs_f64());
         count(&self.records, records as u64);
         if let Some(bytes) = snapshot_bytes {
             count(&self.snapshots, 1);

@@ -126,8 +126,9 @@ impl<A: Application> ServerHandle<A> {
         let begun = Instant::now();
         let outcome = self.outcome(Call::Request { request, mode, reply_sender }, answer).await;
         if outcome.is_ok() {
-            let durations = if reads { &self.counters.answered_reads } else { &self.counters.writes };
-            durations.record(begun.elapsed());
+            let durations = &self.counters.durations;
+            let histogram = if reads { &durations.reads } else { &durations.writes };
+            histogram.observe(begun.elapsed().as_secs_f64());
         }
         outcome
     }
