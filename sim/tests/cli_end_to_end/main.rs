@@ -216,7 +216,7 @@ fn a_junit_document_has_a_suite_per_scenario_and_a_case_per_failure() {
             result.stdout.replace(time, "T").replace(directory.artifact().to_str().unwrap(), "ARTIFACT");
         insta::allow_duplicates!(insta::assert_snapshot!(text, @r#"
             <?xml version="1.0" encoding="UTF-8"?>
-            <testsuites name="seaworthy" tests="2" failures="1" errors="0" skipped="0" time="T">
+            <testsuites name="seaworthy" tests="2" failures="1" errors="0" time="T">
               <testsuite name="calm.json" tests="1" failures="0" errors="0" skipped="0">
                 <testcase classname="calm.json" name="passed seeds">
                   <system-out>1 of 1 runs</system-out>

@@ -42,13 +42,14 @@ pub(super) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         suites += &all.enclose(&figures.argument, of_scenario(figures, own, undecided));
     }
     let (_, word, rest) = human_output::verdict_of(summary);
-    if summary.tally.runs < summary.planned {
+    if summary.tally.runs < summary.planned || summary.interrupted {
         let mut missing = Suite::default();
         missing.case("sweep", "runs not started", &Case::Skipped, "not_started", &format!("{word}{rest}"));
         suites += &all.enclose("sweep", missing);
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
+    // The schema of Jenkins allows `skipped` only on a single suite.
     output.line(format_args!(
         r#"<testsuites name="seaworthy{shard}" {} time="{:.3}">"#,
         all.counts(),
@@ -112,17 +113,19 @@ impl Suite {
 
     /// Adds the counts of `suite` to these, and returns its XML.
     fn enclose(&mut self, name: &str, suite: Suite) -> String {
-        let (name, counts) = (Xml(name), suite.counts());
+        let (name, counts, skipped) = (Xml(name), suite.counts(), suite.skipped);
         self.tests += suite.tests;
         self.failures += suite.failures;
         self.errors += suite.errors;
-        self.skipped += suite.skipped;
-        format!("  <testsuite name=\"{name}\" {counts}>\n{}  </testsuite>\n", suite.cases)
+        format!(
+            "  <testsuite name=\"{name}\" {counts} skipped=\"{skipped}\">\n{}  </testsuite>\n",
+            suite.cases
+        )
     }
 
     fn counts(&self) -> String {
-        let Self { tests, failures, errors, skipped, .. } = self;
-        format!(r#"tests="{tests}" failures="{failures}" errors="{errors}" skipped="{skipped}""#)
+        let Self { tests, failures, errors, .. } = self;
+        format!(r#"tests="{tests}" failures="{failures}" errors="{errors}""#)
     }
 }
 
@@ -188,7 +191,7 @@ mod tests {
         }
         insta::assert_snapshot!(printed(|output| write(output, &summary)), @r#"
             <?xml version="1.0" encoding="UTF-8"?>
-            <testsuites name="seaworthy shard 2/3" tests="6" failures="1" errors="2" skipped="1" time="0.000">
+            <testsuites name="seaworthy shard 2/3" tests="6" failures="1" errors="2" time="0.000">
               <testsuite name="calm.json" tests="1" failures="0" errors="0" skipped="0">
                 <testcase classname="calm.json" name="passed seeds">
                   <system-out>2000 of 2000 runs</system-out>
