@@ -132,6 +132,55 @@ fn merge_reports_shards_that_stopped_early() {
     directory.run("merge results").expect(0, "ok: 2 runs, 2 distinct\n");
 }
 
+/// Starts `sweep` under `nohup`, and sends it these signals once it has printed its first run.
+fn signalled(directory: &TestDirectory, sweep: &str, signals: &[&str]) -> CommandResult {
+    let mut command = Command::new("nohup");
+    command.arg(env!("CARGO_BIN_EXE_seaworthy")).args(sweep.split(' ')).current_dir(&directory.dir);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let (mut reader, mut stdout) = (BufReader::new(child.stdout.take().unwrap()), String::new());
+    reader.read_line(&mut stdout).unwrap();
+    for signal in signals {
+        assert!(
+            Command::new("kill").args([signal, child.id().to_string().as_str()]).status().unwrap().success()
+        );
+    }
+    std::io::Read::read_to_string(&mut reader, &mut stdout).unwrap();
+    CommandResult { code: child.wait().unwrap().code().unwrap(), stdout, stderr: String::new() }
+}
+
+#[test]
+fn sigterm_ends_a_shard_with_a_partial_result_which_merge_does_not_take_for_a_whole_one() {
+    let directory = TestDirectory::new();
+    let sweep = "sweep calm.json --for 100h --shard 1/1 --jobs 1 --format jsonl";
+    let ended = signalled(&directory, sweep, &["-TERM", "-TERM"]);
+    let part = summary(&ended);
+    assert_eq!((ended.code, &part["interrupted"]), (143, &Value::from(true)));
+    assert_eq!(part["ok"], ended.stdout.lines().count() - 1);
+    fs::write(directory.path("part.json"), ended.stdout).unwrap();
+    let merged = directory.run("merge part.json").expect(130, "INTERRUPTED: ");
+    merged.expect(130, "shard 1/1 in part.json was interrupted");
+    directory.run("merge part.json --format junit").expect(130, "<skipped ");
+    directory.run("merge part.json part.json").expect(2, "shard 1/1 is there twice");
+}
+
+#[test]
+fn a_shard_that_was_run_again_replaces_its_partial_result() {
+    let directory = TestDirectory::new();
+    run_shards(&directory, "sweep calm.json --seeds 2 --format json", 2);
+    directory.shell(r#"sed 's/"interrupted":false/"interrupted":true/' results/2.json > part.json"#);
+    directory.run("merge results/1.json part.json").expect(130, "shard 2/2 in part.json was interrupted");
+    assert_eq!(directory.run("merge part.json results").expect(0, "ok: 2 runs").stderr, "");
+    directory.shell("seaworthy sweep calm.json --seeds 4 --shard 2/2 --format json > other.json");
+    directory.run("merge results/1.json part.json other.json").expect(2, "other.json is of another sweep");
+}
+
+#[test]
+fn a_sweep_under_nohup_ignores_sighup() {
+    let ended =
+        signalled(&TestDirectory::new(), "sweep calm.json --seeds 9 --jobs 1 --format jsonl", &["-HUP"]);
+    assert_eq!((ended.code, &summary(&ended)["ok"]), (0, &Value::from(9)));
+}
+
 #[test]
 fn merge_refuses_anything_but_each_shard_once() {
     let directory = TestDirectory::new();

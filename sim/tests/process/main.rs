@@ -79,6 +79,16 @@ fn a_correct_raft_passes_and_each_thread_starts_one_process() {
     seaworthy.expect(&system, "process check", 0, &["ok       max_batch_entries", "ok       determinism"]);
 }
 
+/// A scheduler may send it to all processes of a job.
+#[test]
+fn a_process_that_gets_the_sigterm_of_its_sweep_has_not_failed() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let system = broken(
+        "shared['n'] = shared.get('n', 0) + 1; shared['n'] == 2000 and (os.kill($PPID, 15), os.kill(os.getpid(), 15))",
+    );
+    seaworthy.expect(&system, "sweep calm.json --seeds 1000 --jobs 1", 143, &["INTERRUPTED: "]);
+}
+
 #[test]
 fn a_failure_is_saved_replayed_shrunk_and_drawn() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };

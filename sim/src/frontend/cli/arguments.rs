@@ -39,7 +39,8 @@ Exit codes:
     4  nothing was run
     5  two runs of the same seed differed
    70  internal error
-  130  interrupted";
+  130  interrupted
+  143  ended by SIGTERM";
 
 const RUN_EXAMPLES: &str = "\
 A failing run is saved below --out, with all that `seaworthy replay` needs.

@@ -22,7 +22,7 @@ pub(super) enum Exit {
     NotDeterministic,
     /// The simulator panicked outside of a run, or the output could not be written.
     Internal,
-    /// The user pressed Ctrl-C.
+    /// The process received Ctrl-C or SIGTERM.
     Interrupted,
 }
 
@@ -37,7 +37,7 @@ impl Exit {
             Self::NothingRan => 4,
             Self::NotDeterministic => 5,
             Self::Internal => 70,
-            Self::Interrupted => 130,
+            Self::Interrupted => super::interrupt::exit_code(),
         }
     }
 }

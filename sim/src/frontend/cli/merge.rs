@@ -28,6 +28,7 @@ pub(super) fn merge(
             Err(reason) => problems.push(format!("cannot merge {}: {reason}", file.name())),
         }
     }
+    drop_repeated_shards(&mut results);
     let (plan, mut summary) = match sweep::merge(&results) {
         Ok(whole) if problems.is_empty() => whole,
         merged => {
@@ -47,11 +48,33 @@ pub(super) fn merge(
             "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"
         );
     }
+    for (file, result) in results.iter().filter(|(_, result)| result.summary.interrupted) {
+        let (shard, file) = (result.shard, printable(file, LINE_MAX));
+        anstream::eprintln!(
+            "{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again"
+        );
+    }
     let reporter = arguments.format.reporter();
     reporter.merged_failures(output, plan, &summary)?;
     reporter.sweep(output, &summary)?;
     output.flush()?;
     Ok(Exit::from(&summary))
+}
+
+/// Drops the result of an interrupted shard if that shard was run again to its end, as Kubernetes does after an eviction. A
+/// result with more failures than the complete one stays, so that none is lost.
+fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
+    let replaces = |whole: &ShardResult, part: &ShardResult| {
+        (part.summary.interrupted && !whole.summary.interrupted)
+            && whole.shard == part.shard
+            && whole.plan.difference(&part.plan).is_none()
+            && part.summary.tally.failed() <= whole.summary.tally.failed()
+    };
+    for position in (0..results.len()).rev() {
+        if results.iter().any(|(_, whole)| replaces(whole, &results[position].1)) {
+            results.remove(position);
+        }
+    }
 }
 
 /// The folder of a campaign also has logs and saved failures.

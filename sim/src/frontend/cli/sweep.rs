@@ -184,6 +184,10 @@ impl RunningSweep<'_> {
         let source = &self.batches[position].source;
         let run = ExaminedRun::new(self.simulator, (source, seed), outcome, false);
         let failure = Failure::of(source.name(), source.argument(), seed, &run.outcome);
+        // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
+        if failure.is_some() && interrupt::is_terminated() {
+            return Ok(ControlFlow::Break(()));
+        }
         if failure.is_some_and(|failure| !self.smallest.contains_key(&failure.cause_name())) {
             self.progress.print(&announcement(source, seed, &run.outcome));
         }

@@ -39,7 +39,7 @@ pub struct PlannedBatch {
 
 impl Plan {
     /// What is different in `other`; `None` if it is the same sweep.
-    pub(super) fn difference(&self, other: &Self) -> Option<String> {
+    pub(crate) fn difference(&self, other: &Self) -> Option<String> {
         let batches = self.batches.iter().zip(&other.batches).find(|(ours, theirs)| ours != theirs);
         Some(match batches {
             _ if self == other => return None,

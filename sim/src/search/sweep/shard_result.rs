@@ -12,13 +12,13 @@ use std::time::Duration;
 #[derive(Debug, Serialize)]
 pub struct ShardResult {
     #[serde(flatten)]
-    pub(super) summary: Summary,
+    pub(crate) summary: Summary,
     causes: Vec<CauseGroup>,
-    pub(super) plan: Plan,
+    pub(crate) plan: Plan,
     runs_by_scenario: Vec<Runs>,
     steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
     #[serde(skip)]
-    pub(super) shard: Shard,
+    pub(crate) shard: Shard,
 }
 
 /// What the JSON of a summary rounds or leaves out.
