@@ -89,6 +89,18 @@ jobs:
       - run: git worktree add ../release "$RELEASE" && cd ../release && cargo build --locked -p "$PROGRAM"
       - run: .ci/upgrade "../release/target/debug/$PROGRAM" target/debug/seaworthy-server
 
+  speed-beside-turmoil:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup default 1.95
+      - run: cargo bench --locked -p seaworthy-adapters --features turmoil --bench turmoil
+
   # How many defects of other libraries and how many injected bugs the default search finds.
   search:
     runs-on: ubuntu-24.04
