@@ -187,7 +187,7 @@ impl<'a> Grouping<'a> {
             Detail::Wrote(node, ref write) => self.wrote(node, write),
             Detail::Durable(node, ref write) => self.durable(node, write),
             Detail::WriteText { node, ref text, ref requests } => {
-                self.wrote_text(node, TextWrite { text, requests, removed: &[], is_lost: false });
+                self.wrote_text(node, TextWrite { text, requests, removed: Vec::new(), is_lost: false });
             }
             Detail::Disk { node, is_write: true, ref removed, .. } => {
                 self.text_write_is_durable(node, removed)
@@ -317,11 +317,20 @@ impl<'a> Grouping<'a> {
 
     fn text_write_is_durable(&mut self, node: NodeId, removed: &'a [RequestId]) {
         self.continue_sync(node);
-        if let Some((step, effect)) = self.node(node).pending_writes.pop_front()
-            && let Effect::WroteText(write) = &mut self.run.steps[step].effects[effect]
+        let Some((step, effect)) = self.node(node).pending_writes.pop_front() else { return };
+        self.current().cause = Some(step);
+        if let [Effect::WroteText(write), later @ ..] = &mut self.run.steps[step].effects[effect..]
+            && !removed.is_empty()
         {
-            write.removed = removed;
-            self.current().cause = Some(step);
+            let mut again = Vec::new();
+            for effect in later {
+                if let Effect::WroteText(later) = effect {
+                    again.extend_from_slice(later.requests);
+                }
+            }
+            again.sort_unstable();
+            write.removed =
+                removed.iter().copied().filter(|request| again.binary_search(request).is_err()).collect();
         }
     }
 

@@ -142,8 +142,8 @@ pub(super) enum Effect<'a> {
 pub(super) struct TextWrite<'a> {
     pub(super) text: &'a str,
     pub(super) requests: &'a [RequestId],
-    /// The requests that were on the disk before it, and not after it.
-    pub(super) removed: &'a [RequestId],
+    /// The requests that it removes from the disk, and that no later write of its step brings back.
+    pub(super) removed: Vec<RequestId>,
     /// Whether the node crashed before it was durable.
     pub(super) is_lost: bool,
 }
