@@ -30,6 +30,9 @@ class Defect:
     bug: str | None
     # Without a workaround: a pattern for `property: detail`.
     symptom: str
+    # Properties whose violations do not count. If a workaround changes the timing of every run, another defect can show
+    # only without it.
+    without: list[str]
 
 
 @dataclass(frozen=True)
@@ -66,7 +69,8 @@ def defects(profile: str) -> list[Defect]:
                 path = ROOT / finding["scenario"]
                 bug = next(iter(json.loads(path.read_text()).get("injected", [])), None)
                 symptom = re.sub(r"^\S+ seed \S+: ", "", finding.get("symptom", ""))
-                defect = Defect(f"{system.name}/{path.stem}", system.command(profile), bug, symptom)
+                without = finding.get("search_without", [])
+                defect = Defect(f"{system.name}/{path.stem}", system.command(profile), bug, symptom, without)
                 by_cause.setdefault((system.name, cause(finding)), defect)
     return list(by_cause.values())
 
@@ -90,7 +94,8 @@ def last_object(command: list[str]) -> dict[str, Any]:
 def try_seeds(defect: Defect, seeds: str) -> str | None:
     """The kind of random scenario in which these seeds show the defect."""
     if defect.bug:
-        bug = last_object([*defect.command, "bugs", defect.bug, "--searches=1", f"--seeds={seeds}"])["bugs"][0]
+        options = ["--searches=1", f"--seeds={seeds}", *(f"--without={name}" for name in defect.without)]
+        bug = last_object([*defect.command, "bugs", defect.bug, *options])["bugs"][0]
         return str(bug["first_source"]) if bug["found"] else None
     failures = last_object([*defect.command, "sweep", "--seeds=0..0", f"--swarm-seeds={seeds}"])["failures"]
     for failure in failures:
