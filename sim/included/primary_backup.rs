@@ -1,1 +1,1 @@
-../../examples/src/bin/primary_backup.rs
+../../examples/src/primary_backup.rs
