@@ -1,5 +1,5 @@
-//! Three applications on Seaworthy's Raft. Each has a program in `bin/`, and tests in `tests/`. [`batching`] is a
-//! protocol with marks and a fault point.
+//! Three applications on Seaworthy's Raft, and protocols of their own. All but [`batching`], which has marks and a fault point,
+//! have a program in `bin/`. The tests are in `tests/`.
 
 #![forbid(unsafe_code)]
 
@@ -7,6 +7,9 @@ pub mod bank;
 pub mod queue;
 pub mod lock;
 pub mod batching;
+pub mod primary_backup;
+pub mod optimized_log;
+pub mod viewstamped;
 
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::specification::TestedApplication;

@@ -4,20 +4,22 @@
 //! committed when all backups have it on their disks.
 
 use seaworthy_sim::prelude::*;
-use std::{collections::BTreeMap, process::ExitCode, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 const PRIMARY: NodeId = NodeId::new(1);
 
 /// A request, and the token by which its client gets the answer.
 type Entry = (Token, Request<kv::Command>);
 
+/// A message between the primary and a backup.
 #[derive(Clone, Debug)]
-enum Message {
+pub enum Message {
     Append { start: usize, commit: usize, entries: Vec<Entry> },
     Stored { by: NodeId, length: usize },
 }
 
-struct PrimaryBackup {
+/// One node.
+pub struct PrimaryBackup {
     id: NodeId,
     log: Vec<Entry>,
     service: Service<Store>,
@@ -102,12 +104,7 @@ impl Replica for PrimaryBackup {
     }
 }
 
-fn main() -> ExitCode {
-    seaworthy_sim::main::<PrimaryBackup>()
-}
-
-/// Once the bug is fixed, this becomes `.assert_holds()`.
-#[test]
-fn replicas_apply_different_requests() {
-    Sweep::<PrimaryBackup>::swarm().seeds(0..200).assert_violates(Property::StateMachineSafety);
+/// The protocol with all that is demanded of it, for the command line, the tests and the fuzzer.
+pub fn system() -> System<PrimaryBackup> {
+    System::new()
 }

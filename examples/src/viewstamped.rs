@@ -6,7 +6,6 @@
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::InjectedBug;
 use std::collections::{BTreeMap, BTreeSet};
-use std::process::ExitCode;
 use std::time::Duration;
 
 /// Each mistake by its name, with what a node does wrong.
@@ -25,7 +24,7 @@ const MISTAKES: [(&str, &str); 5] = [
 type Entry = (Token, Request<kv::Command>);
 
 #[derive(Clone, Debug)]
-enum Message {
+pub enum Message {
     /// Entries from position `start` on. Without entries it is the paper's Commit.
     Prepare {
         view: u64,
@@ -67,14 +66,14 @@ enum Message {
 
 /// What a node brings into a view change.
 #[derive(Clone, Debug)]
-struct Offer {
+pub struct Offer {
     normal_view: u64,
     log: Vec<Entry>,
     commit: usize,
 }
 
 #[derive(Clone, Debug)]
-enum Write {
+pub enum Write {
     View(u64),
     /// The node is normal in `view`, and its log continues with `entries` from position `start` on.
     Log {
@@ -86,14 +85,14 @@ enum Write {
 
 /// What a node keeps on its disk.
 #[derive(Clone, Debug, Default)]
-struct State {
+pub struct State {
     view: u64,
     /// The latest view in which the node has taken part. While it differs from `view`, the view is changing.
     normal_view: u64,
     log: Vec<Entry>,
 }
 
-struct Viewstamped {
+pub struct Viewstamped {
     id: NodeId,
     nodes: Vec<NodeId>,
     state: State,
@@ -387,8 +386,4 @@ impl Replica for Viewstamped {
         let State { view, normal_view, log } = &self.state;
         Some(format!("view {view}, {status}, normal view {normal_view}, log length {}", log.len()))
     }
-}
-
-fn main() -> ExitCode {
-    seaworthy_sim::main::<Viewstamped>()
 }

@@ -1,0 +1,5 @@
+//! The command line for the primary with backups.
+
+fn main() -> std::process::ExitCode {
+    seaworthy_examples::primary_backup::system().main()
+}
