@@ -244,6 +244,19 @@ fn a_process_that_ends_at_the_end_of_a_run_is_a_violation_with_its_stderr() {
 }
 
 #[test]
+fn a_raft_may_answer_a_reset_with_a_deadline() {
+    let raft = r#"while read line; do case $line in
+        *hello*) echo '{"protocol":1,"name":"sh"}';;
+        *reset*) echo '{"deadline":null}';;
+        *) echo '{"role":"follower","term":0,"commit":0}';;
+    esac; done"#;
+    let seaworthy = Seaworthy::new();
+    let idle = r#"{"name": "idle", "claim": "It holds.", "duration": "1ms", "liveness": {"check": false}}"#;
+    std::fs::write(seaworthy.0.path().join("idle.json"), idle).unwrap();
+    seaworthy.expect(raft, "replay idle.json --seed 0", 0, &[]);
+}
+
+#[test]
 fn nodes_that_answer_each_other_endlessly_are_named() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     // A write that changes nothing is no progress.

@@ -66,7 +66,9 @@ impl BatchedRun {
 
     /// Makes the process forget the nodes of this run. Returns whether it has confirmed that.
     pub(super) fn reset(&self) -> bool {
-        self.exchange(RESET, |line| Some(Child::confirms_reset(line))) == Some(true)
+        let line = self.exchange(RESET, |line| Some(line.to_owned()));
+        line.zip(self.process.borrow().child.as_ref())
+            .is_some_and(|(line, child)| child.confirms_reset(&line))
     }
 }
 

@@ -17,6 +17,8 @@ const STDERR_LINES_MAX: usize = 20;
 pub(super) struct Child {
     pub(super) pipes: Pipes,
     timeout: Duration,
+    /// The field that every output of a node has, and by which it differs from that for `reset`.
+    field_of_nodes: &'static str,
 }
 
 impl Child {
@@ -24,7 +26,8 @@ impl Child {
         let pipes = Pipes::spawn(command).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
-        let mut child = Self { pipes, timeout: timeout.saturating_mul(START_TIMEOUT_FACTOR) };
+        let mut child =
+            Self { pipes, timeout: timeout.saturating_mul(START_TIMEOUT_FACTOR), field_of_nodes: "role" };
         let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
         Ok((Self { timeout, ..child }, hello))
     }
@@ -32,6 +35,9 @@ impl Child {
     fn greet(&mut self) -> Result<Hello, Violation> {
         let line = self.exchange(HELLO)?;
         let hello = Hello::parse(&line).map_err(|mistake| invalid(&mistake, HELLO, &line))?;
+        if hello.promises.is_some() {
+            self.field_of_nodes = "deadline";
+        }
         self.reset()?;
         Ok(hello)
     }
@@ -39,7 +45,7 @@ impl Child {
     /// Makes the process forget its nodes. This also shows that it has printed one line per input so far.
     pub(super) fn reset(&mut self) -> Result<(), Violation> {
         let line = self.exchange(RESET)?;
-        if !Self::confirms_reset(&line) {
+        if !self.confirms_reset(&line) {
             return Err(invalid(
                 "`reset` needs the output {}; did an earlier input get more than one line?",
                 RESET,
@@ -50,9 +56,9 @@ impl Child {
         Ok(())
     }
 
-    pub(super) fn confirms_reset(line: &str) -> bool {
+    pub(super) fn confirms_reset(&self, line: &str) -> bool {
         parse::<Map<String, Value>>(line).is_ok_and(|fields| {
-            ["role", "deadline", "protocol", "error"].iter().all(|key| !fields.contains_key(*key))
+            [self.field_of_nodes, "protocol", "error"].iter().all(|key| !fields.contains_key(*key))
         })
     }
 
