@@ -5,7 +5,6 @@ use std::sync::OnceLock;
 static COMMAND: OnceLock<String> = OnceLock::new();
 
 /// Notes the command with which the user starts this program.
-#[cfg(feature = "cli")]
 pub(crate) fn set_program(command: String) {
     COMMAND.get_or_init(|| command);
 }

@@ -23,6 +23,7 @@ pub(crate) struct Settings<'a> {
     pub(crate) visibility: Visibility,
     /// The properties that are switched off, instead of those in the specification.
     pub(crate) unchecked: &'a [Property],
+    pub(crate) keeps_records: bool,
 }
 
 /// Runs scenarios on one system, whose types it hides: sweeps, shrinking and the command line are compiled once for all
@@ -68,7 +69,12 @@ impl Simulator {
     }
 
     fn settings(&self, options: Options) -> Settings<'_> {
-        Settings { options, visibility: self.visibility, unchecked: &self.system.unchecked }
+        Settings {
+            options,
+            visibility: self.visibility,
+            unchecked: &self.system.unchecked,
+            keeps_records: false,
+        }
     }
 
     /// The system, to read and validate scenarios for it.
@@ -108,6 +114,19 @@ impl Simulator {
         )
     }
 
+    /// The first steps of the same run, with the records of its trace and no text.
+    pub(crate) fn run_with_records(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        max_steps: u64,
+    ) -> (RunReport, Recording) {
+        let settings =
+            Settings { keeps_records: true, ..self.settings(Options { max_steps, ..Options::default() }) };
+        let (report, recording) = (self.run)(scenario, &mut Randomness::seeded(seed), settings);
+        (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
+    }
+
     /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
     pub fn run_with(
         &self,
@@ -134,9 +153,12 @@ pub(crate) fn run_world<R: Replica>(
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, unchecked }: Settings<'_>,
+    Settings { options, visibility, unchecked, keeps_records }: Settings<'_>,
 ) -> (RunReport, Recording) {
     let specification = Specification { unchecked: unchecked.to_vec(), ..specification.clone() };
-    let world = World::<R>::with_declaration(declaration, &specification, scenario, random, options);
+    let mut world = World::<R>::with_declaration(declaration, &specification, scenario, random, options);
+    if keeps_records {
+        world.keep_records();
+    }
     world.with_visibility(visibility).run()
 }

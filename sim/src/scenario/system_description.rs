@@ -1,6 +1,6 @@
 //! What scenarios need to know about the system for which they are read or generated.
 
-use super::model::{Action, FaultPointRule, HoldsFor, Scenario};
+use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent};
 use super::restrictions::restrict;
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::contract::Contract;
@@ -151,17 +151,22 @@ impl SystemDescription {
     /// `None` if the result is not valid.
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.capabilities);
-        for (number, event) in (0_u64..).zip(&mut scenario.timeline) {
+        self.adapt_commands(&mut scenario.timeline, seed);
+        if scenario.fault_points.is_empty() {
+            let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
+            scenario.fault_points.extend(rules);
+        }
+        self.validate(&scenario).is_ok().then_some(scenario)
+    }
+
+    /// Replaces the commands of the key-value store by those of this system's application.
+    pub(crate) fn adapt_commands(&self, timeline: &mut [TimelineEvent], seed: u64) {
+        for (number, event) in (0_u64..).zip(timeline) {
             if let Action::Invoke { command, .. } = &mut event.action
                 && let Some(own) = self.commands.instead_of(command, seed ^ number << 32)
             {
                 *command = own;
             }
         }
-        if scenario.fault_points.is_empty() {
-            let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
-            scenario.fault_points.extend(rules);
-        }
-        self.validate(&scenario).is_ok().then_some(scenario)
     }
 }

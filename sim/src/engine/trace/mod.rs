@@ -54,6 +54,8 @@ pub struct Trace {
     /// Whether the system does not show the state of a Raft, so that terms and logs mean nothing.
     has_own_words: bool,
     pub(crate) values: Values,
+    /// The records without any text; `None` unless they are kept.
+    pub(crate) records: Option<Vec<(Time, Record)>>,
 }
 
 impl Trace {
@@ -75,6 +77,9 @@ impl Trace {
     pub fn note(&mut self, at: Time, step: u64, record: Record) {
         self.fingerprint.word(at.0);
         record.hash_into(&mut self.fingerprint);
+        if let Some(records) = &mut self.records {
+            records.push((at, record));
+        }
         if self.lines.is_some() && !record.is_fingerprint_only() {
             let text = if self.has_own_words { own_words::record_text(&record) } else { record.to_string() };
             self.line(TraceLine { at, step, node: record.node(), text, record: Some(record) });

@@ -1,6 +1,6 @@
 //! The full recording of a run.
 
-use super::{PlacedDetail, TraceLine};
+use super::{PlacedDetail, Record, TraceLine};
 use crate::base::history::RecordedEvent;
 use crate::base::time::Time;
 use crate::checking::linearizability::Contradiction;
@@ -26,6 +26,8 @@ pub struct Recording {
     pub(crate) has_own_words: bool,
     /// The operations for which a search has found no order.
     pub(crate) contradiction: Option<Contradiction>,
+    /// The records of the trace, of a run that keeps nothing else.
+    pub(crate) records: Vec<(Time, Record)>,
 }
 
 /// An action that was applied to the cluster.

@@ -305,6 +305,11 @@ impl<'a, R: Replica> World<'a, R> {
         self
     }
 
+    /// Keeps the records of the trace, which costs much less than a recording.
+    pub(crate) fn keep_records(&mut self) {
+        self.observers.trace.records = Some(Vec::with_capacity(1 << 12));
+    }
+
     /// Schedules the timeline, the expectations and the end of the run.
     fn schedule_scenario(&mut self) {
         self.queue.schedule(Time::ZERO, Event::Start);

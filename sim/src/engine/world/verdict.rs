@@ -143,6 +143,7 @@ impl<R: Replica> World<'_, R> {
         let checkers = &self.observers.operations.checkers;
         let recording = Recording {
             has_own_words: self.observers.trace.has_own_words(),
+            records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),
             history: self.observers.history.unwrap_or_default(),
             actions: self.observers.actions.unwrap_or_default(),

@@ -14,11 +14,13 @@
 mod replay_comparison;
 mod difference_text;
 mod json_lines_reader;
+mod fuzz_input;
 mod read;
 mod record;
 #[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
 mod platform;
 
+pub(crate) use fuzz_input::FuzzInput;
 pub use json_lines_reader::JsonLines;
 pub use read::{Artifact, find_artifact, read};
 pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};

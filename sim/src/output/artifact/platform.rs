@@ -1,6 +1,5 @@
 //! Temporary folders and compression: the parts of saving a run whose libraries need an operating system or C.
 
-use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::Path;
 
@@ -22,6 +21,13 @@ pub(super) fn compress(
     encoder.finish().map(drop)
 }
 
-pub(super) fn decompress(file: File) -> io::Result<impl Read> {
+/// Compresses a short text. Much faster than [`compress`], whose tables suit any length.
+pub(super) fn compress_bytes(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    let mut compressor = zstd::bulk::Compressor::new(COMPRESSION_LEVEL)?;
+    compressor.include_checksum(true)?;
+    compressor.compress(bytes)
+}
+
+pub(super) fn decompress(file: impl Read) -> io::Result<impl Read> {
     zstd::Decoder::new(file)
 }

@@ -1,7 +1,6 @@
 //! Replaces `platform.rs` in WebAssembly. A browser has no files, so these functions fail as those of `std::fs` do.
 
-use std::fs::File;
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Read, Write};
 use std::path::Path;
 
 pub(super) fn temporary_folder(_: &Path) -> io::Result<Box<Path>> {
@@ -15,6 +14,10 @@ pub(super) fn compress(
     Err(ErrorKind::Unsupported.into())
 }
 
-pub(super) fn decompress(_: File) -> io::Result<File> {
+pub(super) fn compress_bytes(_: &[u8]) -> io::Result<Vec<u8>> {
+    Err(ErrorKind::Unsupported.into())
+}
+
+pub(super) fn decompress(_: impl Read) -> io::Result<io::Empty> {
     Err(ErrorKind::Unsupported.into())
 }

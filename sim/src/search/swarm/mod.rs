@@ -23,6 +23,7 @@ pub mod random_message_order;
 pub mod transitions;
 pub mod fault_classes;
 pub(crate) mod patterns;
+pub(crate) mod mutation;
 
 #[cfg(test)]
 mod tests;
@@ -175,6 +176,12 @@ impl Generator {
 
     fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
         values[self.below(values.len() as u64) as usize]
+    }
+
+    /// A number from 1 to 2 to the power of `bits`. Each order of magnitude is equally likely.
+    fn any_magnitude(&mut self, bits: u64) -> u64 {
+        let least = 1 << self.below(bits);
+        self.between(least, 2 * least)
     }
 
     /// A probability from 0.1 % to `percent`, in steps of 0.1 %.

@@ -42,7 +42,7 @@ pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
 
 impl Script<'_> {
     /// A campaign of `node`, and a write that perhaps only a part of the cluster gets.
-    fn leadership(&mut self, node: u64) {
+    pub(super) fn leadership(&mut self, node: u64) {
         let old = self.leader;
         self.release(60);
         self.make_leader(node);

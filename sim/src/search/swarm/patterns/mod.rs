@@ -11,6 +11,7 @@ mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
 mod storms;
+pub(super) mod continuation;
 
 #[cfg(test)]
 mod tests;

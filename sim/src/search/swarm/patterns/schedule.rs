@@ -115,6 +115,18 @@ impl<'a> Schedule<'a> {
         Self { system, now: Span::ZERO, events: Vec::new(), impairments: Vec::new(), operations: 0 }
     }
 
+    /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
+    pub(super) fn within(system: &'a Capabilities, timeline: &[TimelineEvent], now: Span) -> Self {
+        let operations =
+            timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
+        Self { now, operations: operations as u32, ..Self::new(system) }
+    }
+
+    /// A new client issues a command, and asks `node` first.
+    pub(super) fn ask(&mut self, command: String, node: Target) {
+        self.invoke(self.operations + 1, command, node, None);
+    }
+
     pub(super) fn wait(&mut self, span: Span) {
         self.now.0 += span.0;
     }

@@ -87,7 +87,7 @@ pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
 
 impl Script<'_> {
     /// A leader is replaced without learning of it. While clients still ask it, it hears what was sent in its own time.
-    fn deposed_leader(&mut self) {
+    pub(super) fn deposed_leader(&mut self) {
         if !self.draw.one_in(8) {
             let from = self.draw.of(&[(Some(self.victim), 2), (None, 1)]);
             self.delay(Messages { from, ..Messages::to(self.leader) }, self.victim);
@@ -111,7 +111,7 @@ impl Script<'_> {
 
     /// A node falls behind, or keeps entries that no other has. The others go on and compact their logs. It returns, and is
     /// disturbed while it catches up.
-    fn lagging_follower(&mut self) {
+    pub(super) fn lagging_follower(&mut self) {
         match self.draw.below(8) {
             0 | 1 => {
                 // It has led, and taken writes to the last.
@@ -162,7 +162,7 @@ impl Script<'_> {
     }
 
     /// An entry reaches only one follower, whose write or acknowledgement ends under a later leader.
-    fn minority_write(&mut self) {
+    pub(super) fn minority_write(&mut self) {
         let (old, victim) = (self.leader, self.victim);
         self.reach_only(victim);
         if self.draw.one_in(2) {
@@ -220,7 +220,7 @@ impl Script<'_> {
 
     /// `first` is elected and takes a write, with a bare majority. A member of that crashes before its writes are durable. It
     /// is the only member that the next majority has in common with this one.
-    fn forgotten_write(&mut self, first: u64) {
+    pub(super) fn forgotten_write(&mut self, first: u64) {
         let is_new = first != self.leader || self.schedule.now == Span::ZERO;
         self.make_leader(first);
         let forgetful = self.draw.of(&[(self.victim, 3), (first, 2)]);
@@ -261,7 +261,7 @@ impl Script<'_> {
     }
 
     /// A transfer of leadership meets a slow target, a rival, or another transfer. Later the first leader may lead again.
-    fn troubled_transfer(&mut self) {
+    pub(super) fn troubled_transfer(&mut self) {
         let old = self.leader;
         match self.draw.below(7) {
             0 => self.impair_victim(),
@@ -319,7 +319,7 @@ impl Script<'_> {
     }
 
     /// The stages with every move drawn freely.
-    fn free_stages(&mut self) {
+    pub(super) fn free_stages(&mut self) {
         self.impair();
         self.wait_one_of(&[Span::ZERO, Span::ZERO, ROUNDS]);
         self.acts(1, 3);
