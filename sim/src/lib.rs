@@ -59,7 +59,7 @@
 //! |---|---|
 //! | the system under test | [`replica`], [`capabilities`], [`replica::guarantees`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
 //! | what happens in a run | [`scenario`], [`fault`], [`swarm`], [`time`], [`randomness`] |
-//! | running | [`cargo_test`], [`run`], [`sweep`], [`shrink`] |
+//! | running | [`cargo_test`], [`fuzz_message_orders!`], [`run`], [`sweep`], [`shrink`] |
 //! | results | [`report`], [`property`], [`history`], [`explanation`], [`artifact`], [`viewer`], `link` |
 //!
 //! The event loop, the checkers and other inner parts are hidden here. `ARCHITECTURE.md` in the repository shows their layers.
@@ -126,6 +126,8 @@ pub use systems::process;
 pub use engine::{cpu, duration_sampler, event, event_queue, node_clock, workload, world};
 #[doc(hidden)]
 pub use frontend::built_in_shortcuts::injected_bug_search;
+#[doc(hidden)]
+pub use frontend::fuzz_target;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub use released::internal_modules::fuzzing;

@@ -2,6 +2,8 @@
 
 use seaworthy_sim::fuzzing::{self, TARGETS};
 use seaworthy_sim::randomness::{Randomness, Stream};
+use seaworthy_sim::sweep::catch_panic;
+use seaworthy_sim::{Property, Raft, Sweep};
 use seaworthy_tests::{files, root};
 use std::path::PathBuf;
 
@@ -25,6 +27,26 @@ fn every_committed_input_passes() {
             (target.run)(&bytes);
         }
     }
+}
+
+#[test]
+fn every_committed_order_of_messages_passes() {
+    corpus("message_orders");
+    Sweep::<Raft>::corpus(root().join("fuzz/corpus/message_orders")).assert_holds();
+}
+
+#[test]
+fn a_corpus_fails_if_an_input_does_or_if_it_tests_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let sweep = || Sweep::<Raft>::corpus(folder.path());
+    let message = |sweep: Sweep<Raft>| catch_panic(|| sweep.assert_holds()).unwrap_err().message;
+    std::fs::write(folder.path().join(".gitkeep"), "").unwrap();
+    assert!(message(sweep()).contains("has no input"));
+    assert!(message(Sweep::corpus(folder.path().join("missing"))).contains("cannot read"));
+    std::fs::copy(root().join("docs/stale-read.json"), folder.path().join("input")).unwrap();
+    sweep().assert_violates(Property::Linearizability);
+    std::fs::write(folder.path().join("other"), "no scenario").unwrap();
+    assert!(message(sweep()).contains("other"));
 }
 
 /// The schedules must also cover enough: a corpus whose runs have no leader would test only elections.

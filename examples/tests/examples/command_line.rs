@@ -83,11 +83,30 @@ fn a_new_crate_holds_the_primary_with_backups() {
     run(&folder, BANK, "new --system primary-backup", 0);
     let created = folder.path().join("primary-backup");
     assert_eq!(
-        fs::read_to_string(created.join("src/main.rs")).unwrap(),
-        include_str!("../../src/bin/primary_backup.rs")
+        fs::read_to_string(created.join("src/lib.rs")).unwrap(),
+        include_str!("../../src/primary_backup.rs")
     );
     assert!(run(created, env!("CARGO"), "metadata --no-deps --offline", 0).contains("seaworthy-sim"));
     assert!(run(&folder, BANK, "new --system primary-backup", 2).contains("already exists"));
+    for name in ["type", "message-orders"] {
+        assert!(run(&folder, BANK, &format!("new --system {name}"), 2).contains("is a reserved name"));
+    }
+}
+
+#[test]
+fn an_input_of_random_bytes_is_replayed_and_shrunk() {
+    let folder = tempfile::tempdir().unwrap();
+    let fails = |file: &_| {
+        let bytes = fs::read(file).unwrap();
+        std::panic::catch_unwind(|| seaworthy_examples::primary_backup::system().fuzz(&bytes)).is_err()
+    };
+    let inputs = fs::read_dir("../fuzz/corpus/schedule").unwrap().map(|entry| entry.unwrap().path());
+    let failing = inputs.filter(fails).min().expect("the corpus has an input that finds the bug");
+    fs::copy(failing, folder.path().join("input")).unwrap();
+    assert!(run(&folder, PRIMARY_BACKUP, "replay --fuzz-input input", 1).contains("Shrink:"));
+    assert!(
+        run(&folder, PRIMARY_BACKUP, "shrink --fuzz-input input --candidates 50", 0).contains("violated")
+    );
 }
 
 #[test]

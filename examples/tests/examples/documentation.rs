@@ -1,4 +1,4 @@
-//! The Rust code in `docs` is compiled: it is part of an example, of its tests, or of this file.
+//! The Rust code in `docs` is compiled: it is part of an example, of its tests, of the crate of `new --system`, or of this file.
 
 use seaworthy_examples::bank::Bank;
 use seaworthy_sim::prelude::*;
@@ -13,8 +13,11 @@ fn the_documents_show_code_that_is_compiled() {
         include_str!("../../src/bin/gossip_set.rs"),
         include_str!("convergent_counter.rs"),
         include_str!("marks_and_fault_points.rs"),
+        include_str!("../../../.ci/new-crate"),
+        include_str!("../../../sim/included/template/fuzz/message_orders.rs"),
         include_str!("documentation.rs")
-    ));
+    ))
+    .replace("MODULE", "my_protocol");
     let paths = fs::read_dir("../docs").unwrap().map(|entry| entry.unwrap().path());
     let mut blocks = 0;
     for path in paths.filter(|path| path.extension().is_some_and(|extension| extension == "md")) {

@@ -61,6 +61,7 @@ enum Scenarios {
     /// A file, a folder, or a bundled scenario.
     Named(String),
     AllBundled,
+    Corpus(std::path::PathBuf),
 }
 
 impl<S: Simulated> Sweep<S> {
@@ -102,6 +103,12 @@ impl<S: Simulated> Sweep<S> {
     /// A sweep of all bundled scenarios that hold for the system.
     pub fn all_bundled() -> Self {
         Self::of(Scenarios::AllBundled)
+    }
+
+    /// The runs of a fuzzer's inputs: of all in a folder, or of one file. They are those of
+    /// [`fuzz_message_orders!`](crate::fuzz_message_orders), and each has its own seed.
+    pub fn corpus(path: impl AsRef<Path>) -> Self {
+        Self::of(Scenarios::Corpus(path.as_ref().to_owned()))
     }
 
     fn of(scenarios: Scenarios) -> Self {
@@ -206,6 +213,11 @@ fn batches(simulator: &Simulator, scenarios: Scenarios, seeds: &Range<u64>) -> R
     };
     let sources = match scenarios {
         Scenarios::Mix => return Ok(Mix::random(system).into_parts(seeds.clone()).map(batch).collect()),
+        Scenarios::Corpus(path) => {
+            let mut batches = super::fuzz_target::corpus::batches(&path, system)?;
+            batches.retain(|batch| seed_of_environment().is_none_or(|seed| batch.seeds.at(0) == seed));
+            return Ok(batches);
+        }
         Scenarios::Random(source) => Ok(vec![source.for_system(system)]),
         Scenarios::Named(name) => find_sources(&name, system),
         Scenarios::AllBundled => bundled_sources(system),

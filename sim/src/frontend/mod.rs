@@ -4,6 +4,7 @@ pub mod system;
 pub(crate) mod built_in_shortcuts;
 pub mod cargo_test;
 mod demanded_marks;
+pub mod fuzz_target;
 #[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
 #[cfg(feature = "cli")]

@@ -81,6 +81,12 @@ impl<S: Simulated> Default for System<S> {
     }
 }
 
+impl<S: Simulated> From<System<S>> for Simulator {
+    fn from(system: System<S>) -> Self {
+        system.simulator()
+    }
+}
+
 impl<S: Simulated> System<S> {
     /// The system with the built-in properties that apply to it.
     pub fn new() -> Self {

@@ -6,6 +6,7 @@ mod habits;
 mod campaigns;
 mod error_codes;
 mod marks;
+mod fuzz_inputs;
 mod stored_files;
 mod former_names;
 mod former_programs;

@@ -144,7 +144,7 @@ Examples:
   seaworthy replay 9c1f --html run.html
   seaworthy replay my.json --seed 7 --trace
   seaworthy replay 'https://example.org/playground/#run=7.eNqr...'
-  seaworthy replay --fuzz-input fuzz/artifacts/schedule/crash-0c0ffee";
+  seaworthy replay fuzz/artifacts/message_orders/crash-0c0ffee";
 
 const SHRINK_EXAMPLES: &str = "\
 Removes everything that is not needed to violate the same property: nodes,
@@ -369,9 +369,6 @@ pub(super) struct BugsArguments {
 pub(super) struct ReplayArguments {
     #[command(flatten)]
     pub(super) failure: FailureArguments,
-    /// Run this input of a fuzz target; its folder has the name of the target
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "seed"])]
-    pub(super) fuzz_input: Option<PathBuf>,
     #[command(flatten)]
     pub(super) trace: TraceArguments,
 }
@@ -403,12 +400,15 @@ pub(super) struct KeepArguments {
 /// The run that failed.
 #[derive(Debug, Args)]
 pub(super) struct FailureArguments {
-    /// Folder of a saved failure, the beginning of its fingerprint, or a scenario together with --seed [default: the last failure]
+    /// Folder of a saved failure, the beginning of its fingerprint, a fuzzer's artifact, or a scenario together with --seed [default: the last failure]
     #[arg(value_name = "FAILURE|SCENARIO")]
     pub(super) target: Option<String>,
     /// Random seed of the run; a saved failure has its own
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, requires = "target")]
     pub(super) seed: Option<u64>,
+    /// An input of a fuzz target, also one that the fuzzer has not named
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "seed"])]
+    pub(super) fuzz_input: Option<PathBuf>,
     /// Folder of the saved failures
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
     pub(super) out: PathBuf,

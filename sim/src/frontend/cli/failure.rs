@@ -35,7 +35,7 @@ pub(super) fn process_outcome(
     )
 }
 
-/// Saves a run if it has failed, and counts it. If it cannot be saved, the reason is printed to stderr.
+/// Saves a run if it has failed, and counts it.
 pub(super) fn save_and_count(
     summary: &mut Summary,
     position: usize,
@@ -43,13 +43,18 @@ pub(super) fn save_and_count(
     mut run: ExaminedRun,
     out: &Path,
 ) -> ProcessedOutcome {
+    save(&mut run, source, out);
+    let failure = summary.count(position, run.seed, &run.outcome);
+    let failure = failure.map(|failure| Failure { artifact: run.folder().map(Path::to_owned), ..failure });
+    ProcessedOutcome { run, failure }
+}
+
+/// Saves a run if it has failed. If it cannot be saved, the reason is printed to stderr.
+pub(super) fn save(run: &mut ExaminedRun, source: &Source, out: &Path) {
     run.save(source, out);
     if let Some(Err(error)) = &run.artifact {
         anstream::eprintln!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }
-    let failure = summary.count(position, run.seed, &run.outcome);
-    let failure = failure.map(|failure| Failure { artifact: run.folder().map(Path::to_owned), ..failure });
-    ProcessedOutcome { run, failure }
 }
 
 /// Prints the explanation of a failing run between two empty lines.

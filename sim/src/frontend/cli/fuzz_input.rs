@@ -1,15 +1,19 @@
-//! `seaworthy replay --fuzz-input`: runs one input of a fuzz target, without the fuzzer.
+//! The input of a fuzz target as the argument of `replay`, `shrink` and `keep`.
 
-use super::arguments::{Format, ReplayArguments};
-use super::output::{BAD, GOOD};
+use super::arguments::{FailureArguments, Format, ReplayArguments};
+use super::output::{BAD, GOOD, note};
 use super::run::{print_trace, write_page};
+use super::shrink::FailedRun;
 use super::{Error, Exit, Output, failure, human_output};
 use crate::base::randomness::Randomness;
-use crate::engine::report::Verdict;
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::frontend::fuzzing::{FuzzTarget, TARGETS, read_schedule};
-use crate::search::sweep::catch_panic;
+use crate::output::artifact::FuzzInput;
+use crate::scenario::Scenario;
+use crate::search::sweep::{ExaminedRun, Outcome, Panic, Source, SourceError, catch_panic};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -17,83 +21,169 @@ use std::path::Path;
 /// Size limit of an input. Fuzzers generate much smaller ones.
 const MOST_BYTES: u64 = 1 << 20;
 
-/// Runs the input at `path`. The name of its folder selects the fuzz target.
+/// The target whose inputs are a scenario and a seed.
+const MESSAGE_ORDERS: &str = "message_orders";
+
+/// How many seeds are tried in place of the random bytes of a schedule.
+const SEEDS: u64 = 10_000;
+
+enum Input {
+    Run(Run),
+    /// Any other target of the built-in system, which panics if its property does not hold.
+    Other(FuzzTarget, Vec<u8>),
+}
+
+struct Run {
+    scenario: Box<Scenario>,
+    seed: u64,
+    /// The random numbers of an input of `schedule` or [`System::fuzz`](crate::System::fuzz), which has no seed.
+    random_bytes: Option<Vec<u8>>,
+}
+
+/// The file that the arguments name, if it is an input: by the option, by libFuzzer's name for it, or by its compression.
+pub(super) fn named_by(arguments: &FailureArguments) -> Option<&Path> {
+    let is_input = |path: &&Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let hash = name.rsplit('-').next().unwrap_or_default();
+        let has_hash = hash.len() == 40 && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
+        path.is_file() && (has_hash || read(path, 4).is_ok_and(|bytes| FuzzInput::is_compressed(&bytes)))
+    };
+    let target = arguments.target.as_deref().filter(|_| arguments.seed.is_none()).map(Path::new);
+    arguments.fuzz_input.as_deref().or(target.filter(is_input))
+}
+
+/// Repeats the run of an input. A failure is saved like that of a sweep.
 pub(super) fn replay(
     simulator: &Simulator,
     arguments: &ReplayArguments,
     path: &Path,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    // The targets with a name are those of an installed program. A user's target calls `System::fuzz`.
-    if simulator.system().program.is_none() {
-        return run(simulator, arguments, &read(path)?, output);
-    }
-    let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
-    let name = crate::released::fuzz_targets::current(&folder);
-    let target = TARGETS.iter().find(|target| name == target.name).ok_or_else(|| {
-        let names: Vec<_> = TARGETS.iter().map(|target| target.name).collect();
-        Error::Input(format!(
-            "{} must be in a folder that has the name of a fuzz target: {}",
-            path.display(),
-            names.join(", ")
-        ))
-    })?;
-    let bytes = read(path)?;
-    if target.name.ends_with("schedule") {
-        run(simulator, arguments, &bytes, output)
-    } else {
-        check(target, &bytes, output)
-    }
-}
-
-fn read(path: &Path) -> Result<Vec<u8>, Error> {
-    let unreadable = |error| Error::Input(format!("cannot read {}: {error}", path.display()));
-    let mut bytes = Vec::new();
-    File::open(path)
-        .and_then(|file| file.take(MOST_BYTES + 1).read_to_end(&mut bytes))
-        .map_err(unreadable)?;
-    if MOST_BYTES < bytes.len() as u64 {
-        return Err(Error::Input(format!("{} has more than {MOST_BYTES} bytes", path.display())));
-    }
-    Ok(bytes)
-}
-
-/// Runs a schedule, as any other run, but with the input as its randomness.
-fn run(
-    simulator: &Simulator,
-    arguments: &ReplayArguments,
-    bytes: &[u8],
-    output: &mut Output,
-) -> Result<Exit, Error> {
-    let (scenario, randomness) = read_schedule(bytes);
-    let unsupported =
-        || Error::Input("the fuzz target skips this input: the system does not support it".into());
-    let scenario = simulator.system().adapt(scenario, 0).ok_or_else(unsupported)?;
-    let options = Options { record: true, ..Options::default() };
-    let (report, recording) =
-        match catch_panic(|| simulator.run_with(&scenario, Randomness::from_bytes(randomness), 0, options)) {
-            Ok(run) => run,
-            Err(panic) => {
-                output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;
-                output.line(scenario.to_json())?;
-                return Ok(Exit::Internal);
-            }
-        };
+    let run = match open(simulator, path)? {
+        Input::Run(run) => run,
+        Input::Other(target, bytes) => return check(&target, &bytes, output),
+    };
+    let (report, recording) = match run.recorded(simulator) {
+        Ok(run) => run,
+        Err(panic) => {
+            output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;
+            output.line(run.scenario.to_json())?;
+            return Ok(Exit::Internal);
+        }
+    };
     if arguments.trace.trace {
         print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
     }
     human_output::run(output, &report)?;
+    write_page(&arguments.trace, &run.scenario, &report, &recording)?;
     if report.verdict == Verdict::Violation {
         if !arguments.trace.trace {
             failure::print_explanation(output, None, &report, &recording)?;
         }
-        output.line(scenario.to_json())?;
+        if run.random_bytes.is_some() {
+            output.line(run.scenario.to_json())?;
+        }
+        if let Some(seed) = run.failing_seed(simulator, &report) {
+            let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
+            let source = Source::fixed(&path.to_string_lossy(), *run.scenario);
+            let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, true);
+            failure::save(&mut examined, &source, &arguments.failure.out);
+            failure::advise(simulator, output, &source, &examined)?;
+        }
     }
-    write_page(&arguments.trace, &scenario, &report, &recording)?;
     Ok(report.verdict.into())
 }
 
-/// Runs any other target, which panics if its property does not hold.
+/// The scenario and the seed of an input, for `shrink` and `keep`.
+pub(super) fn failed_run(simulator: &Simulator, path: &Path) -> Result<FailedRun, Error> {
+    let refusal = |why: &str| Error::Input(format!("{} {why}", path.display()));
+    let run = match open(simulator, path)? {
+        Input::Run(run) => run,
+        Input::Other(FuzzTarget { name, .. }, _) => {
+            return Err(refusal(&format!(
+                "is an input of {name}, which runs no cluster: `cargo fuzz tmin` shrinks it"
+            )));
+        }
+    };
+    let seed = match run.random_bytes.as_ref().map(|_| run.recorded(simulator)) {
+        None | Some(Err(_)) => run.seed,
+        Some(Ok((report, _))) if report.violation.is_none() => return Err(refusal("violates no property")),
+        Some(Ok((report, _))) => run.failing_seed(simulator, &report).ok_or_else(|| {
+            refusal(&format!(
+                "fails with its own random bytes, but with none of {SEEDS} seeds: only `replay` repeats it"
+            ))
+        })?,
+    };
+    Ok(FailedRun { scenario: *run.scenario, seed })
+}
+
+impl Run {
+    fn recorded(&self, simulator: &Simulator) -> Result<(RunReport, Recording), Panic> {
+        let random = self
+            .random_bytes
+            .as_deref()
+            .map_or_else(|| Randomness::seeded(self.seed), Randomness::from_bytes);
+        let options = Options { record: true, ..Options::default() };
+        catch_panic(|| simulator.run_with(&self.scenario, random, self.seed, options))
+    }
+
+    /// A seed with which the scenario violates the property of `report`.
+    fn failing_seed(&self, simulator: &Simulator, report: &RunReport) -> Option<u64> {
+        if self.random_bytes.is_none() {
+            return Some(self.seed);
+        }
+        let violated = |seed| catch_panic(|| simulator.run(&self.scenario, seed).violated());
+        let seed = (0..SEEDS).find(|seed| violated(*seed) == Ok(report.violated()))?;
+        note(format_args!(
+            "seed {seed} violates the same property as the random bytes of this input, and takes their place"
+        ));
+        Some(seed)
+    }
+}
+
+/// An input that holds a scenario is one of `message_orders`. For any other, the name of its folder selects the target.
+fn open(simulator: &Simulator, path: &Path) -> Result<Input, Error> {
+    let bytes = read(path, MOST_BYTES + 1)?;
+    if MOST_BYTES < bytes.len() as u64 {
+        return Err(Error::Input(format!("{} has more than {MOST_BYTES} bytes", path.display())));
+    }
+    let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
+    let name = crate::released::fuzz_targets::current(&folder);
+    // The targets with a name are those of an installed program. A user's target calls `System::fuzz`.
+    let has_named_targets = simulator.system().program.is_some();
+    let target = TARGETS.into_iter().find(|target| has_named_targets && name == target.name);
+    match (target, FuzzInput::decode(&path.to_string_lossy(), &bytes, simulator.system())) {
+        (Some(target), _) if !target.name.ends_with("schedule") => return Ok(Input::Other(target, bytes)),
+        (None, Ok(FuzzInput { scenario, seed })) => {
+            return Ok(Input::Run(Run { scenario: Box::new(scenario), seed, random_bytes: None }));
+        }
+        (None, Err(error)) if name == MESSAGE_ORDERS || FuzzInput::is_compressed(&bytes) => {
+            return Err(SourceError::from(error).into());
+        }
+        (None, Err(_)) if has_named_targets => {
+            let names = TARGETS.map(|target| target.name).join(", ");
+            let right =
+                format!("must be in a folder that has the name of a fuzz target: {names}, {MESSAGE_ORDERS}");
+            return Err(Error::Input(format!("{} {right}", path.display())));
+        }
+        _ => {}
+    }
+    let (scenario, random_bytes) = read_schedule(&bytes);
+    let unsupported =
+        || Error::Input("the fuzz target skips this input: the system does not support it".into());
+    let scenario = Box::new(simulator.system().adapt(scenario, 0).ok_or_else(unsupported)?);
+    Ok(Input::Run(Run { scenario, seed: 0, random_bytes: Some(random_bytes.to_vec()) }))
+}
+
+/// The first bytes of a file.
+fn read(path: &Path, most: u64) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(most).read_to_end(&mut bytes))
+        .map_err(|error| Error::Input(format!("cannot read {}: {error}", path.display())))?;
+    Ok(bytes)
+}
+
 fn check(target: &FuzzTarget, bytes: &[u8], output: &mut Output) -> Result<Exit, Error> {
     match catch_panic(|| (target.run)(bytes)) {
         Ok(()) => {

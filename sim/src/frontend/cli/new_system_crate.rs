@@ -1,11 +1,33 @@
-//! `seaworthy new --system`: creates a crate with a small protocol under test.
+//! `seaworthy new --system`: creates a crate with a small protocol, its tests and its fuzz target.
 
 use super::{Error, Exit, Output};
 use crate::output::artifact::shell_quoted;
 use std::fs;
 use std::path::Path;
 
-const MAIN: &str = include_str!("../../../included/primary_backup.rs");
+/// The name of the system in [`FILES`].
+const SYSTEM: &str = "\"primary-backup\"";
+
+/// The path and the text of each file. `CRATE` stands for the name of the crate, `MODULE` for that name in Rust code, and
+/// `ORIGIN` for the source of this one.
+const FILES: [(&str, &str); 7] = [
+    ("Cargo.toml", include_str!("../../../included/template/manifest.toml")),
+    ("src/lib.rs", include_str!("../../../included/primary_backup.rs")),
+    ("src/main.rs", include_str!("../../../included/template/main.rs")),
+    ("tests/simulation.rs", include_str!("../../../included/template/simulation.rs")),
+    ("fuzz/Cargo.toml", include_str!("../../../included/template/fuzz/manifest.toml")),
+    (
+        "fuzz/fuzz_targets/message_orders.rs",
+        include_str!("../../../included/template/fuzz/message_orders.rs"),
+    ),
+    (".gitignore", "/target\n/seaworthy.out\n/fuzz/target\n/fuzz/artifacts\n/fuzz/coverage\n"),
+];
+
+/// Names that a library cannot have: Rust's keywords and crates, cargo's folders, and the crates of the template.
+const RESERVED: &str = "abstract as async await become box break const continue crate do dyn else enum extern false final fn for \
+    gen if impl in let loop macro match mod move mut override priv pub ref return self Self static struct super trait true try \
+    type typeof unsafe unsized use virtual where while yield alloc core std test build deps examples incremental \
+    libfuzzer_sys message_orders seaworthy_sim";
 
 /// Creates the crate in a new folder, whose name it gets.
 pub(super) fn create(folder: &Path, output: &mut Output) -> Result<Exit, Error> {
@@ -22,49 +44,40 @@ pub(super) fn create(folder: &Path, output: &mut Output) -> Result<Exit, Error> 
     if folder.exists() {
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
-    let files = [
-        ("Cargo.toml", manifest(name)),
-        ("src/main.rs", MAIN.replace("\"primary-backup\"", &format!("{name:?}"))),
-        (".gitignore", "/target\n/seaworthy.out\n".to_owned()),
-    ];
-    fs::create_dir_all(folder.join("src"))
-        .and_then(|()| files.iter().try_for_each(|(file, text)| fs::write(folder.join(file), text)))
+    let module = name.replace('-', "_");
+    if RESERVED.split(' ').any(|reserved| reserved == module) {
+        return Err(Error::Input(format!(
+            "{name} is a reserved name in Rust or in this crate: choose another, as in my-protocol"
+        )));
+    }
+    let values = [("CRATE", name), ("MODULE", &module), ("ORIGIN", origin()), (SYSTEM, &format!("{name:?}"))];
+    let write = |(file, text): &(&str, &str)| {
+        let path = folder.join(file);
+        fs::create_dir_all(path.parent().unwrap_or(folder))?;
+        fs::write(path, fill_in(text, &values))
+    };
+    FILES
+        .iter()
+        .try_for_each(write)
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
-    output.line(format_args!("wrote {shown}; its protocol in src/main.rs has a bug. To find it:"))?;
+    output.line(format_args!(
+        "wrote {shown}; its protocol in src/lib.rs has a bug. To find it, by a sweep or by the fuzzer:"
+    ))?;
     output.line(format_args!("cd {shown} && cargo run -- sweep swarm"))?;
+    output.line(format_args!("cd {shown} && cargo fuzz run --sanitizer none message_orders"))?;
     output.flush()?;
     Ok(Exit::Ok)
 }
 
-fn manifest(name: &str) -> String {
-    // The sources from which this program was built are the ones that fit its template.
+/// The sources from which this program was built, which are the ones that fit its template.
+fn origin() -> &'static str {
     const ORIGIN: &str = env!("SEAWORTHY_ORIGIN");
     let is_gone = ORIGIN.starts_with("path") && !Path::new(env!("CARGO_MANIFEST_DIR")).is_dir();
-    let source = if is_gone { concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"") } else { ORIGIN };
-    format!(
-        r#"[package]
-name = "{name}"
-version = "0.1.0"
-edition = "2024"
+    if is_gone { concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"") } else { ORIGIN }
+}
 
-[dependencies]
-seaworthy-sim = {{ {source} }}
-
-# Simulations are about ten times as fast with optimizations. The other settings shorten the first build.
-[profile.dev]
-opt-level = 1
-lto = "off"
-debug = "line-tables-only"
-
-[profile.dev.package]
-"*" = {{ debug = false, incremental = false, codegen-units = 4 }}
-seaworthy-core.debug-assertions = false
-seaworthy-history.debug-assertions = false
-seaworthy-sim.debug-assertions = false
-zstd-sys.opt-level = 0
-
-# Remove this to make the crate a member of the workspace around it.
-[workspace]
-"#
-    )
+/// Replaces each placeholder by its value. A value that contains a placeholder stays as it is.
+fn fill_in(text: &str, values: &[(&str, &str)]) -> String {
+    let Some(((placeholder, value), others)) = values.split_first() else { return text.to_owned() };
+    Vec::from_iter(text.split(placeholder).map(|part| fill_in(part, others))).join(value)
 }

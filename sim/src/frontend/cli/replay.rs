@@ -19,7 +19,7 @@ pub(super) fn replay(
     arguments: &ReplayArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let exit = match &arguments.fuzz_input {
+    let exit = match fuzz_input::named_by(&arguments.failure) {
         Some(path) => fuzz_input::replay(simulator, arguments, path, output)?,
         None => replay_target(
             simulator,

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// The path of the saved failure that the arguments abbreviate. Any other target is returned as it is.
 pub(super) fn full_target(system: &SystemDescription, arguments: &FailureArguments) -> Result<String, Error> {
-    let FailureArguments { target, seed, out } = arguments;
+    let FailureArguments { target, seed, out, .. } = arguments;
     let Some(target) = target else {
         return last(system, out).ok_or_else(|| {
             Error::Input(format!(

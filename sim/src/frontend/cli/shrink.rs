@@ -70,6 +70,9 @@ pub(super) fn find_failure(
     command: &str,
     arguments: &FailureArguments,
 ) -> Result<FailedRun, Error> {
+    if let Some(path) = super::fuzz_input::named_by(arguments) {
+        return super::fuzz_input::failed_run(simulator, path);
+    }
     let target = &full_target(simulator.system(), arguments)?;
     if let Some((source, seed)) = super::link::open(simulator, target)? {
         let seed = arguments.seed.unwrap_or(seed);

@@ -4,8 +4,9 @@
 use super::state_coverage::abstract_state_hash;
 use crate::base::randomness::Randomness;
 use crate::base::time::Span;
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::{RunReport, Verdict, headline};
 use crate::engine::world::{Options, World};
+use crate::frontend::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::MessageKind;
 use crate::scenario::model::{
@@ -81,12 +82,10 @@ fn assert_holds<S: Simulated>(
         }
     };
     let (report, _) = world.into_report(stop);
-    assert!(
-        report.verdict != Verdict::Violation,
-        "{:?}\nthe scenario, with the random bytes {randomness:?}:\n{}",
-        report.violation,
-        scenario.to_json(),
-    );
+    if report.verdict == Verdict::Violation {
+        let ((word, rest), program) = (headline(&report), program_of(&system.description()));
+        panic!("{word} {rest}\nReplay:  {program} replay FILE, with the path of the failing input");
+    }
     report
 }
 

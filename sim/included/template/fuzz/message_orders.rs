@@ -1,0 +1,5 @@
+//! `cargo fuzz run --sanitizer none message_orders`. With `-O --no-trace-compares` it is several times as fast.
+
+#![no_main]
+
+seaworthy_sim::fuzz_message_orders!(MODULE::system());

@@ -1,0 +1,42 @@
+//! The corpus of a fuzz target as the runs of a test.
+
+use crate::output::artifact::FuzzInput;
+use crate::scenario::SystemDescription;
+use crate::search::sweep::{Batch, Seeds, Source};
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+/// One run for each file in a folder and in those below it, or for a single file. Hidden files are left out.
+pub(crate) fn batches(path: &Path, system: &SystemDescription) -> Result<Vec<Batch>, String> {
+    let unreadable = |path: &Path, error: io::Error| format!("cannot read {}: {error}", path.display());
+    let mut files = Vec::new();
+    find_files(path, &mut files).map_err(|error| unreadable(path, error))?;
+    if files.is_empty() {
+        return Err(format!("{} has no input: `cargo fuzz run` fills it", path.display()));
+    }
+    files.sort();
+    let batch = |file: &PathBuf| {
+        let (name, mut bytes) = (file.to_string_lossy(), Vec::new());
+        File::open(file)
+            .and_then(|open| open.take(FuzzInput::BYTES_MAX + 1).read_to_end(&mut bytes))
+            .map_err(|error| unreadable(file, error))?;
+        let input = FuzzInput::decode(&name, &bytes, system).map_err(|error| error.to_string())?;
+        Ok(Batch { source: Source::fixed(&name, input.scenario), seeds: Seeds::only(input.seed) })
+    };
+    files.iter().map(batch).collect()
+}
+
+fn find_files(path: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
+    if path.is_file() {
+        files.push(path.to_owned());
+        return Ok(());
+    }
+    for entry in path.read_dir()? {
+        let entry = entry?;
+        if !entry.file_name().as_encoded_bytes().starts_with(b".") {
+            find_files(&entry.path(), files)?;
+        }
+    }
+    Ok(())
+}

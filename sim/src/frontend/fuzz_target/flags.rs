@@ -1,0 +1,43 @@
+//! The flags of libFuzzer whose defaults do not suit a simulation.
+
+use std::ffi::OsString;
+
+/// A run passes thousands of branches, most of them in the simulator and its checkers. If their counts were coverage too, every
+/// third run would be a new one. Weighing the rare ones would take more time than the runs.
+const FLAGS: [(&str, &str); 2] = [("-use_counters=", "0"), ("-entropic=", "0")];
+
+/// Replaces the process by one with those of the flags that the user has not set: libFuzzer reads them from its arguments only.
+pub fn restart_with_flags() {
+    let arguments = Vec::from_iter(std::env::args_os().skip(1));
+    let missing = missing_flags(&arguments);
+    #[cfg(unix)]
+    if !missing.is_empty() {
+        use std::os::unix::process::CommandExt;
+        let restart = |program| std::process::Command::new(program).args(&missing).args(&arguments).exec();
+        let error = std::env::current_exe().map_or_else(|error| error, restart);
+        eprintln!("warning: the fuzzer cannot restart itself: {error}");
+    }
+    if !missing.is_empty() {
+        eprintln!("note: the search is stronger with the flags {}", missing.join(" "));
+    }
+}
+
+fn missing_flags(arguments: &[OsString]) -> Vec<String> {
+    let is_set = |flag: &str| {
+        arguments.iter().any(|argument| argument.as_encoded_bytes().starts_with(flag.as_bytes()))
+    };
+    FLAGS.iter().filter(|(flag, _)| !is_set(flag)).map(|(flag, value)| format!("{flag}{value}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_flag_of_the_user_stays_and_one_restart_is_enough() {
+        let arguments = ["-entropic=1", "corpus"].map(OsString::from);
+        assert_eq!(missing_flags(&arguments), ["-use_counters=0"]);
+        let restarted = Vec::from_iter(missing_flags(&[]).into_iter().map(OsString::from));
+        assert_eq!((restarted.len(), missing_flags(&restarted).len()), (2, 0));
+    }
+}
