@@ -121,3 +121,23 @@ jobs:
       - run: adapters/crash-test/search_benchmark.py
       - run: target/release/seaworthy bugs
       - run: adapters/crash-test/run etcd etcd-async hashicorp --only sweeps
+
+  # How many injected bugs the fuzzer finds, and whether it finds one in our Raft.
+  fuzzer:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup default 1.95
+      - run: bash .ci/install-cargo-fuzz.sh
+      - run: fuzz/benchmark.py
+      - run: cargo fuzz run -O --sanitizer none --no-trace-compares message_orders -- -max_total_time=1800
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: fuzzer-failure
+          path: seaworthy.out
