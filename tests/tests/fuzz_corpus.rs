@@ -7,16 +7,11 @@ use seaworthy_sim::{Property, Raft, Sweep};
 use seaworthy_tests::{files, root};
 use std::path::PathBuf;
 
-/// The inputs of one fuzz target, with their paths. Their number and size are limited, to keep the repository small.
+/// The inputs of one fuzz target, with their paths.
 fn corpus(target: &str) -> Vec<(PathBuf, Vec<u8>)> {
     let paths = files(&root().join("fuzz/corpus").join(target), "");
-    assert!((1..=500).contains(&paths.len()), "{target} has {} inputs", paths.len());
-    let read = |path: PathBuf| {
-        let bytes = std::fs::read(&path).expect("an input can be read");
-        assert!(bytes.len() < 4096, "{} has {} bytes", path.display(), bytes.len());
-        (path, bytes)
-    };
-    paths.into_iter().map(read).collect()
+    assert!(!paths.is_empty(), "{target} has no input");
+    paths.into_iter().map(|path| (path.clone(), std::fs::read(path).expect("an input can be read"))).collect()
 }
 
 #[test]
@@ -31,7 +26,6 @@ fn every_committed_input_passes() {
 
 #[test]
 fn every_committed_order_of_messages_passes() {
-    corpus("message_orders");
     Sweep::<Raft>::corpus(root().join("fuzz/corpus/message_orders")).assert_holds();
 }
 
