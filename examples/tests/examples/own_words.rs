@@ -29,7 +29,8 @@ fn no_output_speaks_of_raft_and_keep_uses_the_result_of_shrink() {
     for (arguments, code) in [
         ("run a.json --inject view_started_again", 1),
         ("replay --trace", 1),
-        ("shrink --candidates 150 -o small.json", 0),
+        ("shrink --budget 1h -o small.json", 0),
+        ("shrink --candidates 1", 0),
         ("keep -o kept.json", 0),
         ("keep small.json --seed 0 -o -", 0),
         ("sweep a.json --seeds 2 --coverage", 0),
@@ -40,6 +41,11 @@ fn no_output_speaks_of_raft_and_keep_uses_the_result_of_shrink() {
         text += &run(&folder, VIEWSTAMPED, arguments, code).replace(VIEWSTAMPED, "program");
     }
     assert_eq!(text.matches("already shrunk").count(), 2, "{text}");
+    let sizes = Vec::from_iter(text.split("shrunk to ").skip(1).map(|rest| rest.split([';', '\n']).next()));
+    assert!(
+        sizes[0] != sizes[1] && sizes[0] == sizes[2],
+        "a search that was cut short is not saved: {sizes:?}"
+    );
     assert_contains(&text, &["Sweep::<Viewstamped>", "received DoViewChange"]);
     text += &fs::read_to_string(folder.path().join("small.json")).unwrap();
     text += &fs::read_to_string(folder.path().join("kept.json")).unwrap();

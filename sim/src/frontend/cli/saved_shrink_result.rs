@@ -1,13 +1,13 @@
 //! The result of `shrink` in the folder of a saved failure, so that `keep` need not shrink again.
 
-use super::arguments::FailureArguments;
+use super::arguments::{FailureArguments, ShrinkLimits};
 use super::output::note;
 use super::shrink::FailedRun;
 use crate::base::catch_panic::catch_panic;
 use crate::engine::report::{Fingerprint, RunReport};
 use crate::engine::run::Simulator;
 use crate::output::artifact::{RESULT, find_artifact};
-use crate::search::shrink::ShrunkScenario;
+use crate::search::shrink::{CANDIDATES, ShrunkScenario};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -19,8 +19,11 @@ pub(super) fn save(
     arguments: &FailureArguments,
     failure: &FailedRun,
     shrunk: &ShrunkScenario,
+    limits: &ShrinkLimits,
 ) {
+    let had_too_few = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
     if !shrunk.stopped
+        && !had_too_few
         && let Ok(report) = catch_panic(|| simulator.run(&failure.scenario, failure.seed))
         && let Some(path) = path(arguments, &report)
     {

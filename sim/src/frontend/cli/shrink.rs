@@ -30,7 +30,7 @@ pub(super) fn shrink(
         Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(Exit::Interrupted),
         Err(error) => return Err(Error::Input(error.to_string())),
     };
-    super::saved_shrink_result::save(simulator, &arguments.failure, &failure, &shrunk);
+    super::saved_shrink_result::save(simulator, &arguments.failure, &failure, &shrunk, &arguments.limits);
     write(arguments, &shrunk, output)?;
     output.flush()?;
     Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Ok })
