@@ -60,6 +60,7 @@ impl Selection<'_> {
         let term = self.run.nodes.get(&node).and_then(|node| node.view).map_or(Term::ZERO, |view| view.term);
         let term = self.subjects.terms.iter().find(|named| named.0 == node).map_or(term, |named| named.1);
         match property {
+            Property::CONVERGENCE => self.missed_exchanges(node),
             Property::VoteOnce => self.votes(node, term),
             Property::ElectionSafety | Property::LeaderQuorum => self.election(term, Fact),
             Property::LeaderCompleteness => {

@@ -11,6 +11,7 @@ use crate::base::observation::RequestKind;
 use crate::base::time::Time;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::interface::replica::{MessageKind, MessageName};
+use seaworthy_core::types::NodeId;
 
 /// The most requests that are followed through the run.
 const FOLLOWED_MAX: usize = 3;
@@ -72,6 +73,29 @@ impl Selection<'_> {
             }
         }
         self.last(Context, 3, |step| step.effects.iter().any(|effect| matches!(effect, Effect::Other(_))));
+    }
+
+    /// For an update that `node` lacks, the first messages that should have brought it: those that the node which acknowledged it
+    /// has sent since, and those of any other node.
+    pub(super) fn missed_exchanges(&mut self, node: NodeId) {
+        let (run, operations) = (self.run, &self.subjects.operations);
+        let Some((_, reply)) = operations.iter().find_map(|operation| run.operations.get(operation)?.served)
+        else {
+            return;
+        };
+        for from_holder in [true, false] {
+            let arrives = |step: &Step| {
+                let is_wanted = |sent: usize| {
+                    reply <= sent && (run.steps[sent].node == run.steps[reply].node) == from_holder
+                };
+                step.is_at(node) && step.received().is_some() && step.cause.is_some_and(is_wanted)
+            };
+            let count = if from_holder { 3 } else { 1 };
+            for arrival in self.last_in((reply..run.steps.len()).rev(), Cause, count, arrives) {
+                self.add_causes(arrival, &[Cause]);
+                self.first(Context, |step| step.cause == Some(arrival) && step.received().is_some());
+            }
+        }
     }
 
     /// The requests that the violation names: by themselves, by their operations, or by their place in the order.
