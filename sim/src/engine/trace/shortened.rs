@@ -1,7 +1,7 @@
 //! Shortens a value so that what differs stays visible: all fields of structs, the ends of lists, and the first place at
 //! which a list or a string differs from that in similar values.
 
-use super::bracketed_text::{Group, items, request_text};
+use super::bracketed_text::{Group, items, request_text, requests};
 use crate::base::short_text::printable;
 
 /// How much of a value is left out.
@@ -31,6 +31,9 @@ const LEVELS: [Level; 8] = [
 /// `text` as one printable line of about `width` characters at most. `others` are the values with which a reader will
 /// compare it.
 pub(crate) fn shortened(text: &str, others: &[&str], width: usize) -> String {
+    if text.chars().nth(width).is_none() && requests(text).is_empty() {
+        return printable(text, usize::MAX);
+    }
     let at = |level: &Level, text: &str, others: &[&str]| {
         let mut line = String::new();
         level.write(&mut line, text, others, 0);
@@ -172,6 +175,11 @@ mod tests {
             Request { session: SessionId(1), sequence, operation: Operation::Command(command) }
         };
         format!("State {{ view: {view}, log: {:?}, commit: 7 }}", Vec::from_iter((1..=length).map(request)))
+    }
+
+    #[test]
+    fn a_text_that_fits_stays_as_it_is() {
+        assert_eq!(shortened("primary (1,247 entries)", &[], 80), "primary (1,247 entries)");
     }
 
     #[test]
