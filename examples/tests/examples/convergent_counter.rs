@@ -161,6 +161,16 @@ fn the_report_names_the_lost_update_and_the_crash() {
 }
 
 #[test]
+fn values_that_were_expected_to_be_equal_are_shown() {
+    let text = r#"{ "name": "a", "claim": "b", "duration": "1s", "expect": { "at": "1s", "that": "converged" }, "timeline": [
+        { "at": "0s", "do": { "isolate": 2 } },
+        { "at": "10ms", "do": { "invoke": { "client": 1, "command": "Increment", "node": 2 } } }] }"#;
+    let simulator = System::<Counter>::new().simulator();
+    let missed = simulator.run(&simulator.system().parse("a.json", text).unwrap().0, 0).missed.unwrap();
+    assert!(missed.contains("expected equal values: n1 has the value"), "{missed}");
+}
+
+#[test]
 fn a_later_update_with_the_same_number_does_not_hide_the_loss() {
     let again = r#", { "at": "2s", "do": { "invoke": { "client": 2, "command": "Increment", "node": 2 } } }"#;
     let found = loses_an_increment(again).assert_violates(Property::NO_LOST_UPDATES);

@@ -58,7 +58,7 @@ impl NodeRole {
 }
 
 /// The roles of a system; none if all its nodes are alike.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct NodeRoles(pub(crate) &'static [NodeRole]);
 
 impl NodeRoles {

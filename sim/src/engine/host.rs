@@ -18,6 +18,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) replica: Option<R>,
     /// Frozen: events that arrive wait in `backlog`.
     pub(crate) paused: bool,
+    /// The number of pauses that have begun.
+    pub(crate) pauses: u32,
     /// The node crashes in the middle of its next step that has effects.
     pub(crate) crash_mid_step: bool,
     /// Events that arrived during a pause and are not handled yet, in order.

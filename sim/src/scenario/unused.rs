@@ -4,8 +4,9 @@ use super::diagnostic::LIMIT;
 use super::message_wording::{alternatives, quoted};
 use super::model::{Action, Scenario};
 use super::normalize::normalize;
-use super::{Diagnostics, Problem, json_path, json_syntax, schema_tree};
+use super::{Diagnostics, Problem, json_path, json_syntax, node_roles, schema_tree};
 use crate::base::nearest_name::nearest;
+use crate::base::node_role::NodeRoles;
 use crate::interface::replica::MessageKind;
 
 /// What a run has not used of its scenario.
@@ -14,6 +15,8 @@ pub(crate) struct Unused {
     pub(crate) parts: Vec<UnusedPart>,
     /// The kinds of messages that were sent, if the scenario names one that Raft does not have.
     pub(crate) kinds_sent: Vec<MessageKind>,
+    /// Those of the system. A rule or an action for a role is several in the scenario, and one in its file.
+    pub(crate) roles: NodeRoles,
 }
 
 /// A part of a scenario, by its position in its list.
@@ -48,11 +51,20 @@ impl Unused {
         let (name, text) = file.file();
         let mut tree = json_syntax::tree(name, text).ok()?;
         normalize(&mut tree, schema_tree::scenario(), &mut Diagnostics::new(name, text));
-        let mut warnings = Diagnostics::new(name, text);
+        node_roles::replace(
+            &mut tree,
+            schema_tree::scenario(),
+            self.roles,
+            &mut Diagnostics::new(name, text),
+        );
+        let (mut warnings, mut places) = (Diagnostics::new(name, text), Vec::new());
         for part in self.parts.iter().take(LIMIT) {
             let problem = self.problem(*part, scenario);
             let span = json_path::locate(&tree, &problem.path);
-            warnings.warn(problem, span);
+            if !places.contains(&span) {
+                places.push(span.clone());
+                warnings.warn(problem, span);
+            }
         }
         Some(warnings)
     }

@@ -113,6 +113,16 @@ fn a_pause_with_a_length_resumes_the_node_that_it_has_paused() {
 }
 
 #[test]
+fn the_end_of_a_pause_does_not_end_a_later_one() {
+    let directory = TestDirectory::with_fields(
+        r#""duration": "3s", "timeline": [{ "at": "0s", "do": { "pause": 2, "for": "1s" } },
+            { "at": "100ms", "do": { "resume": 2 } }, { "at": "500ms", "do": { "pause": 2, "for": "2s" } }]"#,
+    );
+    let trace = directory.run("run a.json --trace").expect(0, "n2 paused").stdout;
+    assert!(trace.lines().rfind(|line| line.ends_with("resumed")).unwrap().contains("2.500000s"), "{trace}");
+}
+
+#[test]
 fn the_trace_says_how_a_membership_is_changed() {
     let fields = r#""duration": "2s", "timeline": { "at": "1s", "do": { "change_membership": { "learn": 2, "remove": 3 } } }"#;
     let told = "told to change the membership: add n2 as learner, remove n3";

@@ -67,10 +67,7 @@ impl<A: Application> ConvergentHistory<A> {
                 let update = update.answered.describe(&self.text);
                 (Some(lacks), format!("{lacks} still lacks {update}, which {has} has"))
             }
-            Missing::EqualValues(nodes @ [one, other]) => {
-                let [first, second] = around_difference(nodes.map(|node| replicas.value_text(node)));
-                (Some(other), format!("{one} has the value {first}, but {other} has {second}"))
-            }
+            Missing::EqualValues(nodes) => (Some(nodes[1]), difference(replicas, nodes)),
         };
         Err(Violation { property: missing.property(), node, detail })
     }
@@ -82,7 +79,7 @@ impl<A: Application> ConvergentHistory<A> {
         unchecked: &'a Unchecked,
     ) -> impl Iterator<Item = Missing<'a, A>> {
         let nodes = replicas.running();
-        let unequal = nodes.windows(2).map(|pair| [pair[0], pair[1]]).find(|pair| !replicas.are_equal(*pair));
+        let unequal = unequal(replicas, &nodes);
         let updates = self.updates.iter().filter_map(move |update| {
             let find = |has| {
                 nodes.iter().copied().find(|node| replicas.contains(*node, update.answered.pair()) == has)
@@ -105,6 +102,20 @@ impl<A: Application> Missing<'_, A> {
             Self::At { .. } | Self::EqualValues(_) => Property::CONVERGENCE,
         }
     }
+}
+
+/// Two of the `nodes` whose values differ.
+pub(crate) fn unequal<A: Application>(replicas: &dyn Replicas<A>, nodes: &[NodeId]) -> Option<[NodeId; 2]> {
+    nodes.windows(2).map(|pair| [pair[0], pair[1]]).find(|pair| !replicas.are_equal(*pair))
+}
+
+/// How their values differ, in words.
+pub(crate) fn difference<A: Application>(
+    replicas: &dyn Replicas<A>,
+    nodes @ [one, other]: [NodeId; 2],
+) -> String {
+    let [first, second] = around_difference(nodes.map(|node| replicas.value_text(node)));
+    format!("{one} has the value {first}, but {other} has {second}")
 }
 
 /// The end of a sentence about a lost update.

@@ -6,7 +6,7 @@
 mod convergence;
 mod session_guarantees;
 
-pub(crate) use convergence::Replicas;
+pub(crate) use convergence::{Replicas, difference, unequal};
 pub(crate) use session_guarantees::SessionGuarantees;
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};

@@ -32,7 +32,7 @@ impl<R: Replica> World<'_, R> {
         }
         match position.checked_sub(self.scenario.timeline.len()) {
             None => self.apply_watched_action(position),
-            Some(later) => self.apply_action(Owner::Timeline, &self.later_actions[later].clone()),
+            Some(later) => self.end_pause(self.ending_pauses[later]),
         }
     }
 
@@ -116,12 +116,21 @@ impl<R: Replica> World<'_, R> {
     fn pause_for(&mut self, target: Target, duration: Span) -> Action {
         let Target::Node(number) = target else { unreachable!("the action is aimed") };
         let node = NodeId::new(number);
-        if self.is_up(node) && !self.hosts[position(node)].paused {
-            let position = self.scenario.timeline.len() + self.later_actions.len();
-            self.later_actions.push(Action::Resume(target));
+        let (paused, pauses) = (self.hosts[position(node)].paused, self.hosts[position(node)].pauses);
+        if self.is_up(node) && !paused {
+            let position = self.scenario.timeline.len() + self.ending_pauses.len();
+            self.ending_pauses.push((node, pauses + 1));
             self.queue.schedule(self.now() + duration, Event::TimelineEvent { position });
         }
         Action::Pause(target)
+    }
+
+    /// Resumes a node, unless another pause has begun since that with this number.
+    fn end_pause(&mut self, (node, number): (NodeId, u32)) -> Result<(), Stop> {
+        match self.hosts[position(node)].pauses == number {
+            true => self.apply_action(Owner::Timeline, &Action::Resume(Target::Node(node.get()))),
+            false => Ok(()),
+        }
     }
 
     fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
@@ -226,7 +235,7 @@ impl<R: Replica> World<'_, R> {
                 }
             }
             Action::Pause(_) if up && !host.paused => {
-                host.paused = true;
+                (host.paused, host.pauses) = (true, host.pauses + 1);
                 self.note(Record::Paused { node });
                 self.count_fault_if(FaultKind::Pause, true);
             }

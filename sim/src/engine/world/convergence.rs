@@ -6,7 +6,9 @@ use crate::base::history::HistoryEvent;
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::time::Time;
-use crate::checking::convergent::{ConvergentHistory, Replicas, SessionGuarantees, Text};
+use crate::checking::convergent::{
+    ConvergentHistory, Replicas, SessionGuarantees, Text, difference, unequal,
+};
 use crate::engine::host::{Host, position};
 use crate::engine::specification::TextForm;
 use crate::interface::replica::Replica;
@@ -87,6 +89,12 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn check_convergence(&self) -> Result<(), Violation> {
         self.convergent()
             .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &self.unchecked))
+    }
+
+    /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.
+    pub(super) fn difference_of_values(&self) -> Option<String> {
+        let (_, nodes) = self.convergent()?;
+        Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
     }
 
     /// Gives nodes the same `state_hash` if their values are equal, for the expectation `converged`.

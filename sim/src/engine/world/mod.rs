@@ -168,8 +168,8 @@ pub struct World<'a, R: Replica> {
     last_completions: BTreeMap<ClientId, Completion<<R::Application as Application>::Answer>>,
     counts: Counts,
     scenario_use: ScenarioUse,
-    /// The ends of pauses. Their events have the positions that follow those of the timeline.
-    later_actions: Vec<Action>,
+    /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
+    ending_pauses: Vec<(NodeId, u32)>,
     /// Messages that are held back, in the order of their arrival.
     clogged: Vec<(NodeId, NodeId, R::Message)>,
     // Buffers that are reused. They are empty between events.
@@ -277,7 +277,7 @@ impl<'a, R: Replica> World<'a, R> {
             last_completions: BTreeMap::new(),
             counts: Counts::default(),
             scenario_use: ScenarioUse::new(scenario),
-            later_actions: Vec::new(),
+            ending_pauses: Vec::new(),
             effects: Effects::default(),
             clogged: Vec::new(),
             outgoing: Vec::new(),

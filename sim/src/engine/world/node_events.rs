@@ -371,6 +371,9 @@ impl<R: Replica> World<'_, R> {
         self.begin_effects(node);
         let drawn = self.random.word(Stream::Timers(self.hosts[node].id));
         let host = &mut self.hosts[node];
+        if !self.declaration.contract.roles.of(host.id).has_disk {
+            host.disk.wipe();
+        }
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
         let config = config(self.scenario, &self.declaration.capabilities, host.id, seed);
@@ -393,9 +396,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);
-        let blank = (!boot.roles.of(host.id).has_disk).then(R::DurableState::default);
-        host.replica =
-            Some(R::boot(&boot, local, blank.as_ref().unwrap_or(host.disk.durable()), &mut self.effects));
+        host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
         if host.cpu.takes_time() {
             host.busy_until =
                 self.observers.now + host.cpu.state_duration(R::state_size(host.disk.durable()));

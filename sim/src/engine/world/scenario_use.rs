@@ -152,6 +152,7 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn take_unused(&mut self) -> Unused {
         self.note_unmatched_rules();
         let mut unused = std::mem::take(&mut self.scenario_use.unused);
+        unused.roles = self.declaration.contract.roles;
         let triggers = self.effects.fault_points.triggers.iter().enumerate();
         let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= self.now());
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));

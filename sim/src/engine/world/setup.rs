@@ -97,6 +97,7 @@ pub(super) fn host<R: Replica>(
         id,
         replica: None,
         paused: false,
+        pauses: 0,
         crash_mid_step: false,
         backlog: VecDeque::new(),
         sync_due: Time::ZERO,

@@ -11,6 +11,7 @@ use crate::engine::trace::Recording;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
 use crate::scenario::evaluate_expectations::{RunState, holds};
+use crate::scenario::model::Predicate;
 
 /// In the liveness phase, the number of steps between two checks for convergence, because a check costs more than a
 /// step.
@@ -48,12 +49,16 @@ impl<R: Replica> World<'_, R> {
         self.expectations_checked[position] = true;
         self.show_values();
         let that = &self.scenario.expect[position].that;
-        self.has_occurred(that).unwrap_or_else(|| self.run_state(|run_state| holds(that, run_state))).map_err(
-            |what| {
-                self.observers.missed = Some(position);
-                Stop::Missed(what)
-            },
-        )
+        let is_about_state = matches!(that, Predicate::Converged(_));
+        let verdict = match self.has_occurred(that) {
+            Some(verdict) => verdict,
+            None => self.run_state(is_about_state, |run_state| holds(that, run_state)),
+        };
+        verdict.map_err(|what| {
+            self.observers.missed = Some(position);
+            let difference = self.difference_of_values().filter(|_| *that == Predicate::Converged(true));
+            Stop::Missed(difference.map_or(what, |difference| format!("expected equal values: {difference}")))
+        })
     }
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
@@ -185,16 +190,18 @@ impl<R: Replica> World<'_, R> {
         if undecided { Stop::Cutoff(Cutoff::Linearizability) } else { Stop::Ended }
     }
 
-    fn run_state<T>(&self, look: impl FnOnce(&RunState<'_>) -> T) -> T {
+    /// For a question that `is_about_state`, a node without state counts as down, so that it need not converge.
+    fn run_state<T>(&self, is_about_state: bool, look: impl FnOnce(&RunState<'_>) -> T) -> T {
         let as_text = self
             .last_completions
             .iter()
             .map(|(client, last)| (*client, last.map(self.observers.text.answer)));
         look(&RunState {
-            // A node without state counts as down, so that it need not converge.
             nodes: self
                 .nodes()
-                .map(|(up, view)| (up && self.declaration.contract.roles.of(view.node).has_state, view))
+                .map(|(up, view)| {
+                    (up && (!is_about_state || self.declaration.contract.roles.of(view.node).has_state), view)
+                })
                 .collect(),
             log_terms: &|node| self.log(node).iter().map(|entry| entry.id.term).collect(),
             elections: self.counts.elections,
