@@ -94,7 +94,7 @@ function redraw() {
   pending = true;
   requestAnimationFrame(() => {
     pending = false;
-    drawStates();
+    drawStates(byId("logs"), describedStates(cursor()));
     draw();
     drawLogs();
     drawOverview();
@@ -351,4 +351,13 @@ function drawOverview() {
   c.strokeStyle = ink.accent;
   c.lineWidth = 1.5;
   c.strokeRect(left + 0.75, 0.75, wide - 1.5, height - 1.5);
+}
+
+// What each node and its disk hold after `line`, in the words of its system; nothing if the system has none.
+function describedStates(line) {
+  return Array.from({ length: run.states?.length ? run.nodes : 0 }, (_, lane) => {
+    const [own, disk] = [model.byNode.states, model.byNode.disks].map((all) => latest(all[lane + 1], line)?.text);
+    const parts = [stateOf(lane + 1, line)[0] === "down" ? "down" : own, disk && `disk ${disk}`].filter(Boolean);
+    return { name: laneName(lane), parts };
+  });
 }

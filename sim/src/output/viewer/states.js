@@ -1,20 +1,26 @@
 // The state of each node at the cursor, in the words of its system: what the node says of itself, and what is on its disk.
 
-function drawStates() {
-  if (byId("states") === null) {
-    const made = element("dl", "");
-    made.id = "states";
-    made.setAttribute("aria-label", "The state of each node at the cursor");
-    byId("logs").before(made);
+/**
+ * Fills the panel, which is hidden without nodes.
+ * @param {HTMLElement} next The element before which it stands.
+ * @param {{ name: string, parts: string[] }[]} nodes
+ */
+// eslint-disable-next-line no-unused-vars -- the page has all its scripts in one scope
+function drawStates(next, nodes) {
+  /** @type {(tag: string, ...children: (Node | string)[]) => HTMLElement} */
+  const make = (tag, ...children) => {
+    const made = document.createElement(tag);
+    made.append(...children);
+    return made;
+  };
+  let panel = document.getElementById("states");
+  if (panel === null) {
+    panel = make("dl");
+    panel.id = "states";
+    panel.setAttribute("aria-label", "The state of each node at the cursor");
+    next.before(panel);
   }
-  const panel = byId("states"),
-    line = cursor();
-  panel.hidden = !run.states?.length;
-  if (panel.hidden) return;
-  const rows = Array.from({ length: run.nodes }, (_, lane) => {
-    const [own, disk] = [model.byNode.states, model.byNode.disks].map((all) => latest(all[lane + 1], line)?.text);
-    const parts = [stateOf(lane + 1, line)[0] === "down" ? "down" : own, disk && `disk ${disk}`].filter(Boolean);
-    return [element("dt", "", laneName(lane)), element("dd", "", ...parts.map((part) => element("div", "", part)))];
-  });
+  panel.hidden = nodes.length === 0;
+  const rows = nodes.map(({ name, parts }) => [make("dt", name), make("dd", ...parts.map((part) => make("div", part)))]);
   panel.replaceChildren(...rows.flat());
 }
