@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures how many injected bugs the target `message_orders` finds from an empty corpus, in a budget of CPU time per bug.
+"""Measures how many injected bugs the target `message_orders` finds from an empty corpus, in a budget of CPU time.
 
 Builds the fuzzers, and the programs that confirm their failures and that sweep. Needs cargo-fuzz.
 """
@@ -65,12 +65,13 @@ def search(fuzzer: Path, program: Path, bug: str, budget: int, seed: int, start:
         resource.prlimit(child.pid, resource.RLIMIT_CPU, (budget, budget))
         _, status, usage = os.wait4(child.pid, 0)
         child.returncode = os.waitstatus_to_exitcode(status)
+        output = (folder / "log").read_text()[-2000:]
         if not any(folder.glob("crash-*")):
             if child.returncode >= 0:
-                sys.exit(f"{fuzzer} has ended without a failure:\n{(folder / 'log').read_text()[-2000:]}")
+                sys.exit(f"{fuzzer} has ended without a failure:\n{output}")
             return math.inf
         if not is_confirmed(program, folder):
-            sys.exit(f"{bug}, -seed={seed}: the failure does not come from the bug:\n{(folder / 'log').read_text()[-2000:]}")
+            sys.exit(f"{bug}, -seed={seed}: the failure does not come from the bug:\n{output}")
         return usage.ru_utime + usage.ru_stime
 
 
@@ -94,15 +95,15 @@ def show(title: str, budget: int, seconds: dict[str, float]) -> None:
     for bug, time in seconds.items():
         if time == math.inf or len(seconds) < 10:
             print(f"  {bug:45} {'MISSED' if time == math.inf else f'{time:5.2f} CPU-s'}")
-    found = sum(time < math.inf for time in seconds.values())
-    print(f"{title}, {budget} s: {found} of {len(seconds)}, median {statistics.median(seconds.values()):.2f} s", flush=True)
+    found, middle = sum(time < math.inf for time in seconds.values()), statistics.median(seconds.values())
+    print(f"{title}, {budget} s: {found} of {len(seconds)}, median {middle:.2f} s", flush=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("rows", nargs="*", metavar="ROW", help=f"some of {', '.join(ROWS)} [all]")
     parser.add_argument("--searches", type=int, default=3, help="searches per bug; the median counts [3]")
-    parser.add_argument("--built", nargs=2, type=Path, metavar=("PROGRAMS", "FUZZERS"), help="use those in these folders")
+    parser.add_argument("--built", nargs=2, type=Path, metavar=("PROGRAMS", "FUZZERS"), help="take them from there")
     options = parser.parse_args()
     if options.searches < 1:
         parser.error("--searches must be above 0")
@@ -116,17 +117,19 @@ def main() -> None:
         programs, fuzzers = ROOT / "target/release", ROOT / "fuzz/target" / host.strip() / "release"
         build(programs, fuzzers)
     rows, searches = options.rows or ROWS, options.searches
-    for row, start in [(row, start) for row, start in [("catalogue", "random"), ("calm", "calm")] if row in rows]:
-        program, budget = programs / "seaworthy", CATALOGUE_BUDGET
-        bugs = [bug for bug in bugs_of(program) if bug != NOT_BY_RANDOM_RUNS]
-        show(row, budget, {bug: fuzz(fuzzers / "message_orders", program, bug, budget, searches, start) for bug in bugs})
+    for row, start in [("catalogue", "random"), ("calm", "calm")]:
+        if row in rows:
+            fuzzer, program, budget = fuzzers / "message_orders", programs / "seaworthy", CATALOGUE_BUDGET
+            bugs = [bug for bug in bugs_of(program) if bug != NOT_BY_RANDOM_RUNS]
+            show(row, budget, {bug: fuzz(fuzzer, program, bug, budget, searches, start) for bug in bugs})
     if "state-transfer" in rows:
-        bug, budget = "truncates_before_state_transfer", STATE_TRANSFER_BUDGET
-        show("state transfer", budget, {bug: fuzz(fuzzers / "viewstamped", programs / "viewstamped", bug, budget, searches)})
+        fuzzer, program, budget = fuzzers / "viewstamped", programs / "viewstamped", STATE_TRANSFER_BUDGET
+        bug = "truncates_before_state_transfer"
+        show("state transfer", budget, {bug: fuzz(fuzzer, program, bug, budget, searches)})
     if "rare-branches" in rows:
-        program, budget = programs / "optimized_log", RARE_BRANCH_BUDGET
+        fuzzer, program, budget = fuzzers / "optimized_log", programs / "optimized_log", RARE_BRANCH_BUDGET
         bugs = bugs_of(program)
-        show("rare branches", budget, {bug: fuzz(fuzzers / "optimized_log", program, bug, budget, searches) for bug in bugs})
+        show("rare branches", budget, {bug: fuzz(fuzzer, program, bug, budget, searches) for bug in bugs})
         show("rare branches by a sweep", budget, {bug: sweep(program, bug, budget, searches) for bug in bugs})
 
 
