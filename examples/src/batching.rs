@@ -69,6 +69,7 @@ impl Replica for Batching {
     const BUGS: &'static [&'static str] = &["keeps_the_tail"];
     const MARKS: &'static [&'static str] = &["batch_cut", "restart_with_log"];
     const FAULT_POINTS: &'static [&'static str] = &["short_batch"];
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = Store;
     type Message = Message;

@@ -216,6 +216,7 @@ impl OptimizedLog {
 impl Replica for OptimizedLog {
     const SYSTEM: &'static str = "optimized-log";
     const CAPABILITIES: Capabilities = Capabilities { min_voters: 2, ..Capabilities::BASIC };
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = Store;
     type Message = Message;

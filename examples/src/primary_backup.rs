@@ -50,6 +50,7 @@ impl PrimaryBackup {
 impl Replica for PrimaryBackup {
     const SYSTEM: &'static str = "primary-backup";
     const CAPABILITIES: Capabilities = Capabilities { min_voters: 2, ..Capabilities::BASIC };
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = Store;
     type Message = Message;

@@ -305,6 +305,7 @@ impl Replica for Viewstamped {
     const SYSTEM: &'static str = "viewstamped";
     const CAPABILITIES: Capabilities =
         Capabilities { min_voters: 3, features: &[Feature::MinorityDown], ..Capabilities::BASIC };
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = Store;
     type Message = Message;

@@ -319,6 +319,7 @@ impl Node {
 impl Replica for Node {
     const SYSTEM: &'static str = "chain-replication";
     const CAPABILITIES: Capabilities = Capabilities { min_voters: 3, ..Capabilities::BASIC };
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = Store;
     type Message = Message;

@@ -160,6 +160,7 @@ impl Replica for Node {
         "proxy_picks_any_node",
         "gossip_not_stored",
     ];
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = WithoutModel<Command>;
     type Message = Message;

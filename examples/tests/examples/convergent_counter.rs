@@ -49,6 +49,7 @@ impl Replica for Counter {
     const MARKS: &'static [&'static str] = &["learned of increments"];
     const FAULT_POINTS: &'static [&'static str] = &["skips a round"];
     const BUGS: &'static [&'static str] = &["answers_early"];
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = WithoutModel<Command>;
     type Message = Counts;

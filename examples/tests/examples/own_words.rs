@@ -73,7 +73,7 @@ fn a_report_has_the_write_that_lost_a_request_and_the_states_of_the_nodes() {
 }
 
 #[test]
-fn writes_and_disks_are_shown_without_any_code_for_it() {
+fn writes_and_disks_are_shown_by_their_debug_forms() {
     assert!(!include_str!("../../src/bin/chain_replication.rs").contains("_text"));
     let folder = folder_with("chain_replication/chain-announced-early");
     let report = run(&folder, CHAIN, "run a.json --inject chain_announced_early --html run.html", 1);

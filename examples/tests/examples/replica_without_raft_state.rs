@@ -136,6 +136,25 @@ fn each_bug_is_found_by_its_property() {
 }
 
 #[test]
+fn without_any_code_a_report_shows_where_a_node_wrote_and_says_how_to_see_more() {
+    let (simulator, scenario) = (System::<Server<true>>::new().simulator(), crashes(Some("answers_early")));
+    let seed = (0..100).find(|seed| simulator.run(&scenario, *seed).violation.is_some()).unwrap();
+    let (report, recording) = simulator.run_recorded(&scenario, seed);
+    let text = seaworthy_sim::explanation::explain(&report, &recording).join("\n");
+    assert!(text.contains("writes a record") && text.contains("DebugForms::ALL"), "{text}");
+}
+
+#[test]
+fn the_argument_of_a_write_can_read_the_effects() {
+    let record = |WriteSeq(sequence)| {
+        (Token(0), Request { session: SessionId(0), sequence, operation: Operation::Register })
+    };
+    let effects = &mut Effects::<Server<true>>::default();
+    effects.write(record(effects.last_write()));
+    assert_eq!(effects.write_atomically([record(effects.last_write())]), WriteSeq(2));
+}
+
+#[test]
 fn descriptions_stay_text_and_do_not_change_a_run() {
     let (simulator, scenario) = (System::<Server<true>>::new().simulator(), crashes(Some("describes_badly")));
     let (report, recording) = simulator.run_recorded(&scenario, 0);

@@ -28,6 +28,7 @@ impl Replica for Node {
         NodeRole::fixed("proxy", 1).without_disk().without_state(),
         NodeRole::rest("storage").without_clients(),
     ];
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;
 
     type Application = Store;
     type Message = Message;

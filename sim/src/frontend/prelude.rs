@@ -4,7 +4,7 @@ pub use crate::base::observation::View;
 pub use crate::interface::replica::guarantees::{
     ClientCommand, Guarantees, NodeRole, Requests, WithoutModel,
 };
-pub use crate::interface::replica::{Boot, Effects, Input, InputOf, WriteMethods as _};
+pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf};
 pub use crate::{Capabilities, Cluster, Feature, Property, Replica, Service, Shows, Sweep, System};
 pub use seaworthy_core::kv::{self, Store};
 pub use seaworthy_core::raft::{ReadMode, Refusal};

@@ -9,7 +9,7 @@ use crate::engine::trace::bracketed_text::{RequestId, requests};
 use crate::engine::trace::own_words::{Place, VALUE_WIDTH, guarded};
 use crate::engine::trace::shortened::shortened;
 use crate::engine::trace::{Description, Detail, UNKNOWN_WRITE};
-use crate::interface::replica::{Effects, Replica};
+use crate::interface::replica::Replica;
 use seaworthy_core::kv::Store;
 use seaworthy_core::types::NodeId;
 use std::any::Any;
@@ -36,15 +36,10 @@ enum DiskChange<R: Replica> {
 
 impl<R: Replica> Descriptions<R> {
     /// A node starts. The last line of the trace says so.
-    pub(super) fn on_boot(
-        &mut self,
-        host: &Host<R>,
-        effects: &Effects<R>,
-        observers: &mut Observers<R::Application>,
-    ) {
+    pub(super) fn on_boot(&mut self, host: &Host<R>, observers: &mut Observers<R::Application>) {
         self.states[position(host.id)] = None;
         if observers.trace.has_own_words() {
-            if let Some(text) = disk_text(effects, host.disk.durable()) {
+            if let Some(text) = disk_text::<R>(host.disk.durable()) {
                 let text = observers.trace.values.shorten(Place::Disk(host.id), &text);
                 observers.trace.add_remark(&format_args!("disk {text}"));
             }
@@ -84,10 +79,10 @@ impl<R: Replica> World<'_, R> {
         let (Some(descriptions), host) = (&mut self.descriptions, &self.hosts[node]) else { return };
         let (observers, id) = (&mut self.observers, host.id);
         for (_, write) in &self.effects.writes {
-            let whole = match (guarded(&|| R::write_text(write)), &self.effects.debug_forms) {
+            let whole = match (guarded(&|| R::write_text(write)), R::DEBUG_FORMS.write) {
                 (Some(text), _) => text,
                 _ if !observers.trace.has_own_words() => continue,
-                (None, Some(forms)) => observers.trace.values.format((forms.write)(write)),
+                (None, Some(form)) => observers.trace.values.format(form(write)),
                 (None, None) => UNKNOWN_WRITE.to_owned(),
             };
             let text = observers.trace.values.shorten(Place::Write(id), &whole);
@@ -113,7 +108,7 @@ impl<R: Replica> World<'_, R> {
         for (host, state) in self.hosts.iter().zip(states) {
             let replica = host.replica.as_ref();
             running_states.push(state.filter(|_| replica.is_some()));
-            disks.push(has_own_words.then(|| disk_text(&self.effects, host.disk.durable())).flatten());
+            disks.push(has_own_words.then(|| disk_text::<R>(host.disk.durable())).flatten());
             let application = || Some(replica.filter(|_| has_own_words)?.application()? as &dyn Any);
             stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
             parts.push(Vec::new());
@@ -143,7 +138,7 @@ impl<R: Replica> World<'_, R> {
                 DiskChange::Written(write) => R::persist(durable, write),
             }
             let is_described = count - number <= affordable || number % count.div_ceil(affordable) == 0;
-            let whole = is_described.then(|| disk_text(&self.effects, durable)).flatten();
+            let whole = is_described.then(|| disk_text::<R>(durable)).flatten();
             if let (Some(whole), Some(details)) = (whole, &mut self.observers.details)
                 && let Detail::Disk { text, removed, .. } = &mut details[detail].detail
             {
@@ -157,8 +152,8 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
-fn disk_text<R: Replica>(effects: &Effects<R>, durable: &R::DurableState) -> Option<String> {
-    let debug_form = || Some(debug_up_to(&(effects.debug_forms.as_ref()?.durable?)(durable), DISK_BYTES_MAX));
+fn disk_text<R: Replica>(durable: &R::DurableState) -> Option<String> {
+    let debug_form = || Some(debug_up_to(&(R::DEBUG_FORMS.durable?)(durable), DISK_BYTES_MAX));
     guarded(&|| R::durable_text(durable).or_else(debug_form))
 }
 

@@ -392,7 +392,7 @@ impl<R: Replica> World<'_, R> {
         let last = log.entries.last().map_or(log.base, |entry| entry.id);
         self.observers.note(Record::Booted { node: host.id, hard_state, last });
         if let Some(descriptions) = &mut self.descriptions {
-            descriptions.on_boot(host, &self.effects, &mut self.observers);
+            descriptions.on_boot(host, &mut self.observers);
         }
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);

@@ -3,7 +3,6 @@
 use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
-use super::write_methods::DebugForms;
 use crate::base::observation::View;
 use crate::base::property::Violation;
 use seaworthy_core::Application;
@@ -33,8 +32,6 @@ pub struct Effects<R: Replica> {
     pub(crate) logged: Vec<String>,
     /// Whether the run is recorded, so that these lines are needed.
     pub(crate) is_recorded: bool,
-    /// Known from the first write on, if the types have them.
-    pub(crate) debug_forms: Option<DebugForms<R>>,
     /// A mistake that the replica has found in the system behind it. It ends the run before any effect.
     pub(crate) violation: Option<Violation>,
     /// The last write of the node before this step.
@@ -54,6 +51,20 @@ pub(crate) enum MarkOrFiring {
 }
 
 impl<R: Replica> Effects<R> {
+    /// Queues a record for the disk. [`Input::Persisted`](super::Input::Persisted) with the returned number, or a higher
+    /// one, says that it is durable. The numbers begin at 1 with each start of the node.
+    pub fn write(&mut self, record: R::Write) -> WriteSeq {
+        self.write_atomically([record])
+    }
+
+    /// Queues records of which a crash keeps all or none. Not for a system with a
+    /// [`StorageFormat`](super::StorageFormat), which decides that itself.
+    pub fn write_atomically(&mut self, records: impl IntoIterator<Item = R::Write>) -> WriteSeq {
+        let seq = self.last_write().next();
+        self.writes.extend(records.into_iter().map(|record| (seq, record)));
+        self.last_write()
+    }
+
     /// The number of the last write since the node has started; 0 if there is none.
     pub fn last_write(&self) -> WriteSeq {
         self.writes.last().map_or(self.written, |(seq, _)| *seq)
@@ -153,7 +164,6 @@ impl<R: Replica> Default for Effects<R> {
             shown: Vec::new(),
             logged: Vec::new(),
             is_recorded: false,
-            debug_forms: None,
             violation: None,
             written: WriteSeq::ZERO,
             marks: Marks::default(),

@@ -3,7 +3,7 @@
 mod effects;
 mod fault_points;
 mod marks;
-mod write_methods;
+mod debug_forms;
 mod service;
 mod injected_bug;
 mod message_facts;
@@ -13,6 +13,8 @@ pub mod guarantees;
 pub mod disk_content;
 pub mod kv_service;
 
+#[doc(hidden)]
+pub use debug_forms::DebugForms;
 pub(crate) use effects::MarkOrFiring;
 pub use effects::{BackgroundWork, Effects, ReplyOf};
 pub(crate) use fault_points::{Firing, Trigger};
@@ -23,8 +25,6 @@ pub use message_name::MessageName;
 pub use seaworthy_core::raft::Input;
 pub use service::Service;
 pub use storage_format::StorageFormat;
-#[doc(hidden)]
-pub use write_methods::WriteMethods;
 
 use crate::base::capabilities::Capabilities;
 use crate::base::node_role::{NodeRole, NodeRoles};
@@ -62,7 +62,7 @@ use std::ops::AddAssign;
 /// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES), [`guarantees`](Self::guarantees) |
 /// | give nodes different parts, such as that of a proxy | [`ROLES`](Self::ROLES) |
 /// | show the replicated state to checkers and properties | [`service`](Self::service), or else [`application`](Self::application) |
-/// | have reports in its own words | [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
+/// | have reports in its own words | [`DEBUG_FORMS`](Self::DEBUG_FORMS) and [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
 /// | have rare paths counted and provoked | [`MARKS`](Self::MARKS), [`FAULT_POINTS`](Self::FAULT_POINTS) |
 /// | inject bugs | [`BUGS`](Self::BUGS), or [`declared_bugs`](Self::declared_bugs) |
 /// | tell faults which node leads | [`view`](Self::view) |
@@ -88,15 +88,16 @@ pub trait Replica: Sized + 'static {
     const MARKS: &'static [&'static str] = &[];
     /// The names of all [`Effects::fault_point`]s.
     const FAULT_POINTS: &'static [&'static str] = &[];
+    /// [`DebugForms::ALL`] makes traces and reports show the writes and the durable state, which need `Debug` for it.
+    const DEBUG_FORMS: DebugForms<Self> = DebugForms::NONE;
 
     /// The state that it replicates. [`Store`](seaworthy_core::kv::Store) has a ready workload and model.
     type Application: Application;
     /// A message between replicas. Traces show its `Debug` form.
     type Message: Clone + Debug;
-    /// One atomic record for the disk. Traces show its `Debug` form, if it has one.
+    /// One atomic record for the disk.
     type Write: Clone;
     /// The durable state of a node: the result of applying all its writes in order. The default is a blank disk.
-    /// Traces show its `Debug` form, if it and the writes have one.
     type DurableState: Clone + Default;
 
     /// Starts a node from its durable state, at the start of a run and after each crash.
