@@ -2,12 +2,15 @@
 
 /**
  * Fills the panel, which is hidden without nodes.
- * @param {HTMLElement} next The element before which it stands.
+ * @param {Element} next The element before which it stands.
  * @param {{ name: string, parts: string[] }[]} nodes
  */
 // eslint-disable-next-line no-unused-vars -- the page has all its scripts in one scope
 function drawStates(next, nodes) {
-  /** @type {(tag: string, ...children: (Node | string)[]) => HTMLElement} */
+  /**
+   * @param {string} tag
+   * @param {(Node | string)[]} children
+   */
   const make = (tag, ...children) => {
     const made = document.createElement(tag);
     made.append(...children);

@@ -64,8 +64,12 @@ fn a_mutant_has_the_run_of_its_parent_until_the_change_and_mostly_another_one_af
 #[test]
 fn most_mutations_suit_a_system_that_supports_little() {
     let search = search(None, false);
-    let capabilities =
-        Capabilities { assumes_ordered_links: true, assumes_no_duplicates: true, ..Capabilities::BASIC };
+    let capabilities = Capabilities {
+        assumes_ordered_links: true,
+        assumes_no_duplicates: true,
+        features: &[],
+        ..Capabilities::FULL_RAFT
+    };
     let system = SystemDescription { capabilities, ..SystemDescription::default() };
     let scenario = system.adapt(calm(1, &capabilities), 1).unwrap();
     let Parent { input, moments, .. } = search.examine(FuzzInput { scenario, seed: 1 });
@@ -115,6 +119,6 @@ fn no_input_is_longer_than_the_fuzzer_allows() {
     let mut search = search(None, false);
     assert_eq!(search.next_input(b"anything", 100, 1), None);
     for seed in 0..20 {
-        assert!(search.next_input(b"anything", 900, seed).is_some_and(|bytes| bytes.len() <= 900));
+        assert!(search.next_input(b"anything", 1_000, seed).is_some_and(|bytes| bytes.len() <= 1_000));
     }
 }
