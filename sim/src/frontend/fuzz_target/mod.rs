@@ -1,4 +1,5 @@
-//! The fuzz target for any system, in which an input is a scenario and a seed: see [`fuzz_message_orders!`](crate::fuzz_message_orders).
+//! The fuzz target for any system, in which an input is a scenario and a seed:
+//! see [`fuzz_message_orders!`](crate::fuzz_message_orders).
 #![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
 mod counters;
@@ -37,13 +38,16 @@ macro_rules! fuzz_message_orders {
         static SEAWORTHY_FUZZER: ::std::sync::LazyLock<::std::sync::Mutex<$crate::fuzz_target::MessageOrders>> =
             ::std::sync::LazyLock::new(|| $crate::fuzz_target::MessageOrders::new($system.into()).into());
 
-        ::libfuzzer_sys::fuzz_target!(init: $crate::fuzz_target::restart_with_flags(), |input: $crate::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
-            let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
-            match fuzzer.run(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
-                true => ::libfuzzer_sys::Corpus::Keep,
-                false => ::libfuzzer_sys::Corpus::Reject,
+        ::libfuzzer_sys::fuzz_target!(
+            init: $crate::fuzz_target::restart_with_flags(),
+            |input: $crate::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
+                let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
+                match fuzzer.run(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
+                    true => ::libfuzzer_sys::Corpus::Keep,
+                    false => ::libfuzzer_sys::Corpus::Reject,
+                }
             }
-        });
+        );
 
         ::libfuzzer_sys::fuzz_mutator!(|buffer: &mut [u8], length: usize, length_max: usize, seed: u32| {
             SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer").mutate(buffer, length, length_max, seed)
@@ -54,6 +58,7 @@ macro_rules! fuzz_message_orders {
 /// The state of the target.
 pub struct MessageOrders {
     search: GuidedSearch,
+    has_warned_of_length: bool,
 }
 
 /// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
@@ -65,7 +70,9 @@ impl MessageOrders {
         set_program(program_of(simulator.system()).to_owned());
         let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         match options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START")) {
-            Ok(options) => Self { search: GuidedSearch::new(simulator, options) },
+            Ok(options) => {
+                Self { search: GuidedSearch::new(simulator, options), has_warned_of_length: false }
+            }
             Err(error) => {
                 eprintln!("error: {error}");
                 std::process::exit(2);
@@ -98,6 +105,11 @@ impl MessageOrders {
     /// Replaces the first `length` bytes of `buffer` by the next input, and returns its length; 0 if none is short enough.
     pub fn mutate(&mut self, buffer: &mut [u8], length: usize, length_max: usize, seed: u32) -> usize {
         let next = self.search.next_input(&buffer[..length], length_max, seed.into()).unwrap_or_default();
+        if next.is_empty() && !std::mem::replace(&mut self.has_warned_of_length, true) {
+            eprintln!(
+                "warning: no scenario fits into {length_max} bytes, so nothing is tested: leave out -max_len"
+            );
+        }
         buffer[..next.len()].copy_from_slice(next);
         next.len()
     }
