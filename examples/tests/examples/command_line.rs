@@ -1,5 +1,6 @@
 //! The programs of the examples, as a user runs them.
 
+use seaworthy_sim::sweep::catch_panic;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -96,13 +97,13 @@ fn a_new_crate_holds_the_primary_with_backups() {
 #[test]
 fn an_input_of_random_bytes_is_replayed_and_shrunk() {
     let folder = tempfile::tempdir().unwrap();
-    let fails = |file: &_| {
-        let bytes = fs::read(file).unwrap();
-        std::panic::catch_unwind(|| seaworthy_examples::primary_backup::system().fuzz(&bytes)).is_err()
-    };
-    let inputs = fs::read_dir("../fuzz/corpus/schedule").unwrap().map(|entry| entry.unwrap().path());
-    let failing = inputs.filter(fails).min().expect("the corpus has an input that finds the bug");
-    fs::copy(failing, folder.path().join("input")).unwrap();
+    // Three clients and five actions: the disk of the primary is slow, it crashes, it restarts, and two actions let time pass.
+    let input =
+        [0, 0, 0, 0, 0, 0, 3, 0, 5, 19, 0, 0, 250, 5, 200, 0, 0, 8, 30, 0, 0, 16, 255, 0, 0, 16, 255, 0, 0];
+    let panic =
+        catch_panic(|| seaworthy_examples::primary_backup::system().fuzz(&input)).unwrap_err().message;
+    assert!(panic.starts_with("VIOLATION durability") && panic.contains("cargo run -- replay"), "{panic}");
+    fs::write(folder.path().join("input"), input).unwrap();
     assert!(run(&folder, PRIMARY_BACKUP, "replay --fuzz-input input", 1).contains("Shrink:"));
     assert!(
         run(&folder, PRIMARY_BACKUP, "shrink --fuzz-input input --candidates 50", 0).contains("violated")
