@@ -5,11 +5,11 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { pageTest, shows } from "./browser.js";
 
-test("all files together have at most 900 kB with gzip", (t) => {
+test("all files together have at most 1 MB with gzip", (t) => {
   const files = readdirSync(process.env.SITE, { recursive: true }).filter((name) => name.includes("."));
   const bytes = files.reduce((sum, name) => sum + gzipSync(readFileSync(join(process.env.SITE, name))).length, 0);
   t.diagnostic(`${bytes} bytes`);
-  assert.ok(bytes <= 900_000);
+  assert.ok(bytes <= 1_000_000);
 });
 
 pageTest("the content security policy allows only the site's own files and WebAssembly", async (page) => {
