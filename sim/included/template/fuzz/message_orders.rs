@@ -1,4 +1,4 @@
-//! `cargo fuzz run --sanitizer none message_orders`. With `-O --no-trace-compares` it is several times as fast.
+//! `cargo fuzz run --sanitizer none message_orders`. With `-O --no-trace-compares` it is faster.
 
 #![no_main]
 
