@@ -50,6 +50,7 @@ pub(crate) use system_description::CommandText;
 pub use system_description::SystemDescription;
 pub use template::{name_for, schema_for, template, template_for_any_system};
 pub(crate) use unused::{Unused, UnusedPart, instead_of};
+pub(crate) use validation::MAX_CLIENT;
 pub use validation::validate;
 
 #[doc(hidden)]

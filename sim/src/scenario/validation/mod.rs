@@ -38,7 +38,7 @@ const MAX_TIMELINE_EVENTS: usize = 10_000;
 const MAX_NEMESES: usize = 48;
 
 /// The largest number of a client: each has a stream of randomness of its own.
-const MAX_CLIENT: u32 = 200;
+pub(crate) const MAX_CLIENT: u32 = 200;
 
 /// The most seeds that a scenario may list.
 const MAX_SEEDS: usize = 100;

@@ -2,11 +2,9 @@
 
 use super::{Moves, Mutation, times};
 use crate::base::time::Span;
+use crate::scenario::MAX_CLIENT;
 use crate::scenario::model::{Action, Rule, TimelineEvent};
 use crate::scenario::scalar::Target;
-
-/// The highest number that a client may have.
-const LAST_CLIENT: u32 = 200;
 
 /// Such an event stays as it is: the later changes count on the voters that it leaves.
 pub(super) fn changes_membership(event: &TimelineEvent) -> bool {
@@ -59,7 +57,7 @@ impl Mutation<'_> {
         let last = self.scenario.timeline.iter().filter_map(client_of).max()?;
         let count = self.draw.any_magnitude(3) as usize;
         let mut copies = Vec::new();
-        for number in (last + 1..=LAST_CLIENT).take(count) {
+        for number in (last + 1..=MAX_CLIENT).take(count) {
             let mut copy = event.clone();
             if let Action::Invoke { client, .. } = &mut copy.action {
                 *client = number;

@@ -39,7 +39,7 @@ pub(crate) struct Mutant {
 }
 
 /// Whether any faults can be added to a scenario without asking too much of a correct system. Once a disk has lost what was
-/// durable, one more fault may cost the quorum for ever.
+/// durable, one more fault may cost the quorum permanently.
 pub(crate) fn is_mutable(scenario: &Scenario) -> bool {
     let faults = scenario.enabled_faults();
     ![FaultKind::Wipe, FaultKind::RestoreBackup, FaultKind::CorruptDisk]
