@@ -14,8 +14,18 @@ const LOCK: &str = "LOCK";
 pub(super) struct Directory {
     path: PathBuf,
     handle: File,
-    /// Closing the file releases the lock.
-    _lock: File,
+    _lock: Lock,
+}
+
+/// A locked file.
+#[derive(Debug)]
+struct Lock(File);
+
+impl Drop for Lock {
+    /// Closing is not enough: while any thread starts a child process, the child has a copy of each open file, with its lock.
+    fn drop(&mut self) {
+        let _ = self.0.unlock();
+    }
 }
 
 impl Directory {
@@ -58,13 +68,13 @@ impl Directory {
         let lock = path.join(LOCK);
         let opened = OpenOptions::new().create(true).truncate(false).write(true).mode(0o600).open(&lock);
         let opened = opened.map_err(StorageError::io("open", &lock))?;
-        match opened.try_lock() {
-            Ok(()) => {}
+        let lock = match opened.try_lock() {
+            Ok(()) => Lock(opened),
             Err(TryLockError::WouldBlock) => return Err(StorageError::InUse(path)),
             Err(TryLockError::Error(error)) => return Err(StorageError::io("lock", &lock)(error)),
-        }
+        };
         let handle = File::open(&path).map_err(StorageError::io("open", &path))?;
-        Ok(Self { path, handle, _lock: opened })
+        Ok(Self { path, handle, _lock: lock })
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -135,5 +145,21 @@ impl Directory {
             Ok((name, fs::read(&path).map_err(StorageError::io("read", &path))?))
         };
         self.names(matches)?.into_iter().map(read).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_closed_directory_is_free_while_a_child_process_has_a_copy_of_its_lock() -> io::Result<()> {
+        let root = tempfile::tempdir()?;
+        let directory = Directory::open(root.path()).expect("the directory is free");
+        let _copy_in_a_child = directory._lock.0.try_clone()?;
+        assert!(matches!(Directory::open(root.path()), Err(StorageError::InUse(_))));
+        drop(directory);
+        Directory::open(root.path()).expect("the directory is free again");
+        Ok(())
     }
 }
