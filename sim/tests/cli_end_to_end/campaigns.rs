@@ -3,6 +3,8 @@
 #![cfg(unix)]
 
 use super::*;
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
 
 /// The last line of JSON, without the fields that depend on real time.
 fn summary(result: &CommandResult) -> Value {
