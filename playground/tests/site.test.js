@@ -5,8 +5,18 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { pageTest, shows } from "./browser.js";
 
-test("all files together have at most 1 MB with gzip", (t) => {
-  const files = readdirSync(process.env.SITE, { recursive: true }).filter((name) => name.includes("."));
+const NOTICES = "THIRD-PARTY-LICENSES.txt";
+
+test("the page links to the licences of its dependencies, which are not in the offline copy", () => {
+  const read = (name) => readFileSync(join(process.env.SITE, name), "utf8");
+  assert.ok(read("index.html").includes(`href="${NOTICES}"`));
+  assert.match(read(NOTICES), /^serde /m);
+  assert.ok(!read("service-worker.js").includes(NOTICES));
+});
+
+test("all files that a visit downloads have at most 1 MB with gzip", (t) => {
+  const names = readdirSync(process.env.SITE, { recursive: true });
+  const files = names.filter((name) => name.includes(".") && name !== NOTICES);
   const bytes = files.reduce((sum, name) => sum + gzipSync(readFileSync(join(process.env.SITE, name))).length, 0);
   t.diagnostic(`${bytes} bytes`);
   assert.ok(bytes <= 1_000_000);
