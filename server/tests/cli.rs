@@ -42,7 +42,7 @@ fn piped_commands_are_answered_in_order() {
 #[test]
 #[cfg(feature = "simulator")]
 fn the_prompt_answers_what_the_book_shows() {
-    let session = include_str!("../../docs/server.md").split("```").nth(1).expect("the page has a block");
+    let session = include_str!("../../docs/operations.md").split("```").nth(1).expect("the page has a block");
     let (typed, shown): (Vec<&str>, Vec<&str>) =
         session.lines().skip(1).partition(|line| line.starts_with("> "));
     let output = piped(&[], &typed.join("\n").replace("> ", ""));
