@@ -5,6 +5,7 @@ pub mod time;
 pub(crate) mod nearest_name;
 pub(crate) mod serialized_name;
 pub(crate) mod short_text;
+pub(crate) mod sorted_map;
 pub(crate) mod catch_panic;
 pub(crate) mod interleaving;
 pub(crate) mod program;

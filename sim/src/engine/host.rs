@@ -2,6 +2,7 @@
 
 use crate::base::history::ClientId;
 use crate::base::observation::View;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::cpu::Cpu;
 use crate::engine::disk::Disk;
@@ -9,7 +10,7 @@ use crate::engine::event::Event;
 use crate::engine::node_clock::Clock;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// The machine on which a node runs. It stays when the node crashes and restarts.
 pub(crate) struct Host<R: Replica> {
@@ -42,7 +43,7 @@ pub(crate) struct Host<R: Replica> {
     /// The incarnation and the applied index that custom properties have seen last.
     pub(crate) checked_state: (u32, LogIndex),
     /// The requests that the replica has not answered yet.
-    pub(crate) pending_requests: BTreeMap<Token, PendingRequest>,
+    pub(crate) pending_requests: SortedMap<Token, PendingRequest>,
     /// The number of pieces of work that the node does beside its steps.
     pub(crate) background_work: usize,
     /// The number of starts of the node.

@@ -2,6 +2,7 @@
 //! and replicas were apart. It shows what a sweep has tested, and what it never reached.
 
 use crate::base::randomness::Randomness;
+use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::{Record, Recording};
@@ -61,7 +62,7 @@ impl Coverage {
     /// The coverage of one run.
     pub fn of(report: &RunReport, recording: &Recording) -> Self {
         let mut coverage = Self { runs: 1, faults: report.faults.clone(), ..Self::default() };
-        let mut nodes: BTreeMap<NodeId, NodeState> = BTreeMap::new();
+        let mut nodes: SortedMap<NodeId, NodeState> = SortedMap::new();
         let mut led = Term::ZERO;
         for record in recording.trace.iter().filter_map(|line| line.record.as_ref()) {
             match *record {
@@ -72,11 +73,11 @@ impl Coverage {
                     nodes.insert(node, NodeState { term: hard_state.term, ..NodeState::default() });
                 }
                 Record::Committed { node, term, commit } => {
-                    let seen = nodes.entry(node).or_default();
+                    let seen = nodes.get_or_default(node);
                     (seen.term, seen.commit) = (term, commit);
                 }
                 Record::Became { node, term, role } => {
-                    let seen = nodes.entry(node).or_default();
+                    let seen = nodes.get_or_default(node);
                     let now = ROLES.iter().position(|known| *known == role).expect("all are known");
                     if now != seen.role {
                         let words = format!("{} to {}", ROLES[seen.role].name(), ROLES[now].name());

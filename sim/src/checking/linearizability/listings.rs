@@ -5,10 +5,10 @@
 
 use super::{Checker, NotLinearizable, Store, process_number};
 use crate::base::history::{ClientId, OperationId};
+use crate::base::sorted_map::SortedMap;
 use seaworthy_core::kv::{Answer, Command, KEYS_MAX};
 use seaworthy_core::types::Bytes;
 use seaworthy_history::{OnlineChecker, OpenOperation, Outcome};
-use std::collections::BTreeMap;
 
 /// A listing that has not ended.
 #[derive(Debug)]
@@ -17,7 +17,7 @@ pub(super) struct Listing {
     client: ClientId,
     range: Range,
     /// An EXISTS for each key in the range that the checker knows.
-    exists: BTreeMap<Bytes, OpenOperation>,
+    exists: SortedMap<Bytes, OpenOperation>,
 }
 
 impl Listing {
@@ -70,7 +70,7 @@ fn says(keys: &[Bytes], key: &Bytes) -> Option<bool> {
 
 impl Checker {
     pub(super) fn begin_listing(&mut self, operation: OperationId, client: ClientId, range: Range) {
-        let mut listing = Listing { operation, client, range, exists: BTreeMap::new() };
+        let mut listing = Listing { operation, client, range, exists: SortedMap::new() };
         self.keys.iter().for_each(|key| listing.add(key, &mut self.checker, self.events));
         self.listings.insert(operation, listing);
     }

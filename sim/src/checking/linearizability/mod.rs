@@ -24,13 +24,14 @@ mod tests;
 pub(crate) use contradiction::{Contradiction, client_number, process_number};
 
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use listings::{Listing, Range};
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
 use seaworthy_history::report::shortened;
 use seaworthy_history::{Budget, Key, Model, Name, OnlineChecker, OnlineViolation, OpenOperation, Outcome};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 pub(crate) use application_model::ApplicationModel;
 pub use key_specification::State;
@@ -72,9 +73,9 @@ pub struct Checker {
     checker: OnlineChecker<Store>,
     /// The number of events so far. It serves as their time, since several can happen at the same virtual time.
     events: u64,
-    open: BTreeMap<OperationId, OpenOperation>,
-    open_stale_reads: BTreeSet<OperationId>,
-    listings: BTreeMap<OperationId, Listing>,
+    open: SortedMap<OperationId, OpenOperation>,
+    open_stale_reads: SortedSet<OperationId>,
+    listings: SortedMap<OperationId, Listing>,
     /// The keys that were used and are not retired.
     keys: BTreeSet<Bytes>,
     /// The keys that are not checked any more. A listing may contain them.
@@ -105,9 +106,9 @@ impl Checker {
         Self {
             checker: OnlineChecker::new(Store, budget),
             events: 0,
-            open: BTreeMap::new(),
-            open_stale_reads: BTreeSet::new(),
-            listings: BTreeMap::new(),
+            open: SortedMap::new(),
+            open_stale_reads: SortedSet::new(),
+            listings: SortedMap::new(),
             keys: BTreeSet::new(),
             retired: BTreeSet::new(),
             contradiction: None,

@@ -4,11 +4,11 @@ use super::crash_point::Points;
 use super::damage::Damage;
 use super::file_system::{CrashLosses, Draw, FileSystem};
 use crate::base::fault::FaultKind;
+use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{Replica, StorageFormat};
 use crate::scenario::model::CrashPoint;
 use seaworthy_core::journal::{DiskOperation, File, RecoveryError};
 use seaworthy_core::types::WriteSeq;
-use std::collections::BTreeMap;
 use std::fmt;
 
 /// Why a disk operation failed.
@@ -66,7 +66,7 @@ pub(super) struct FaultyStorage<R: Replica> {
     format: Box<dyn StorageFormat<R>>,
     files: FileSystem,
     /// Operations beside those of the write queue, by the id of the work that they belong to.
-    pub(super) beside: BTreeMap<u64, Vec<DiskOperation>>,
+    pub(super) beside: SortedMap<u64, Vec<DiskOperation>>,
     /// Whether durable data may be damaged.
     corrupted: bool,
     /// There is no space: every write fails.
@@ -86,7 +86,7 @@ impl<R: Replica> FaultyStorage<R> {
         let mut storage = Self {
             format,
             files,
-            beside: BTreeMap::new(),
+            beside: SortedMap::new(),
             corrupted: false,
             full: false,
             sync_fails: false,

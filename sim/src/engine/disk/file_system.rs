@@ -5,8 +5,8 @@
 //! old bytes of sectors that were overwritten since the last sync. So a sync copies nothing.
 
 use super::damage::{Damage, DamageKind};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_core::journal::{DiskOperation, File, PaddedBytes};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Draws a number below its argument. 0 is the answer that disturbs least.
 pub(super) type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
@@ -19,10 +19,10 @@ pub(super) type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
 #[derive(Debug)]
 pub(super) struct FileSystem {
     sector_size: usize,
-    inodes: BTreeMap<u64, Box<Inode>>,
+    inodes: SortedMap<u64, Box<Inode>>,
     created: u64,
-    names: BTreeMap<File, u64>,
-    durable_names: BTreeMap<File, u64>,
+    names: SortedMap<File, u64>,
+    durable_names: SortedMap<File, u64>,
     /// Changes of the directory since its last sync, in order.
     changes: Vec<Change>,
 }
@@ -60,7 +60,7 @@ struct Inode {
     /// The durable part of `extended`.
     durable_extended: usize,
     /// The durable content of sectors that were overwritten since the last sync, by sector number.
-    overwritten: BTreeMap<usize, Vec<u8>>,
+    overwritten: SortedMap<usize, Vec<u8>>,
     /// The offset of the last write.
     last_write: usize,
     /// The offset of the last write that was synced.
@@ -93,10 +93,10 @@ impl FileSystem {
         assert!(0 < sector_size, "the sector size is above 0");
         Self {
             sector_size,
-            inodes: BTreeMap::new(),
+            inodes: SortedMap::new(),
             created: 0,
-            names: BTreeMap::new(),
-            durable_names: BTreeMap::new(),
+            names: SortedMap::new(),
+            durable_names: SortedMap::new(),
             changes: Vec::new(),
         }
     }
@@ -160,7 +160,7 @@ impl FileSystem {
             }
         }
         self.names.clone_from(&self.durable_names);
-        let named: BTreeSet<u64> = self.names.values().copied().collect();
+        let named: SortedSet<u64> = self.names.values().copied().collect();
         self.inodes.retain(|number, _| named.contains(number));
         losses
     }
@@ -234,7 +234,7 @@ impl FileSystem {
 }
 
 impl Change {
-    fn apply(&self, names: &mut BTreeMap<File, u64>) {
+    fn apply(&self, names: &mut SortedMap<File, u64>) {
         self.removed.map(|file| names.remove(&file));
         self.added.map(|(file, inode)| names.insert(file, inode));
     }
@@ -264,7 +264,7 @@ impl Inode {
         self.contiguous();
         for sector in overwrites {
             let range = sector * sector_size..durable.min((sector + 1) * sector_size);
-            self.overwritten.entry(sector).or_insert_with(|| self.bytes[range].to_vec());
+            self.overwritten.get_or_insert_with(sector, || self.bytes[range].to_vec());
         }
         self.length = self.length.max(end);
         self.bytes.resize(self.length, 0);

@@ -1,10 +1,11 @@
 //! Cut links, as periods of the timeline in which the same links were cut.
 
 use super::{Record, TraceLine};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::network::Owner;
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A period in which the same links were cut. Times are in nanoseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -41,20 +42,20 @@ struct CutLinks {
     nodes: u64,
     periods: Vec<CutPeriod>,
     /// By sender and receiver, the faults that have cut the link.
-    cuts: BTreeMap<(u64, u64), Vec<Owner>>,
+    cuts: SortedMap<(u64, u64), Vec<Owner>>,
     since: Time,
     line: usize,
 }
 
 impl CutLinks {
     fn new(nodes: u64) -> Self {
-        Self { nodes, periods: Vec::new(), cuts: BTreeMap::new(), since: Time::ZERO, line: 0 }
+        Self { nodes, periods: Vec::new(), cuts: SortedMap::new(), since: Time::ZERO, line: 0 }
     }
 
     /// Notes that `owner` has cut a link.
     fn cut(&mut self, line: usize, at: Time, link: (u64, u64), owner: Owner) {
         self.close(line, at);
-        let owners = self.cuts.entry(link).or_default();
+        let owners = self.cuts.get_or_default(link);
         if !owners.contains(&owner) {
             owners.push(owner);
         }

@@ -12,10 +12,10 @@
 
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::{Randomness, Stream};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::scenario::model::{CommandName, Workload};
 use seaworthy_core::kv::{Answer, Command, ValueType};
 use seaworthy_core::types::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of operations per key.
 const OPERATIONS: u32 = 40;
@@ -43,7 +43,7 @@ pub(super) struct Generator {
     totals: Totals,
     slots: Vec<Slot>,
     /// Keys that no slot uses any more, with the number of their open operations.
-    left: BTreeMap<Bytes, usize>,
+    left: SortedMap<Bytes, usize>,
     /// Keys that are retired and not yet reported.
     retired: Vec<Bytes>,
 }
@@ -87,7 +87,7 @@ struct Slot {
     /// The number of operations of unknown outcome among them.
     unknown: u32,
     /// The numbers of the open operations.
-    open: BTreeSet<u32>,
+    open: SortedSet<u32>,
     /// The value that was last written to the key or read from it, as a guess for a CAS.
     value: Option<Bytes>,
 }
@@ -123,7 +123,7 @@ impl Generator {
         let weights = workload.commands.iter().filter(|(_, weight)| 0 < **weight);
         let weights: Vec<_> = weights.map(|(name, weight)| (*name, *weight)).collect();
         let slots = (0..workload.keys.max(1) as usize).map(|slot| Slot::new(slot, 0)).collect();
-        Self { totals: Totals::of(&weights), weights, slots, left: BTreeMap::new(), retired: Vec::new() }
+        Self { totals: Totals::of(&weights), weights, slots, left: SortedMap::new(), retired: Vec::new() }
     }
 
     /// The next command of `issuer`; a read if `reads` is true.
@@ -311,7 +311,7 @@ impl Slot {
             key: name_of(slot, generation),
             operations: 0,
             unknown: 0,
-            open: BTreeSet::new(),
+            open: SortedSet::new(),
             value: None,
         }
     }
@@ -408,6 +408,7 @@ fn write_of(kind: ValueType) -> CommandName {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::{BTreeMap, BTreeSet};
 
     fn generator(keys: u32) -> Generator {
         Generator::new(&Workload { keys, ..Workload::default() })

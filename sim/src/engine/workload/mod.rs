@@ -21,6 +21,7 @@ use crate::base::capabilities::Shows;
 use crate::base::contract::{Contract, Requests};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::randomness::{Randomness, Stream};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::scenario::Scenario;
@@ -31,7 +32,6 @@ use seaworthy_core::Application;
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::state_machine::{Outcome, Request};
 use seaworthy_core::types::{Bytes, NodeId, Token};
-use std::collections::BTreeMap;
 
 /// An effect that a client asks for.
 pub(crate) enum ClientEffect<A: Application> {
@@ -68,7 +68,7 @@ pub(crate) enum ClientEffect<A: Application> {
 /// - within a session a sequence number stands for one request, however often it is sent;
 /// - virtual time advances between two requests of one client, unless the second one is a copy of the first.
 pub(crate) struct Clients<A: Application> {
-    clients: BTreeMap<ClientId, Client<A>>,
+    clients: SortedMap<ClientId, Client<A>>,
     shared: Shared<A>,
     /// The time at which the workload begins.
     start: Time,
@@ -211,7 +211,7 @@ impl<A: Application> Clients<A> {
         random: &mut Randomness,
         effects: &mut Vec<ClientEffect<A>>,
     ) {
-        let client = self.clients.entry(client).or_insert_with(|| Client::new(client, ClientKind::Timeline));
+        let client = self.clients.get_or_insert_with(client, || Client::new(client, ClientKind::Timeline));
         let context = &mut Context { now, shared: &mut self.shared, random, effects };
         client.invoke(script, context);
     }

@@ -4,16 +4,17 @@ use super::command_source::{CommandSource, Wanted};
 use super::generator::{Generator, Issuer, KeyUse};
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::Randomness;
+use crate::base::sorted_map::SortedMap;
 use crate::scenario::model::{Action, Scenario, TimelineEvent, Workload};
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::types::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A [`Generator`], and the keys that are in use.
 pub(crate) struct StoreCommands {
     generator: Generator,
     /// The key of each client's open operation.
-    open: BTreeMap<ClientId, KeyUse>,
+    open: SortedMap<ClientId, KeyUse>,
     /// The keys in commands of the timeline. They are never retired, because the timeline may use them again.
     timeline_keys: BTreeSet<Bytes>,
 }
@@ -28,7 +29,7 @@ impl StoreCommands {
         };
         Self {
             generator: Generator::new(scenario.workload.as_ref().unwrap_or(&Workload::default())),
-            open: BTreeMap::new(),
+            open: SortedMap::new(),
             timeline_keys: scenario.timeline.iter().filter_map(key_of).collect(),
         }
     }

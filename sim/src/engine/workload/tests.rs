@@ -5,7 +5,7 @@ use crate::scenario::scalar::Ppm;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::kv::{Answer, Command, Store};
 use seaworthy_core::types::{Bytes, SessionId};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The reaction of a node to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

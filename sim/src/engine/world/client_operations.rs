@@ -2,11 +2,11 @@
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::sorted_map::SortedMap;
 use crate::checking::check::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{LogIndex, SessionId};
-use std::collections::BTreeMap;
 
 /// The operations of a run, and their checkers.
 pub(super) struct ClientOperations<A: Application> {
@@ -14,9 +14,9 @@ pub(super) struct ClientOperations<A: Application> {
     unchecked: Unchecked,
     /// Whether the fields below are filled.
     keeps_commands: bool,
-    open: BTreeMap<ClientId, OpenOperation<A>>,
+    open: SortedMap<ClientId, OpenOperation<A>>,
     /// The writes that were sent and have not run, by session and number.
-    sent: BTreeMap<(SessionId, u64), (OperationId, A::Command)>,
+    sent: SortedMap<(SessionId, u64), (OperationId, A::Command)>,
     /// The commands that have run, in order.
     executed: Vec<A::Command>,
     /// The index of each of them.
@@ -41,8 +41,8 @@ impl<A: Application> ClientOperations<A> {
                 || checkers.iter().any(|checker| checker.needs_executions()),
             checkers,
             unchecked,
-            open: BTreeMap::new(),
-            sent: BTreeMap::new(),
+            open: SortedMap::new(),
+            sent: SortedMap::new(),
             executed: Vec::new(),
             indexes: Vec::new(),
             answered: Vec::new(),

@@ -40,6 +40,7 @@ use crate::base::history::{ClientId, Completion};
 use crate::base::observation::{LogFacts, View};
 use crate::base::property::{Unchecked, Violation};
 use crate::base::randomness::Randomness;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::check::Visibility;
 use crate::engine::event::Event;
@@ -68,7 +69,6 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
 use setup::{base_sync, host};
 use std::any::Any;
-use std::collections::BTreeMap;
 use time_limits::Waits;
 
 /// Options of a run.
@@ -165,7 +165,7 @@ pub struct World<'a, R: Replica> {
     expectations_checked: Vec<bool>,
     /// `None` if the scenario has no time limits.
     waits: Option<Waits>,
-    last_completions: BTreeMap<ClientId, Completion<<R::Application as Application>::Answer>>,
+    last_completions: SortedMap<ClientId, Completion<<R::Application as Application>::Answer>>,
     counts: Counts,
     scenario_use: ScenarioUse,
     /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
@@ -193,13 +193,13 @@ struct Counts {
     messages: MessageCounts,
     operations: OperationCounts,
     elections: u64,
-    faults: BTreeMap<FaultKind, u64>,
+    faults: SortedMap<FaultKind, u64>,
 }
 
 impl Counts {
     /// Counts a fault that took effect.
     fn fault(&mut self, kind: FaultKind) {
-        *self.faults.entry(kind).or_default() += 1;
+        *self.faults.get_or_default(kind) += 1;
     }
 }
 
@@ -274,7 +274,7 @@ impl<'a, R: Replica> World<'a, R> {
             disturbed_at: Time::ZERO,
             expectations_checked: vec![false; scenario.expect.len()],
             waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
-            last_completions: BTreeMap::new(),
+            last_completions: SortedMap::new(),
             counts: Counts::default(),
             scenario_use: ScenarioUse::new(scenario),
             ending_pauses: Vec::new(),

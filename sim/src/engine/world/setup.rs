@@ -5,6 +5,7 @@ use super::{Declaration, Options, environment_report};
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::observation::{HardStateFact, View};
 use crate::base::property::{Property, Unchecked};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::checking::check::{Checkers, Limits};
 use crate::engine::cpu::Cpu;
@@ -22,7 +23,7 @@ use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::state_machine;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::num::{NonZeroU32, NonZeroU64};
 use std::sync::Arc;
 
@@ -113,7 +114,7 @@ pub(super) fn host<R: Replica>(
         held: Vec::new(),
         log_end_when_elected: LogIndex::ZERO,
         view: View::new(id, Arc::new(membership.clone())),
-        pending_requests: BTreeMap::new(),
+        pending_requests: SortedMap::new(),
         background_work: 0,
         incarnation: 0,
         checked_state: (0, LogIndex::ZERO),

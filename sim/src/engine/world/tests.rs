@@ -7,7 +7,7 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::scenario::model::TimelineEvent;
 use crate::systems::builtin::raft_replica::RaftReplica;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A scenario with these fields.
 fn scenario(fields: &str) -> Scenario {

@@ -2,18 +2,18 @@
 
 use super::{Stop, World, position};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::host::Host;
 use crate::interface::replica::Replica;
 use crate::scenario::model::Predicate;
 use seaworthy_core::role::Role;
-use std::collections::BTreeMap;
 
 /// The answers and the leader that are missing.
 #[derive(Debug, Default)]
 pub(super) struct Waits {
     /// The operations without an answer, the oldest first.
-    unanswered: BTreeMap<OperationId, (ClientId, Time)>,
+    unanswered: SortedMap<OperationId, (ClientId, Time)>,
     /// The first of them that has ended, and when.
     given_up: Option<(OperationId, Time)>,
     leaderless_since: Option<Time>,
@@ -42,7 +42,7 @@ impl Waits {
     fn exceeded(&self, predicate: &Predicate, now: Time) -> Option<(Time, String)> {
         match *predicate {
             Predicate::AnsweredWithin(limit) => {
-                let late = self.unanswered.first_key_value().filter(|(_, (_, began))| limit < now - *began);
+                let late = self.unanswered.iter().next().filter(|(_, (_, began))| limit < now - *began);
                 let (operation, at) =
                     self.given_up.or(late.map(|(operation, (_, began))| (*operation, *began + limit)))?;
                 let (client, began) = self.unanswered[&operation];

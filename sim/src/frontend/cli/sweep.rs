@@ -6,6 +6,7 @@ use super::output::{BAD, UNSURE};
 use super::progress::Progress;
 use super::reporter::EndedRun;
 use super::{Error, Exit, Output, interrupt, print_warnings, threads};
+use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{VERSION, headline};
 use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
@@ -14,7 +15,6 @@ use crate::search::sweep::{
     Batch, ExaminedRun, Failure, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, Source,
     Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
 };
-use std::collections::BTreeMap;
 use std::io;
 use std::ops::{ControlFlow, Range};
 use std::sync::Mutex;
@@ -75,7 +75,7 @@ fn run_batches(
     arguments: &SweepArguments,
     batches: &[Batch],
     output: &mut Output,
-) -> io::Result<(Summary, BTreeMap<String, FailedRun>)> {
+) -> io::Result<(Summary, SortedMap<String, FailedRun>)> {
     let total = runs(batches);
     let interrupt = interrupt::watch();
     let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
@@ -88,7 +88,7 @@ fn run_batches(
     summary.shard = arguments.shard;
     summary.declare(simulator.system());
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
-    let (failures, smallest) = (vec![Vec::new(); batches.len()], BTreeMap::new());
+    let (failures, smallest) = (vec![Vec::new(); batches.len()], SortedMap::new());
     let mut running =
         RunningSweep { simulator, arguments, batches, output, summary, progress, failures, smallest };
     let mut written = Ok(());
@@ -168,7 +168,7 @@ struct RunningSweep<'a> {
     /// The failures of each batch.
     failures: Vec<Vec<Failure>>,
     /// By the name of its cause, the run that will be explained.
-    smallest: BTreeMap<String, FailedRun>,
+    smallest: SortedMap<String, FailedRun>,
 }
 
 /// A failure, and what the final report shows of it.

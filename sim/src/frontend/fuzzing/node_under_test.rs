@@ -1,5 +1,6 @@
 //! A single server with its disk, without a cluster. It checks the contract between the core and its driver.
 
+use crate::base::sorted_map::SortedSet;
 use seaworthy_core::background_work::FinishedWork;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
@@ -9,7 +10,7 @@ use seaworthy_core::kv::Store;
 use seaworthy_core::message::{AppendOutcome, Body, Message};
 use seaworthy_core::raft::{Effects, Input, Raft};
 use seaworthy_core::types::{Instant, LogIndex, NodeId, Term, Token, WriteSeq};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// A server with its durable state and its pending writes. Tests of the fuzz targets inject bugs into it.
 #[derive(Clone, Debug)]
@@ -28,7 +29,7 @@ pub(super) struct Server<F: Bugs> {
     /// The results of work beside the steps. The server learns of them before its next write is durable.
     finished_work: VecDeque<FinishedWork>,
     /// Requests without an answer.
-    open: BTreeSet<Token>,
+    open: SortedSet<Token>,
     tokens: u64,
     seen: Seen,
     effects: Effects,
@@ -58,7 +59,7 @@ impl<F: Bugs> Server<F> {
             written: WriteSeq::ZERO,
             held: Vec::new(),
             finished_work: VecDeque::new(),
-            open: BTreeSet::new(),
+            open: SortedSet::new(),
             tokens: 0,
             seen: Seen::default(),
             effects: Effects::default(),

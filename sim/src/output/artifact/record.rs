@@ -1,6 +1,7 @@
 //! The JSON objects in the files of an artifact.
 
 use crate::base::history::{CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunRecord;
 use crate::engine::trace::TraceLine;
@@ -8,7 +9,6 @@ use crate::scenario::model::ReadModeName;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -104,7 +104,7 @@ impl TryFrom<TraceRecord> for TraceLine {
 impl HistoryRecord {
     /// The records of a history. The end of an operation repeats its command, so that each line is complete.
     pub fn all(history: &[RecordedEvent]) -> impl Iterator<Item = Self> {
-        let mut open: BTreeMap<OperationId, (&CommandText, ReadMode)> = BTreeMap::new();
+        let mut open: SortedMap<OperationId, (&CommandText, ReadMode)> = SortedMap::new();
         history.iter().map(move |event| match event {
             HistoryEvent::Invoked { operation, client, command, mode, at } => {
                 open.insert(*operation, (command, *mode));

@@ -5,11 +5,11 @@
 
 use super::subjects::Subjects;
 use crate::base::history::ClientId;
+use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::{Record, Recording, TraceLine};
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeMap;
 
 /// Number of events in the causal past of the violation: received messages, timeouts, requests, instructions, crashes
 /// and restarts. A model checker calls this the depth.
@@ -51,11 +51,11 @@ impl CausalPast {
     }
 
     /// The past of one line per node, and with `all_clients` also that of everything that clients saw.
-    pub(super) fn up_to(mut nodes: BTreeMap<NodeId, usize>, all_clients: bool, trace: &[TraceLine]) -> Self {
+    pub(super) fn up_to(mut nodes: SortedMap<NodeId, usize>, all_clients: bool, trace: &[TraceLine]) -> Self {
         // For each client, the last of its lines that is in the causal past.
-        let mut clients: BTreeMap<ClientId, usize> = BTreeMap::new();
-        let reach = |nodes: &mut BTreeMap<NodeId, usize>, node, line| {
-            let reached = nodes.entry(node).or_insert(line);
+        let mut clients: SortedMap<ClientId, usize> = SortedMap::new();
+        let reach = |nodes: &mut SortedMap<NodeId, usize>, node, line| {
+            let reached = nodes.get_or_insert_with(node, || line);
             *reached = (*reached).max(line);
         };
         let sending_lines = sending_lines(trace);
@@ -77,7 +77,7 @@ impl CausalPast {
             };
             match record {
                 Record::RequestDelivered { client, .. } if inside[number] => {
-                    clients.entry(client).or_insert(number);
+                    clients.get_or_insert_with(client, || number);
                 }
                 Record::ReplyDelivered { client, node } => {
                     inside[number] = all_clients || clients.get(&client).is_some_and(|end| number <= *end);

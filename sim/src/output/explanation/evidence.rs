@@ -10,6 +10,7 @@ use super::subjects::Subjects;
 use crate::base::history::OperationId;
 use crate::base::observation::{Promise, RequestKind, View};
 use crate::base::property::Property;
+use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Write;
 use crate::interface::replica::MessageKind;
@@ -378,7 +379,7 @@ impl Selection<'_> {
         self.last(Context, 3, |step| is_stuck(step) && step.node.is_some() && step.is_disturbance());
         let calm_since = self.last(Cause, 3, |step| step.is_disturbance()).first().copied().unwrap_or(0);
         // For each link and kind of message, and each node's timer, the last step.
-        let mut latest = BTreeMap::new();
+        let mut latest = SortedMap::new();
         let mut by_text: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
         for (position, step) in steps.iter().enumerate().skip(calm_since) {
             let message = step.received();

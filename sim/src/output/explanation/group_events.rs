@@ -3,6 +3,7 @@
 use super::action_text::action_text;
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
 use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::bracketed_text::RequestId;
@@ -21,8 +22,8 @@ impl<'a> Steps<'a> {
             run: Steps {
                 trace,
                 steps: Vec::new(),
-                nodes: BTreeMap::new(),
-                operations: BTreeMap::new(),
+                nodes: SortedMap::new(),
+                operations: SortedMap::new(),
                 cuts: cut_periods(trace, end),
                 end,
                 has_own_words: recording.has_own_words,
@@ -90,14 +91,14 @@ struct Pending {
     /// Messages, by the line at which they were sent.
     sent: BTreeMap<usize, EffectPlace>,
     /// For each node, the messages that wait for its disk, with their places.
-    held: BTreeMap<NodeId, WaitingMessages>,
+    held: SortedMap<NodeId, WaitingMessages>,
     /// For each node, the steps of its writes that are not durable.
-    writes: BTreeMap<NodeId, VecDeque<usize>>,
-    crashes: BTreeMap<NodeId, usize>,
-    operations: BTreeMap<ClientId, OperationId>,
-    callers: BTreeMap<Token, Caller>,
+    writes: SortedMap<NodeId, VecDeque<usize>>,
+    crashes: SortedMap<NodeId, usize>,
+    operations: SortedMap<ClientId, OperationId>,
+    callers: SortedMap<Token, Caller>,
     /// The step at which a request arrived, and the one that replied to it.
-    requests: BTreeMap<Token, (usize, Option<usize>)>,
+    requests: SortedMap<Token, (usize, Option<usize>)>,
     /// The reply that has arrived in the current step.
     reply: Option<Token>,
 }
@@ -198,7 +199,7 @@ impl<'a> Grouping<'a> {
             }
             Detail::Held(message) => {
                 let (step, effect) = self.add_message(message, true);
-                self.pending.held.entry(message.from).or_default().insert(&message, (step as u64, effect));
+                self.pending.held.get_or_default(message.from).insert(&message, (step as u64, effect));
             }
             Detail::Forbidden(message) => {
                 let place = self.release(message);
@@ -268,7 +269,7 @@ impl<'a> Grouping<'a> {
                     None => self.begin(None, Input::Client, text),
                 }
                 let ended = Some(self.position());
-                let steps = self.run.operations.entry(operation).or_default();
+                let steps = self.run.operations.get_or_default(operation);
                 (steps.served, steps.ended) = (served, ended);
             }
             None => self.begin(None, Input::Text, text),
@@ -289,7 +290,7 @@ impl<'a> Grouping<'a> {
 
     fn wrote(&mut self, node: NodeId, write: &'a Write) {
         let (removed, position) = (self.node(node).log.apply(write), self.position());
-        self.pending.writes.entry(node).or_default().push_back(position);
+        self.pending.writes.get_or_default(node).push_back(position);
         self.run.shows_writes = true;
         // Some libraries write the same term and vote again with all entries.
         if let Write::HardState(state) = write
@@ -303,7 +304,7 @@ impl<'a> Grouping<'a> {
     fn durable(&mut self, node: NodeId, write: &'a Write) {
         self.continue_sync(node);
         self.node(node).durable_log.apply(write);
-        self.current().cause = self.pending.writes.entry(node).or_default().pop_front();
+        self.current().cause = self.pending.writes.get_or_default(node).pop_front();
         self.add(Effect::Durable(write));
     }
 
@@ -445,6 +446,6 @@ impl<'a> Grouping<'a> {
     }
 
     fn node(&mut self, node: NodeId) -> &mut Node<'a> {
-        self.run.nodes.entry(node).or_default()
+        self.run.nodes.get_or_default(node)
     }
 }

@@ -29,12 +29,12 @@ pub(crate) use property_text::statement_for;
 
 use crate::base::history::OperationId;
 use crate::base::property::Property;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
-use std::collections::BTreeMap;
 use std::time::Duration;
 use steps::Steps;
 use subjects::Subjects;
@@ -116,7 +116,7 @@ impl Explanation {
             }
         }
         notes.extend(summary::damage(&run, &subjects));
-        let mut shown = BTreeMap::new();
+        let mut shown = SortedMap::new();
         let mut lines = 0;
         let lines_max = if run.has_own_words { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
         for (rank, position) in selection.best_first() {

@@ -3,11 +3,11 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Input, Step, Steps};
 use super::subjects::Subjects;
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::engine::trace::TraceLine;
 use crate::engine::trace::UNKNOWN_WRITE;
 use seaworthy_core::role::Role;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The most steps of a run that was probably shrunk or written by hand, so that all of it matters.
 const SHORT_RUN: usize = 150;
@@ -31,11 +31,11 @@ pub(super) enum Rank {
 pub(super) struct Selection<'a> {
     pub(super) run: &'a Steps<'a>,
     pub(super) subjects: &'a Subjects,
-    ranks: BTreeMap<usize, Rank>,
+    ranks: SortedMap<usize, Rank>,
     /// The step in which a checker has stopped the run; `None` if time ran out.
     pub(super) violating: Option<usize>,
     /// For a step that stands for several with the same input, their number and the first of them.
-    pub(super) repetitions: BTreeMap<usize, (usize, usize)>,
+    pub(super) repetitions: SortedMap<usize, (usize, usize)>,
     /// The steps whose message is also shown as the system prints it.
     pub(super) quoted: Vec<usize>,
     /// Whether changes of leases are shown.
@@ -49,9 +49,9 @@ impl<'a> Selection<'a> {
         Self {
             run,
             subjects,
-            ranks: BTreeMap::new(),
+            ranks: SortedMap::new(),
             violating: None,
-            repetitions: BTreeMap::new(),
+            repetitions: SortedMap::new(),
             quoted: Vec::new(),
             shows_leases: false,
             shows_requests: false,
@@ -61,7 +61,8 @@ impl<'a> Selection<'a> {
     /// Gives steps a rank, unless they have a better one.
     pub(super) fn add(&mut self, rank: Rank, steps: impl IntoIterator<Item = usize>) {
         for step in steps {
-            self.ranks.entry(step).and_modify(|old| *old = rank.min(*old)).or_insert(rank);
+            let best = self.ranks.get_or_insert_with(step, || rank);
+            *best = rank.min(*best);
         }
     }
 
@@ -117,7 +118,7 @@ impl<'a> Selection<'a> {
             self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);
         }
         let essential = self.ranks.iter().filter(|(_, rank)| **rank <= Rank::Cause && !facts.is_empty());
-        let ends: BTreeMap<_, _> =
+        let ends: SortedMap<_, _> =
             essential.filter_map(|(step, _)| Some((steps[*step].node?, steps[*step].line))).collect();
         let past = if ends.is_empty() {
             CausalPast::of(None, self.run.trace)
@@ -154,7 +155,7 @@ impl<'a> Selection<'a> {
         self.last(Rank::Context, 3, |step| is_past(step) && step.is_disturbance());
         self.last(Rank::Context, 2, |step| is_past(step) && step.has_lost_message());
         // The limit keeps heartbeats from filling the explanation.
-        let mut texts: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+        let mut texts: SortedMap<_, SortedSet<&str>> = SortedMap::new();
         let past = self.run.steps.iter().enumerate().rev().filter(|(_, step)| is_past(step));
         // Without writes, messages and applied entries are all that tells what a node knows.
         let knows_writes =
@@ -162,7 +163,7 @@ impl<'a> Selection<'a> {
         let (mut changes, mut traffic) = (Vec::new(), Vec::new());
         for (position, step) in past {
             let is_new = step.received().is_some_and(|message| {
-                let seen = texts.entry((message.from, message.to, message.kind)).or_default();
+                let seen = texts.get_or_default((message.from, message.to, message.kind));
                 seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
             });
             if is_new || step.changes_state() || matches!(step.input, Input::Text) {

@@ -6,13 +6,13 @@ use super::selection::Selection;
 use super::steps::{Caller, Effect, Fate, Input, Step, TextWrite, match_index};
 use super::summary::{LATE, clock, rounded};
 use crate::base::observation::{RequestKind, View};
+use crate::base::sorted_map::SortedSet;
 use crate::checking::check::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
 use crate::engine::trace::{Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
-use std::collections::BTreeSet;
 use std::{fmt, mem};
 
 /// The most effects of one kind that are shown for a step.
@@ -288,7 +288,7 @@ fn own_applied(selection: &Selection, step: &Step) -> Option<String> {
 
 /// Replies to clients, first those to the operations that the violation is about.
 fn replies(selection: &Selection, step: &Step) -> Vec<String> {
-    let (mut named, mut others, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut named, mut others, mut seen) = (Vec::new(), Vec::new(), SortedSet::new());
     for effect in &step.effects {
         let Effect::Replied { caller, refusal } = effect else { continue };
         let text =

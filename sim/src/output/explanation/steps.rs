@@ -2,6 +2,7 @@
 
 use crate::base::history::{ClientId, OperationId};
 use crate::base::observation::{HardStateFact, RequestKind, View};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
@@ -12,15 +13,15 @@ use crate::interface::replica::MessageFacts;
 use crate::scenario::model::Action;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// The steps of a run. A step is named by its position in `steps`.
 pub(super) struct Steps<'a> {
     pub(super) trace: &'a [TraceLine],
     pub(super) steps: Vec<Step<'a>>,
     /// The nodes after the last step.
-    pub(super) nodes: BTreeMap<NodeId, Node<'a>>,
-    pub(super) operations: BTreeMap<OperationId, OperationSteps>,
+    pub(super) nodes: SortedMap<NodeId, Node<'a>>,
+    pub(super) operations: SortedMap<OperationId, OperationSteps>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) end: Time,
     /// Whether the system is no Raft.

@@ -127,7 +127,7 @@ pub(super) fn cut_off<'a>(run: &'a Steps, node: NodeId, at: Time) -> Option<(Vec
 /// One line per node, and one for the links that are cut.
 pub(super) fn states(run: &Steps) -> Vec<String> {
     let mut lines = Vec::new();
-    for (id, node) in &run.nodes {
+    for (id, node) in run.nodes.iter() {
         let crash = run.steps.iter().rfind(|step| step.is_at(*id) && matches!(step.input, Input::Crash));
         let since = crash.map_or(String::new(), |step| format!(" since {}", clock(step.at)));
         let mut parts = Vec::from_iter(match node.view {

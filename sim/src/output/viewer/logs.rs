@@ -1,9 +1,9 @@
 //! The logs of the nodes over time, as changes that the page replays up to its cursor.
 
+use crate::base::sorted_map::SortedMap;
 use crate::engine::trace::{Detail, Recording, Write, WrittenLog};
 use seaworthy_core::types::{EntryId, NodeId};
 use serde::Serialize;
-use std::collections::BTreeMap;
 
 /// A change of a node's log. It holds from `line` on.
 #[derive(Clone, Debug, Serialize)]
@@ -28,7 +28,7 @@ pub(super) struct Progress {
 }
 
 pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
-    let mut logs: BTreeMap<NodeId, WrittenLog> = BTreeMap::new();
+    let mut logs: SortedMap<NodeId, WrittenLog> = SortedMap::new();
     let mut changes = Vec::new();
     for placed in &recording.details {
         let (node, new): (_, &[EntryId]) = match &placed.detail {
@@ -37,7 +37,7 @@ pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
                 (node, entries)
             }
             Detail::Wrote(node, write @ (Write::Entries { .. } | Write::Snapshot(_))) => {
-                logs.entry(*node).or_default().apply(write);
+                logs.get_or_default(*node).apply(write);
                 (node, if let Write::Entries { entries, .. } = write { entries } else { &[] })
             }
             _ => continue,
@@ -55,7 +55,7 @@ pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
 }
 
 pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
-    let mut latest = BTreeMap::new();
+    let mut latest = SortedMap::new();
     let mut changes = Vec::new();
     for placed in &recording.details {
         let Detail::State(view) = &placed.detail else { continue };

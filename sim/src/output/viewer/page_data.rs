@@ -4,6 +4,7 @@ use super::logs::{LogChange, Progress, log_changes, progress};
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
 use crate::base::history::OperationId;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
 use crate::engine::trace::arrows::{Arrow, arrows};
@@ -15,7 +16,6 @@ use crate::scenario::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use serde::Serialize;
-use std::collections::BTreeMap;
 
 /// A run as a timeline. Times are nanoseconds since its start; lines of the trace are numbered from 0.
 #[derive(Debug, Serialize)]
@@ -206,11 +206,11 @@ struct PageDataBuilder {
     calls: Vec<Call>,
     operations: Vec<Operation>,
     /// Position of the current band of each node that is up.
-    current_band: BTreeMap<u64, usize>,
+    current_band: SortedMap<u64, usize>,
     /// Position of the current absence of each node that is down or paused.
-    current_absence: BTreeMap<u64, usize>,
+    current_absence: SortedMap<u64, usize>,
     /// Positions of the operations.
-    positions: BTreeMap<OperationId, usize>,
+    positions: SortedMap<OperationId, usize>,
 }
 
 impl PageDataBuilder {
@@ -222,9 +222,9 @@ impl PageDataBuilder {
             absences: Vec::new(),
             calls: Vec::new(),
             operations: Vec::new(),
-            current_band: BTreeMap::new(),
-            current_absence: BTreeMap::new(),
-            positions: BTreeMap::new(),
+            current_band: SortedMap::new(),
+            current_absence: SortedMap::new(),
+            positions: SortedMap::new(),
         }
     }
 

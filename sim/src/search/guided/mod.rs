@@ -8,6 +8,7 @@ mod tests;
 
 pub(crate) use facets::FACETS;
 
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
@@ -16,7 +17,6 @@ use crate::output::artifact::FuzzInput;
 use crate::scenario::Diagnostics;
 use crate::search::swarm::mutation::{Moment, calm, is_mutable, mutate};
 use crate::search::sweep::Mix;
-use std::collections::BTreeMap;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// The step limit of a run. Hardly any random scenario reaches it.
@@ -61,7 +61,7 @@ pub(crate) struct GuidedSearch {
     reached: Vec<(u32, u32)>,
     runs: u32,
     /// The inputs that the fuzzer has offered, by their hash; `None` for one that is not mutated.
-    parents: BTreeMap<u64, Option<Box<Parent>>>,
+    parents: SortedMap<u64, Option<Box<Parent>>>,
     /// The hash of the input of which mutants are being made; `None` while new scenarios are.
     parent: Option<u64>,
     /// The input that was made last, with its bytes.
@@ -86,7 +86,7 @@ impl GuidedSearch {
             drawn: None,
             reached: vec![(0, 0); FACETS],
             runs: 0,
-            parents: BTreeMap::new(),
+            parents: SortedMap::new(),
             parent: None,
             made: None,
             steps_of_new: 0,

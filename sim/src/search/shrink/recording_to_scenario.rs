@@ -1,6 +1,7 @@
 //! Reads the events of a recorded run in the form in which scenarios have them: actions, operations, campaigns and rules.
 
 use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::network::{LossCause, Owner};
 use crate::engine::trace::{AppliedAction, Record, Recording};
@@ -10,7 +11,6 @@ use crate::scenario::scalar::Target;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
-use std::collections::BTreeMap;
 
 /// The applied actions with their times, with or without those of the recovery check. A `heal` of a nemesis only
 /// restores the links that this nemesis has cut, but a `heal` on the timeline restores all links. Therefore the cuts of
@@ -110,10 +110,10 @@ const REQUEST_LATENCY: Span = Span::millis(1);
 /// The operations of the first `clients` clients. Each is sent to the node that the client asked last, which is the one
 /// that answered, if any did.
 pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEvent> {
-    let mut asked: BTreeMap<ClientId, Vec<(Time, NodeId)>> = BTreeMap::new();
+    let mut asked: SortedMap<ClientId, Vec<(Time, NodeId)>> = SortedMap::new();
     for line in &recording.trace {
         if let Some(Record::RequestDelivered { client, node }) = line.record {
-            asked.entry(client).or_default().push((line.at, node));
+            asked.get_or_default(client).push((line.at, node));
         }
     }
     let ended = |operation, client| {
@@ -250,9 +250,9 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
 
 /// A rule for each message that was lost, duplicated, or did not arrive after the `usual` latency.
 pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
-    let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u64> = BTreeMap::new();
+    let mut counts: SortedMap<(NodeId, NodeId, MessageKind), u64> = SortedMap::new();
     let rule = |SentMessage { facts, verdict, .. }| {
-        let count = counts.entry((facts.from, facts.to, facts.kind)).or_default();
+        let count = counts.get_or_default((facts.from, facts.to, facts.kind));
         *count += 1;
         verdict
             .filter(|verdict| *verdict != Verdict::Delay(usual))

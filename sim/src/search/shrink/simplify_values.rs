@@ -6,9 +6,9 @@ use super::search::Search;
 use super::simplify_rules::simplify_rules;
 use super::simplify_scenario::{drop_nodes, reset_settings};
 use super::timing::{Timing, reduce_causal_events, simplify_timing, space_evenly};
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
 use crate::scenario::model::{Action, Scenario, Verdict};
-use std::collections::BTreeMap;
 
 /// The units to which times are rounded, the coarsest first.
 const GRAINS: [Span; 4] = [Span::millis(100), Span::millis(10), Span::millis(1), Span::micros(100)];
@@ -82,7 +82,7 @@ fn shorten_names(search: &mut Search<'_>) {
     let renamed = |scenario: &Scenario, _| {
         let mut renamed = scenario.clone();
         let first = scenario.workload.as_ref().map_or(1, |workload| workload.clients + 1);
-        let (mut clients, mut words) = (Vec::new(), BTreeMap::new());
+        let (mut clients, mut words) = (Vec::new(), SortedMap::new());
         for event in &mut renamed.timeline {
             renumber(&mut event.action, |client| {
                 let known = clients.iter().position(|other| *other == client);
@@ -102,7 +102,7 @@ fn shorten_names(search: &mut Search<'_>) {
 }
 
 /// The command with a short key (its second word) and short values (all further words).
-fn short(command: &str, words: &mut BTreeMap<(bool, String), String>) -> String {
+fn short(command: &str, words: &mut SortedMap<(bool, String), String>) -> String {
     let mut parts = command.split(' ').enumerate();
     let mut next = |(place, word): (usize, &str)| match place {
         0 => word.to_owned(),
@@ -114,7 +114,7 @@ fn short(command: &str, words: &mut BTreeMap<(bool, String), String>) -> String 
             } else {
                 format!("v{}", count + 1)
             };
-            words.entry((is_key, word.to_owned())).or_insert(fresh).clone()
+            words.get_or_insert_with((is_key, word.to_owned()), || fresh).clone()
         }
     };
     let mut short = String::new();

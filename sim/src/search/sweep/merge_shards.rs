@@ -2,7 +2,7 @@
 
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, Tally};
-use std::collections::BTreeMap;
+use crate::base::sorted_map::SortedMap;
 use std::time::Duration;
 
 /// How many missing shards are named.
@@ -78,7 +78,7 @@ fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, V
     let Some((reference_file, reference)) = results.iter().find(has_majority).or(results.first()) else {
         return Err(vec!["there is no result to merge".into()]);
     };
-    let (mut found, mut problems) = (BTreeMap::new(), Vec::new());
+    let (mut found, mut problems) = (SortedMap::new(), Vec::new());
     for (file, result) in results {
         if let Some(difference) = difference(reference, result) {
             problems.push(format!("{file} is of another sweep than {reference_file}: {difference}"));

@@ -1,7 +1,7 @@
 //! Parallel work with one consumer that receives the results in order.
 
 use crate::base::interleaving::{Need, run_tasks};
-use std::collections::BTreeMap;
+use crate::base::sorted_map::SortedMap;
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -53,7 +53,7 @@ pub fn run_parallel_ordered<T: Send>(
 
 /// Passes the results to `consume` in the order of their index.
 fn in_order<T>(receiver: &mpsc::Receiver<(u64, T)>, consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>) {
-    let mut early = BTreeMap::new();
+    let mut early = SortedMap::new();
     let mut next = 0;
     for (index, result) in receiver {
         early.insert(index, result);

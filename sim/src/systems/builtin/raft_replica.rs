@@ -5,6 +5,7 @@ use crate::base::capabilities::Capabilities;
 use crate::base::observation::{
     EntryFact, FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact, View,
 };
+use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{
     BackgroundWork, Boot, Effects, InitialState, InjectedBug, Input, InputOf, MessageFacts, MessageKind,
     Replica, StorageFormat, Work, WriteFacts,
@@ -25,7 +26,6 @@ use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
 use seaworthy_core::raft::{self, Raft, founding_disk};
 use seaworthy_core::snapshot::Snapshot;
 use seaworthy_core::types::{EntryId, Instant, LogIndex, NodeId, WriteSeq};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
@@ -41,7 +41,7 @@ pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
     effects: raft::Effects<A>,
     /// The results of work that the world has not reported as done yet, by id. The work is a function of the state, so
     /// that it can be done at once.
-    finished_work: BTreeMap<u64, FinishedWork<A>>,
+    finished_work: SortedMap<u64, FinishedWork<A>>,
     /// The number of pieces of work so far.
     work_count: u64,
 }
@@ -113,7 +113,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
             raft: raft.expect("a valid scenario makes valid settings"),
             bugs,
             effects: raft::Effects::default(),
-            finished_work: BTreeMap::new(),
+            finished_work: SortedMap::new(),
             work_count: 0,
         }
     }

@@ -7,9 +7,9 @@ use super::output::Output;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::SortedMap;
 use seaworthy_core::types::NodeId;
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ pub(super) struct Connection {
     pool: Arc<Pool>,
     placement: Placement,
     /// By the node that each serves; `None` for the one that serves all.
-    children: BTreeMap<Option<NodeId>, Child>,
+    children: SortedMap<Option<NodeId>, Child>,
     /// Takes the place of `children`.
     batched: Option<BatchedRun>,
     has_failed_in_batch: bool,
@@ -63,7 +63,7 @@ impl Connection {
             stderr: Vec::new(),
             pool: Arc::clone(pool),
             placement,
-            children: BTreeMap::new(),
+            children: SortedMap::new(),
             batched: None,
             has_failed_in_batch: false,
             transcript: Vec::new(),
@@ -104,13 +104,11 @@ impl Connection {
             return outputs.ok_or_else(failure_in_batch);
         }
         let key = (self.placement == Placement::ProcessPerNode).then_some(node);
-        let child = match self.children.entry(key) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) if self.placement == Placement::NewProcess => {
-                entry.insert(self.pool.start_child()?)
-            }
-            Entry::Vacant(entry) => entry.insert(self.pool.take()?),
-        };
+        if !self.children.contains_key(&key) {
+            let is_new = self.placement == Placement::NewProcess;
+            self.children.insert(key, if is_new { self.pool.start_child()? } else { self.pool.take()? });
+        }
+        let child = self.children.get_mut(&key).expect("it was inserted");
         let line = child.exchange(input);
         self.stderr.extend(child.pipes.take_stderr());
         if 0 < self.transcript_bytes_left {

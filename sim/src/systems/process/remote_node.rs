@@ -8,12 +8,12 @@ use super::output::Output;
 use super::shared_fields::{Data, NodeCount};
 use crate::base::observation::{FollowerView, View};
 use crate::base::property::Violation;
+use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::disk_content::Disk;
 use crate::interface::replica::kv_service::Consensus;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Term};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ pub(super) struct RemoteNode {
     /// The outputs for the last input, until they are turned into effects.
     pub(super) outputs: Result<Vec<Output>, Violation>,
     /// The reads that were proposed as entries, with their ids.
-    pub(super) reads_in_log: BTreeMap<EntryId, Vec<u8>>,
+    pub(super) reads_in_log: SortedMap<EntryId, Vec<u8>>,
 }
 
 impl RemoteNode {
@@ -51,7 +51,7 @@ impl RemoteNode {
             deadline: Instant::NEVER,
             disk,
             outputs: Ok(Vec::new()),
-            reads_in_log: BTreeMap::new(),
+            reads_in_log: SortedMap::new(),
         }
     }
 

@@ -8,11 +8,12 @@
 
 use crate::base::observation::HardStateFact;
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::SortedSet;
 use crate::checking::check::observed::hash_chain::Gap;
 use crate::checking::check::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use crate::checking::check::violation;
 use seaworthy_core::types::{EntryId, NodeId};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::fmt;
 
 /// The write queues of all nodes.
@@ -21,7 +22,7 @@ pub(crate) struct CrashConsistency {
     /// For each node the states to which its writes in flight lead. Node n is at position n - 1.
     queues: Vec<VecDeque<DiskState>>,
     /// The nodes whose disk was replaced by an old backup since they last ran.
-    restored_backups: BTreeSet<NodeId>,
+    restored_backups: SortedSet<NodeId>,
 }
 
 /// An outline of the contents of a disk.
@@ -39,7 +40,7 @@ impl CrashConsistency {
     pub(crate) fn new(observed: &ObservedCluster) -> Self {
         Self {
             queues: observed.nodes().map(|_| VecDeque::new()).collect(),
-            restored_backups: BTreeSet::new(),
+            restored_backups: SortedSet::new(),
         }
     }
 

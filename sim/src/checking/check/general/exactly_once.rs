@@ -5,11 +5,11 @@
 //! is enough to find a repetition: any lower number that runs later has run before, or was given up by its client.
 
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::SortedMap;
 use crate::checking::check::observed::node_and_membership_text::entry_text;
 use crate::checking::check::observed::per_index::PerIndex;
 use crate::checking::check::violation;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
-use std::collections::BTreeMap;
 
 /// The log index at which each request ran.
 #[derive(Clone, Debug)]
@@ -18,7 +18,7 @@ pub(crate) struct ExactlyOnce {
     ran: PerIndex<Option<(SessionId, u64)>>,
     /// The requests of each session as sequence number and index, ascending in both. Contains at least the latest
     /// request, and all that are in `ran`.
-    sessions: BTreeMap<SessionId, Vec<(u64, LogIndex)>>,
+    sessions: SortedMap<SessionId, Vec<(u64, LogIndex)>>,
 }
 
 /// Whether and where a request ran.
@@ -37,7 +37,7 @@ const IDLE_SESSIONS: usize = 10_000;
 
 impl ExactlyOnce {
     pub(crate) fn new() -> Self {
-        Self { ran: PerIndex::new(LogIndex(1)), sessions: BTreeMap::new() }
+        Self { ran: PerIndex::new(LogIndex(1)), sessions: SortedMap::new() }
     }
 
     /// A node ran the command of a request. Requests without a session are ignored: they cannot be told apart.
@@ -52,7 +52,7 @@ impl ExactlyOnce {
             return Ok(());
         }
         let Some(ran) = self.ran.reach(id.index) else { return Ok(()) };
-        let requests = self.sessions.entry(session).or_default();
+        let requests = self.sessions.get_or_default(session);
         let position = requests.partition_point(|(other, _)| *other < sequence);
         let before = position.checked_sub(1).map(|before| requests[before]);
         let failure = |what: String| {

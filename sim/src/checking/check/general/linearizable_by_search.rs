@@ -3,12 +3,12 @@
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::short_debug;
+use crate::base::sorted_map::SortedMap;
 use crate::checking::check::ApplicationChecker;
 use crate::checking::linearizability::{Contradiction, client_number, process_number};
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_history::{Budget, Model, OnlineChecker, OpenOperation, Outcome};
-use std::collections::BTreeMap;
 
 /// Less than for the key-value store, because a step of an unknown model may be slow.
 const BUDGET: Budget = Budget { steps: 20_000_000 };
@@ -19,8 +19,8 @@ pub(crate) struct LinearizableBySearch<M: Model> {
     checker: OnlineChecker<M>,
     /// The number of events so far. It serves as their time, since several can happen at the same virtual time.
     events: u64,
-    open: BTreeMap<OperationId, OpenOperation>,
-    stale_reads: BTreeMap<OperationId, M::Command>,
+    open: SortedMap<OperationId, OpenOperation>,
+    stale_reads: SortedMap<OperationId, M::Command>,
     contradiction: Option<Contradiction>,
 }
 
@@ -31,8 +31,8 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
             model,
             checker,
             events: 0,
-            open: BTreeMap::new(),
-            stale_reads: BTreeMap::new(),
+            open: SortedMap::new(),
+            stale_reads: SortedMap::new(),
             contradiction: None,
         }
     }

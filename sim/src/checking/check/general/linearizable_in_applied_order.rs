@@ -14,6 +14,7 @@
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::short_debug;
+use crate::base::sorted_map::SortedMap;
 use crate::checking::check::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
@@ -33,7 +34,7 @@ pub(crate) struct LinearizableInAppliedOrder<M: Model> {
     parts: BTreeMap<u64, VecDeque<(LogIndex, M::State)>>,
     /// The number of states that a part keeps although no linearizable read needs them.
     kept: usize,
-    open: BTreeMap<OperationId, OpenOperation<M>>,
+    open: SortedMap<OperationId, OpenOperation<M>>,
     /// The writes that ended as having no effect.
     refused: Vec<OperationId>,
     /// The newest state that a client has seen.
@@ -63,7 +64,7 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
             model,
             parts: BTreeMap::new(),
             kept: if has_stale_reads { KEPT_FOR_STALE_READS } else { 1 },
-            open: BTreeMap::new(),
+            open: SortedMap::new(),
             refused: Vec::new(),
             seen: Seen { index: LogIndex::ZERO, by: OperationId(0) },
         }

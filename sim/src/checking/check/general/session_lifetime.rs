@@ -6,11 +6,11 @@
 //! of another node, which has applied them.
 
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::check::observed::per_index::PerIndex;
 use crate::checking::check::violation;
 use seaworthy_core::kv::Limits;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The open sessions, and the decision about each applied request.
 ///
@@ -19,8 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct SessionLifetime {
     /// `None` if sessions are not checked.
     limits: Option<Limits>,
-    open: BTreeMap<SessionId, Session>,
-    by_last_use: BTreeSet<(LogIndex, SessionId)>,
+    open: SortedMap<SessionId, Session>,
+    by_last_use: SortedSet<(LogIndex, SessionId)>,
     decisions: PerIndex<Option<Decision>>,
 }
 
@@ -49,8 +49,8 @@ impl SessionLifetime {
     pub(crate) fn new() -> Self {
         Self {
             limits: None,
-            open: BTreeMap::new(),
-            by_last_use: BTreeSet::new(),
+            open: SortedMap::new(),
+            by_last_use: SortedSet::new(),
             decisions: PerIndex::new(LogIndex(1)),
         }
     }

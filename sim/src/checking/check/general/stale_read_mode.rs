@@ -7,14 +7,14 @@
 
 use crate::base::history::{Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::SortedMap;
 use crate::checking::linearizability::Checker;
 use seaworthy_core::kv::Command;
 use seaworthy_core::raft::ReadMode;
-use std::collections::BTreeMap;
 
 /// The stale reads that have not ended.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct StaleReads(BTreeMap<OperationId, Command>);
+pub(crate) struct StaleReads(SortedMap<OperationId, Command>);
 
 impl StaleReads {
     /// A client started an operation, or one ended. `linearizable` must have observed the event before.

@@ -7,10 +7,10 @@ use crate::base::capabilities::Shows;
 use crate::base::node_role::NodeRoles;
 use crate::base::observation::{Fact, View};
 use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::sorted_map::SortedMap;
 use crate::checking::check::violation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A session, and the number of a request in it.
@@ -26,7 +26,7 @@ pub(crate) struct WithoutRaftState {
     /// The highest index of a request whose client has its answer.
     acknowledged: LogIndex,
     /// The applied index and the membership of each node that runs.
-    running: BTreeMap<NodeId, (LogIndex, Arc<Membership>)>,
+    running: SortedMap<NodeId, (LogIndex, Arc<Membership>)>,
     replicas_agree: ReplicasAgree,
     exactly_once: ExactlyOnce,
 }
@@ -38,7 +38,7 @@ impl WithoutRaftState {
             roles,
             entries: Vec::new(),
             acknowledged: LogIndex::ZERO,
-            running: BTreeMap::new(),
+            running: SortedMap::new(),
             replicas_agree: ReplicasAgree::new(),
             exactly_once: ExactlyOnce::new(),
         }

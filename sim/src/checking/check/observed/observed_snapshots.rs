@@ -3,14 +3,14 @@
 
 use super::hash_chain::Link;
 use crate::base::observation::SnapshotFact;
+use crate::base::sorted_map::SortedMap;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
-use std::collections::BTreeMap;
 
 /// The snapshots of the run by last index. Of those that are older than all disks only the newest are kept: a new node
 /// may still be receiving one of them while the others continue.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ObservedSnapshots(BTreeMap<LogIndex, KnownSnapshot>);
+pub(crate) struct ObservedSnapshots(SortedMap<LogIndex, KnownSnapshot>);
 
 /// A snapshot as it was when first observed.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ impl ObservedSnapshots {
 
     /// Records a snapshot whose last entry has this link, unless there is one at that index already.
     pub(crate) fn insert(&mut self, node: NodeId, snapshot: &SnapshotFact<'_>, link: Link) {
-        self.0.entry(snapshot.last.index).or_insert_with(|| KnownSnapshot {
+        self.0.get_or_insert_with(snapshot.last.index, || KnownSnapshot {
             link,
             membership: snapshot.membership.clone(),
             data: snapshot.data,
@@ -59,11 +59,10 @@ impl ObservedSnapshots {
         floor: LogIndex,
         state: impl Fn(LogIndex) -> Option<(u64, NodeId)>,
     ) {
-        let old = self.0.range(..floor).count();
-        for _ in OLD..old {
-            self.0.pop_first();
-        }
-        for (index, known) in self.0.range_mut(..floor) {
+        let old = self.0.keys().take_while(|index| **index < floor).count();
+        let first_kept = self.0.keys().nth(old.saturating_sub(OLD)).copied();
+        self.0.retain(|index, _| first_kept <= Some(*index));
+        for (index, known) in self.0.iter_mut().take(old.min(OLD)) {
             known.state = known.state.or_else(|| state(*index));
         }
     }

@@ -2,9 +2,9 @@
 
 use super::observed_cluster::position;
 use crate::base::observation::RequestKind;
+use crate::base::sorted_map::SortedSet;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{NodeId, SessionId, Token};
-use std::collections::BTreeSet;
 
 /// The open requests of all nodes.
 #[derive(Clone, Debug)]
@@ -85,7 +85,7 @@ impl OpenRequests {
         if writes.len() as u64 <= some {
             return 0;
         }
-        let different: BTreeSet<_> = writes.iter().map(|(_, request)| request).collect();
+        let different: SortedSet<_> = writes.iter().map(|(_, request)| request).collect();
         (different.len() as u64).saturating_sub(some)
     }
 

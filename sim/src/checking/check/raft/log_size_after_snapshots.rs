@@ -3,20 +3,20 @@
 
 use crate::base::observation::{LogFacts, SnapshotFact, View};
 use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::check::general::bounded_resources::Limits;
 use crate::checking::check::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::check::observed::observed_cluster::ObservedCluster;
 use crate::checking::check::violation;
 use seaworthy_core::types::{LogIndex, NodeId};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The progress of all nodes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LogCompaction {
     /// The nodes that do work beside their steps: they may be encoding their state.
-    nodes_at_work: BTreeSet<NodeId>,
+    nodes_at_work: SortedSet<NodeId>,
     /// The snapshots that left more of the log than usual, by node and last index, with the last entry that they removed.
-    long_logs: BTreeMap<(NodeId, LogIndex), LogIndex>,
+    long_logs: SortedMap<(NodeId, LogIndex), LogIndex>,
 }
 
 impl LogCompaction {

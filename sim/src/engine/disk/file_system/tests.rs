@@ -1,5 +1,6 @@
 use super::*;
 use crate::base::randomness::{Randomness, Stream};
+use std::collections::BTreeSet;
 
 const SECTOR: usize = 4;
 const TEMPORARY: File = File::Temporary(1);
