@@ -144,7 +144,7 @@ pub use systems::builtin::bug_catalogue;
 pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;
 pub use custom_property::Cluster;
-#[cfg(feature = "cli")]
+#[cfg(feature = "system-cli")]
 pub use frontend::cli::main;
 pub use property::Property;
 pub use replica::guarantees::{ClientCommand, Guarantees, NodeRole, Requests, WithoutModel};

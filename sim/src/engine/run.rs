@@ -62,7 +62,7 @@ impl Simulator {
     }
 
     /// The same without a property that can be switched off.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "system-cli")]
     pub(crate) fn without(mut self, property: Property) -> Self {
         self.system.unchecked.push(property);
         self

@@ -7,6 +7,6 @@ mod demanded_marks;
 pub mod fuzz_target;
 #[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;
-#[cfg(feature = "cli")]
+#[cfg(feature = "system-cli")]
 pub(crate) mod cli;
 pub mod prelude;

@@ -8,7 +8,7 @@
 
 pub(crate) mod scenario_names;
 pub(crate) mod json_keys;
-#[cfg(feature = "cli")]
+#[cfg(all(feature = "system-cli", feature = "fuzzing"))]
 pub(crate) mod fuzz_targets;
 pub(crate) mod removed_modules;
 pub(crate) mod internal_modules;

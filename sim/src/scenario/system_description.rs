@@ -33,12 +33,12 @@ pub struct SystemDescription {
     /// Properties that the user has switched off, besides those that the capabilities name.
     pub(crate) unchecked: Vec<Property>,
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
-    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) type_in_tests: Option<String>,
     /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
     pub(crate) program: Option<&'static str>,
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
-    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) saves_found_bugs: bool,
 }
 
@@ -91,7 +91,7 @@ impl SystemDescription {
     }
 
     /// The name, and the properties that the user has switched off.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "system-cli")]
     pub(crate) fn name_with_unchecked(&self) -> String {
         let unchecked: std::collections::BTreeSet<_> = self.unchecked.iter().collect();
         unchecked.into_iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))

@@ -1,7 +1,7 @@
 //! The defaults and functions that stand for `Raft` with the key-value store, each beside the items of its module. The
 //! layers below take the system as an argument.
 //!
-//! Without the command line they are `#[inline]`, so that a crate which tests another system compiles no world for this one.
+//! Without the feature `cli` they are `#[inline]`, so that a crate which tests another system compiles no world for this one.
 
 pub mod run;
 pub mod injected_bug_search;

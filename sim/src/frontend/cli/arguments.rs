@@ -2,7 +2,6 @@
 
 use super::argument_values::{node, positive, seed, seeds, shard};
 use super::check_arguments::CheckArguments;
-use super::process::{ProcessArguments, SystemArguments};
 use super::system_changes::{InjectArguments, WithoutArguments};
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
@@ -185,8 +184,9 @@ Examples:
     max_term_width = 80
 )]
 pub(super) struct Arguments {
+    #[cfg(feature = "process")]
     #[command(flatten)]
-    pub(super) system: SystemArguments,
+    pub(super) system: super::process::SystemArguments,
     #[command(flatten)]
     pub(super) without: WithoutArguments,
     /// Print only verdicts, failures and warnings
@@ -215,7 +215,8 @@ pub(super) enum Command {
     /// Check whether recorded histories of any system are linearizable
     Check(CheckArguments),
     /// Check or debug a system in another language, for --system
-    Process(ProcessArguments),
+    #[cfg(feature = "process")]
+    Process(super::process::ProcessArguments),
     /// List scenarios, injected bugs and properties
     List(ListArguments),
     /// Explain an error code, a property or an injected bug

@@ -10,7 +10,6 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
-use crate::frontend::fuzzing::{FuzzTarget, TARGETS, read_schedule};
 use crate::output::artifact::FuzzInput;
 use crate::scenario::Scenario;
 use crate::search::sweep::{ExaminedRun, Outcome, Panic, Source, SourceError, catch_panic};
@@ -21,16 +20,18 @@ use std::path::Path;
 /// Size limit of an input. Fuzzers generate much smaller ones.
 const MOST_BYTES: u64 = 1 << 20;
 
-/// The target whose inputs are a scenario and a seed.
-const MESSAGE_ORDERS: &str = "message_orders";
-
 /// How many seeds are tried in place of the random bytes of a schedule.
 const SEEDS: u64 = 10_000;
 
 enum Input {
     Run(Run),
-    /// Any other target of the built-in system, which panics if its property does not hold.
-    Other(FuzzTarget, Vec<u8>),
+    /// Of any other target of the built-in system. `run` panics if its property does not hold.
+    #[cfg_attr(not(feature = "fuzzing"), expect(dead_code))]
+    Other {
+        target: &'static str,
+        run: fn(&[u8]),
+        bytes: Vec<u8>,
+    },
 }
 
 struct Run {
@@ -61,7 +62,7 @@ pub(super) fn replay(
 ) -> Result<Exit, Error> {
     let run = match open(simulator, path)? {
         Input::Run(run) => run,
-        Input::Other(target, bytes) => return check(&target, &bytes, output),
+        Input::Other { target, run, bytes } => return check(target, &|| run(&bytes), output),
     };
     let (report, recording) = match run.recorded(simulator) {
         Ok(run) => run,
@@ -99,9 +100,9 @@ pub(super) fn failed_run(simulator: &Simulator, path: &Path) -> Result<FailedRun
     let refusal = |why: &str| Error::Input(format!("{} {why}", path.display()));
     let run = match open(simulator, path)? {
         Input::Run(run) => run,
-        Input::Other(FuzzTarget { name, .. }, _) => {
+        Input::Other { target, .. } => {
             return Err(refusal(&format!(
-                "is an input of {name}, which runs no cluster: `cargo fuzz tmin` shrinks it"
+                "is an input of {target}, which runs no cluster: `cargo fuzz tmin` shrinks it"
             )));
         }
     };
@@ -147,32 +148,48 @@ fn open(simulator: &Simulator, path: &Path) -> Result<Input, Error> {
     if MOST_BYTES < bytes.len() as u64 {
         return Err(Error::Input(format!("{} has more than {MOST_BYTES} bytes", path.display())));
     }
+    let decoded = FuzzInput::decode(&path.to_string_lossy(), &bytes, simulator.system());
+    #[cfg(feature = "fuzzing")]
+    if let Some(input) = of_other_target(simulator, path, &bytes, decoded.is_ok())? {
+        return Ok(input);
+    }
+    let FuzzInput { scenario, seed } = decoded.map_err(SourceError::from)?;
+    Ok(Input::Run(Run { scenario: Box::new(scenario), seed, random_bytes: None }))
+}
+
+/// `None` if the input is one of `message_orders`.
+#[cfg(feature = "fuzzing")]
+fn of_other_target(
+    simulator: &Simulator,
+    path: &Path,
+    bytes: &[u8],
+    has_scenario: bool,
+) -> Result<Option<Input>, Error> {
+    use crate::frontend::fuzzing::{FuzzTarget, TARGETS, read_schedule};
     let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
     let name = crate::released::fuzz_targets::current(&folder);
     // The targets with a name are those of an installed program. A user's target calls `System::fuzz`.
     let has_named_targets = simulator.system().program.is_some();
-    let target = TARGETS.into_iter().find(|target| has_named_targets && name == target.name);
-    match (target, FuzzInput::decode(&path.to_string_lossy(), &bytes, simulator.system())) {
-        (Some(target), _) if !target.name.ends_with("schedule") => return Ok(Input::Other(target, bytes)),
-        (None, Ok(FuzzInput { scenario, seed })) => {
-            return Ok(Input::Run(Run { scenario: Box::new(scenario), seed, random_bytes: None }));
+    match TARGETS.into_iter().find(|target| has_named_targets && name == target.name) {
+        Some(FuzzTarget { name, run }) if !name.ends_with("schedule") => {
+            return Ok(Some(Input::Other { target: name, run, bytes: bytes.to_vec() }));
         }
-        (None, Err(error)) if name == MESSAGE_ORDERS || FuzzInput::is_compressed(&bytes) => {
-            return Err(SourceError::from(error).into());
+        None if has_scenario || name == "message_orders" || FuzzInput::is_compressed(bytes) => {
+            return Ok(None);
         }
-        (None, Err(_)) if has_named_targets => {
+        None if has_named_targets => {
             let names = TARGETS.map(|target| target.name).join(", ");
             let right =
-                format!("must be in a folder that has the name of a fuzz target: {names}, {MESSAGE_ORDERS}");
+                format!("must be in a folder that has the name of a fuzz target: {names}, message_orders");
             return Err(Error::Input(format!("{} {right}", path.display())));
         }
         _ => {}
     }
-    let (scenario, random_bytes) = read_schedule(&bytes);
+    let (scenario, random_bytes) = read_schedule(bytes);
     let unsupported =
         || Error::Input("the fuzz target skips this input: the system does not support it".into());
     let scenario = Box::new(simulator.system().adapt(scenario, 0).ok_or_else(unsupported)?);
-    Ok(Input::Run(Run { scenario, seed: 0, random_bytes: Some(random_bytes.to_vec()) }))
+    Ok(Some(Input::Run(Run { scenario, seed: 0, random_bytes: Some(random_bytes.to_vec()) })))
 }
 
 /// The first bytes of a file.
@@ -184,14 +201,14 @@ fn read(path: &Path, most: u64) -> Result<Vec<u8>, Error> {
     Ok(bytes)
 }
 
-fn check(target: &FuzzTarget, bytes: &[u8], output: &mut Output) -> Result<Exit, Error> {
-    match catch_panic(|| (target.run)(bytes)) {
+fn check(target: &str, run: &dyn Fn(), output: &mut Output) -> Result<Exit, Error> {
+    match catch_panic(run) {
         Ok(()) => {
-            output.line(format!("{GOOD}ok{GOOD:#} {}", target.name))?;
+            output.line(format!("{GOOD}ok{GOOD:#} {target}"))?;
             Ok(Exit::Ok)
         }
         Err(panic) => {
-            output.line(format!("{BAD}FAILED{BAD:#} {}: {panic}", target.name))?;
+            output.line(format!("{BAD}FAILED{BAD:#} {target}: {panic}"))?;
             Ok(Exit::Failed)
         }
     }

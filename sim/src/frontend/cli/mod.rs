@@ -32,6 +32,7 @@ mod list;
 mod marks_output;
 mod merge;
 mod output;
+#[cfg(feature = "process")]
 mod process;
 mod progress;
 mod input_files;
@@ -52,7 +53,6 @@ use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::scenario::SystemDescription;
 use crate::search::sweep::{Source, SourceError};
-use crate::systems::process::{ProcessSystem, StartError};
 use arguments::{Arguments, Command};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
@@ -76,9 +76,11 @@ enum Error {
     #[error(transparent)]
     Artifact(#[from] ArtifactError),
     /// The process of `--system` does not speak the protocol.
+    #[cfg(feature = "process")]
     #[error(transparent)]
-    Process(#[from] StartError),
+    Process(#[from] crate::systems::process::StartError),
     /// That process is not deterministic, so that no failure could be repeated.
+    #[cfg(feature = "process")]
     #[error("the system is not deterministic: {0}")]
     NotDeterministic(String),
     /// The results could not be written.
@@ -118,12 +120,17 @@ impl Simulator {
         let matches = command.try_get_matches();
         let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
             Ok(arguments) => {
-                set_program(name + &arguments.system.as_options() + &arguments.without.as_options());
+                #[cfg(feature = "process")]
+                let name = name + &arguments.system.as_options();
+                set_program(name + &arguments.without.as_options());
                 dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
             }
             Err(mut error) => {
                 let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
-                if error.kind() == ErrorKind::UnknownArgument && option.starts_with("--system") {
+                if cfg!(feature = "process")
+                    && error.kind() == ErrorKind::UnknownArgument
+                    && option.starts_with("--system")
+                {
                     let tip =
                         format!("this option goes before the command: {name} --system 'node raft.js' sweep");
                     error.remove(ContextKind::SuggestedArg);
@@ -150,6 +157,8 @@ fn for_program(mut command: clap::Command, name: &str, system: &SystemDescriptio
                     "votes_twice commits_earlier_term",
                     system.bugs.first().map_or("NAME", |bug| bug.name),
                 );
+        }
+        if !system.capabilities.shows_raft_state() || !cfg!(feature = "process") {
             help = help.split_inclusive('\n').filter(|line| !line.contains("raft.js")).collect();
         }
         command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
@@ -157,24 +166,15 @@ fn for_program(mut command: clap::Command, name: &str, system: &SystemDescriptio
     command.mut_subcommands(|command| for_program(command, name, system))
 }
 
-fn dispatch(
-    compiled_in: &Simulator,
-    Arguments { system, without, quiet, command }: Arguments,
-) -> Result<Exit, Error> {
-    output::set_quiet(quiet);
-    let process = if let Command::Process(_) = command { None } else { system.start()? };
-    let checks_determinism = match &command {
-        Command::Run(arguments) => arguments.outcome.verify_determinism,
-        command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
-    };
-    if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
-        process.check_determinism().map_err(Error::NotDeterministic)?;
-    }
-    let simulator =
-        &without.apply(process.as_ref().map_or_else(|| compiled_in.clone(), ProcessSystem::simulator))?;
+fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
+    output::set_quiet(arguments.quiet);
+    let simulator = simulator.clone();
+    #[cfg(feature = "process")]
+    let simulator = arguments.system.simulator_for(&arguments.command)?.unwrap_or(simulator);
+    let simulator = &arguments.without.apply(simulator)?;
     output::set_raft(simulator.system().capabilities.shows_raft_state());
     let mut output = Output::stdout();
-    match command {
+    match arguments.command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
         Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
         Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
@@ -183,7 +183,8 @@ fn dispatch(
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         Command::Check(arguments) => check::check(&arguments, &mut output),
-        Command::Process(arguments) => process::process(&system, &arguments, &mut output),
+        #[cfg(feature = "process")]
+        Command::Process(process) => process::process(&arguments.system, &process, &mut output),
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema => file_generators::schema(&mut output),
@@ -236,7 +237,10 @@ fn report_error(error: &Error) -> Exit {
         error => anstream::eprintln!("{}error:{:#} {error}", output::BAD, output::BAD),
     }
     match error {
-        Error::Input(_) | Error::Source(_) | Error::Artifact(_) | Error::Process(_) => Exit::BadInput,
+        Error::Input(_) | Error::Source(_) | Error::Artifact(_) => Exit::BadInput,
+        #[cfg(feature = "process")]
+        Error::Process(_) => Exit::BadInput,
+        #[cfg(feature = "process")]
         Error::NotDeterministic(_) => Exit::NotDeterministic,
         Error::Io(_) => Exit::Internal,
     }

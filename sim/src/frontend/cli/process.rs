@@ -1,11 +1,13 @@
 //! `--system` and `seaworthy process`: a system in another process.
 
 use super::argument_values::seed;
+use super::arguments::Command;
 use super::human_output::counted;
 use super::output::{BAD, FAINT, GOOD, UNSURE};
 use super::{Error, Exit, Output, find_source};
 use crate::base::program::program;
 use crate::base::time::Span;
+use crate::engine::run::Simulator;
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::conformance::{self, CheckResult};
 use crate::systems::process::{HELLO, ProcessSystem, StartError, TIMEOUT};
@@ -59,8 +61,21 @@ enum ProcessCommand {
 }
 
 impl SystemArguments {
+    /// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for.
+    pub(super) fn simulator_for(&self, command: &Command) -> Result<Option<Simulator>, Error> {
+        let process = if let Command::Process(_) = command { None } else { self.start()? };
+        let checks_determinism = match command {
+            Command::Run(arguments) => arguments.outcome.verify_determinism,
+            command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
+        };
+        if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
+            process.check_determinism().map_err(Error::NotDeterministic)?;
+        }
+        Ok(process.as_ref().map(ProcessSystem::simulator))
+    }
+
     /// The process of `--system`; `None` without that option.
-    pub(super) fn start(&self) -> Result<Option<ProcessSystem>, StartError> {
+    fn start(&self) -> Result<Option<ProcessSystem>, StartError> {
         self.system.as_deref().map(|command| self.start_command(command)).transpose()
     }
 

@@ -106,7 +106,7 @@ impl BugSearch {
     }
 
     /// Searches a system in some kinds of its random scenarios; `None` if it has none of them.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "system-cli")]
     pub(crate) fn in_kinds(
         simulator: &Simulator,
         bug: &'static InjectedBug,
@@ -156,7 +156,7 @@ impl BugSearch {
     }
 
     /// As [`Self::run`], but the bug is missed when `goes_on` says no.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "system-cli")]
     pub(crate) fn run_while(
         &self,
         seeds: Range<u64>,

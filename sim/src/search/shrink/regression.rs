@@ -15,7 +15,7 @@ const KEPT: usize = 5;
 
 impl ShrunkScenario {
     /// `scenario` as the result of shrinking, if it is one: the shrinker would give its run this very claim.
-    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) fn recognize(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Option<Self> {
         if !scenario.expect.iter().any(Expectation::is_violation) {
             return None;

@@ -75,7 +75,7 @@ impl Mix {
     }
 
     /// The same with only the sources that have one of these arguments; `None` if none has.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "system-cli")]
     pub(crate) fn restricted_to(mut self, arguments: &[String]) -> Option<Self> {
         self.parts.retain(|(source, _)| arguments.iter().any(|argument| argument == source.argument()));
         (!self.parts.is_empty()).then(|| Self::new(self.parts))

@@ -18,9 +18,9 @@ mod shard_result;
 mod merge_shards;
 
 pub use crate::base::catch_panic::{Panic, catch_panic};
-#[cfg(feature = "cli")]
+#[cfg(feature = "system-cli")]
 pub(crate) use causes::CauseGroup;
-#[cfg(feature = "cli")]
+#[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation};
 pub use merge_shards::merge;

@@ -253,7 +253,7 @@ impl Source {
     }
 
     /// Whether the scenario has injected bugs, or is the control of one that has.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "system-cli")]
     pub(crate) fn tests_checkers(&self) -> bool {
         matches!(self, Self::Fixed { argument, scenario, .. } if !scenario.injected.is_empty() || argument.ends_with(WITHOUT_BUGS))
     }

@@ -45,7 +45,7 @@ use child::Child;
 pub use connection::Exchange;
 use connection::{Connection, Placement};
 use hello::Hello;
-#[cfg(feature = "cli")]
+#[cfg(feature = "system-cli")]
 pub(crate) use input::HELLO;
 use pool::Pool;
 use replica::ProcessReplica;
