@@ -136,6 +136,7 @@ impl Timer {
 }
 
 /// The index of a node in a list of all nodes: nodes are numbered from 1.
+#[inline]
 pub(crate) fn position(node: NodeId) -> usize {
     usize::try_from(node.get() - 1).expect("a cluster is small")
 }

@@ -109,7 +109,7 @@ impl MessageKind {
             Self::ReadIndexReply => 10,
             Self::Stale => 11,
             Self::Blank => 12,
-            Self::Other(name) => xxh3_64(name.as_str().as_bytes()) as u8,
+            Self::Other(name) => xxh3_64(name.as_bytes()) as u8,
         }
     }
 }

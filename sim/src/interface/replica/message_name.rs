@@ -24,7 +24,11 @@ impl MessageName {
 
     /// The name as text.
     pub fn as_str(&self) -> &str {
-        str::from_utf8(&self.0).expect("a name is ASCII").trim_end_matches('\0')
+        str::from_utf8(self.as_bytes()).expect("a name is ASCII")
+    }
+
+    pub(super) fn as_bytes(&self) -> &[u8] {
+        &self.0[..self.0.partition_point(|byte| *byte != 0)]
     }
 }
 
