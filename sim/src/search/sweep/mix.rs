@@ -13,11 +13,11 @@ const RANDOM: [(Source, u64, u64); 8] = [
     (Source::SWARM, 1, 1),
     (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED, random_message_order::PER_SWARM_SEED),
     (Source::TRANSITIONS, transitions::PER_SWARM_SEED, transitions::PER_SWARM_SEED),
-    (pattern(Pattern::Staged), 64, 40),
-    (pattern(Pattern::LeaderChanges), 6, 32),
-    (pattern(Pattern::Reconfigurations), 15, 4),
+    (pattern(Pattern::Staged), 56, 30),
+    (pattern(Pattern::LeaderChanges), 12, 47),
+    (pattern(Pattern::Reconfigurations), 17, 4),
     (pattern(Pattern::Aftermaths), 2, 1),
-    (pattern(Pattern::Storms), 1, 11),
+    (pattern(Pattern::Storms), 1, 6),
 ];
 
 /// A part with at most so many runs per seed has long ones. They begin in this round, because a few short runs find most bugs.

@@ -1,5 +1,6 @@
 //! Moves that begin in the middle of a run, and aim at the leader and at one other node of that moment.
 
+use super::leader_changes::BY_CAMPAIGN;
 use super::moves::Act;
 use super::schedule::{Impairment, Messages, Schedule};
 use super::script::{ROUNDS, Script};
@@ -106,7 +107,10 @@ impl Script<'_> {
                 self.forgotten_write(first);
             }
             4 if self.system.has(Feature::LeadershipTransfer) => self.troubled_transfer(),
-            4 | 5 => self.leadership(next),
+            4 | 5 => {
+                let count = self.draw.between(1, 3);
+                self.rounds(next, count, BY_CAMPAIGN);
+            }
             _ => self.free_stages(),
         }
     }

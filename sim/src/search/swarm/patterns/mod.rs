@@ -51,7 +51,7 @@ impl Pattern {
             ),
             Self::LeaderChanges => kind(
                 "leader-changes",
-                "Small random scenarios, in which one leader after the other is interrupted.",
+                "Small random scenarios, in which one leader after the other has a quorum of its own.",
                 |seed| Self::LeaderChanges.for_full_raft(seed),
             ),
             Self::Reconfigurations => RandomScenarios {

@@ -147,7 +147,10 @@ impl Script<'_> {
             Act::Write => self.write(),
             Act::Read => {
                 let node = self.draw.any_of(&[leader, victim, victim, any]);
-                self.schedule.read(node, ReadModeName::Follower);
+                // No client writes the second key.
+                let key = self.draw.of(&[("a0", 3), ("a", 1)]);
+                let mode = self.draw.of(&[(ReadModeName::Follower, 3), (ReadModeName::Stale, 1)]);
+                self.schedule.read_key(key, node, mode);
             }
             Act::Snapshot => {
                 let node = self.draw.any_of(&[leader, victim, Target::All]);

@@ -1,15 +1,19 @@
 //! Changes of the membership, of which some nodes learn late or never. Then only a quorum survives, whose members may disagree
-//! on who has a vote.
+//! on who has a vote, or the old and the new quorum are separated.
 
 use super::moves::Act;
 use super::schedule::{Impairment, Messages};
 use super::script::{ROUNDS, Script};
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::time::Span;
+use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use crate::search::swarm::Generator;
 
 pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
+    if system.has(Feature::MembershipChanges) && system.min_voters <= 3 && draw.one_in(6) {
+        return disjoint_quorums(draw, system);
+    }
     let nodes = draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
     let mut cluster = draw.cluster_for(system, nodes, Span::millis(100));
     cluster.check_quorum |= draw.one_in(2);
@@ -71,6 +75,50 @@ pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
     if script.draw.one_in(4) {
         script.recover();
     }
+    script
+}
+
+/// The cluster grows from three voters to five, or shrinks from five to three, while the victim is away. It may learn a part of
+/// that. Then it campaigns among a majority of the first voters, while the others take a write.
+fn disjoint_quorums(mut draw: Generator, system: &Capabilities) -> Script<'_> {
+    let grows = !draw.one_in(3);
+    let mut cluster = draw.cluster_for(system, 5, Span::millis(600));
+    (cluster.learners, cluster.check_quorum, cluster.lease_drift) = (Vec::new(), false, None);
+    match (grows, system.has(Feature::Learners)) {
+        (true, true) => cluster.learners = vec![4, 5],
+        (true, false) => (cluster.nodes, cluster.spares) = (3, 2),
+        (false, _) => {}
+    }
+    let mut script = Script::new(draw, system, cluster);
+    let old_quorum = if grows { &[2, 3][..] } else { &[3, 4, 5] };
+    let victim = old_quorum[0];
+    script.victim = victim;
+    script.start();
+    script.settle();
+    script.cut_off(false);
+    for node in [4, 5] {
+        let changed = vec![Target::Node(node)];
+        let (add, remove) = if grows { (changed, Vec::new()) } else { (Vec::new(), changed) };
+        let node = Some(Target::Node(script.leader));
+        script.schedule.act(Action::ChangeMembership { add, learn: Vec::new(), remove, node });
+        script.wait_one_of(&[ROUNDS, ROUNDS, script.heartbeat()]);
+    }
+    script.release(100);
+    if !script.draw.one_in(4) {
+        script.impair_disk(victim);
+        script.schedule.wait(script.heartbeat());
+        script.release(100);
+    }
+    for (from, to) in (1..=5).flat_map(|from| (1..=5).map(move |to| (from, to))) {
+        if old_quorum.contains(&from) != old_quorum.contains(&to) {
+            script.schedule.impair(&[Impairment::Drop(Messages::of_link(from, to))]);
+        }
+    }
+    script.write();
+    script.wait_one_of(&[Span::ZERO, ROUNDS]);
+    let old = script.leader;
+    script.wait_for_election(victim);
+    script.probe(old);
     script
 }
 

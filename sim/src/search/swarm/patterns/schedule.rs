@@ -41,7 +41,7 @@ pub(super) struct Messages {
     /// `None` for all receivers.
     pub(super) to: Option<u64>,
     pub(super) kind: Option<MessageKind>,
-    /// Only those that are sent within this time after the impairment begins.
+    /// Only those that are sent within this time after the impairment begins. Otherwise those until it ends.
     pub(super) within: Option<Span>,
 }
 
@@ -82,7 +82,7 @@ impl Messages {
 
     /// When the last of them is sent, if an impairment lasts from `start` to `end`.
     fn sent_before(self, start: Span, end: Span) -> Span {
-        self.within.map_or(end, |within| end.min(Span(start.0 + within.0)))
+        self.within.map_or(end, |within| Span(start.0 + within.0))
     }
 }
 
@@ -148,9 +148,18 @@ impl<'a> Schedule<'a> {
         self.invoke(client, format!("SET a0 v{}", self.operations + 1), node, None);
     }
 
+    /// A new client appends to the value, so that every later read shows whether the write is lost.
+    pub(super) fn append(&mut self, node: Target) {
+        self.invoke(self.operations + 1, format!("APPEND a0 v{}", self.operations + 1), node, None);
+    }
+
     /// A new client reads the value, and asks `node` first.
     pub(super) fn read(&mut self, node: Target, mode: ReadModeName) {
-        self.invoke(self.operations + 1, "GET a0".into(), node, Some(mode));
+        self.read_key("a0", node, mode);
+    }
+
+    pub(super) fn read_key(&mut self, key: &str, node: Target, mode: ReadModeName) {
+        self.invoke(self.operations + 1, format!("GET {key}"), node, Some(mode));
     }
 
     /// Begins the first of these impairments that the system supports.
@@ -158,6 +167,15 @@ impl<'a> Schedule<'a> {
         let supported = choices.iter().find(|impairment| impairment.is_supported(self.system));
         let period = |impairment: &Impairment| Period { impairment: *impairment, start: self.now, end: None };
         self.impairments.extend(supported.map(period));
+    }
+
+    /// The same for an impairment that needs no release. Its `length` is also the delay of the messages that it holds.
+    pub(super) fn impair_for(&mut self, choices: &[Impairment], length: Span) {
+        let count = self.impairments.len();
+        self.impair(choices);
+        self.impairments[count..]
+            .iter_mut()
+            .for_each(|period| period.end = Some(Span(period.start.0 + length.0)));
     }
 
     /// These nodes hear no other node, and none hears them.
@@ -173,7 +191,9 @@ impl<'a> Schedule<'a> {
         // No impairment is empty.
         self.wait(Span::millis(1));
         for period in self.impairments.iter_mut().filter(|period| period.end.is_none()) {
-            period.end = ends(&period.impairment).then_some(self.now);
+            if ends(&period.impairment) {
+                period.end_at(self.now);
+            }
         }
     }
 
@@ -227,6 +247,16 @@ impl<'a> Schedule<'a> {
 }
 
 impl Period {
+    /// No message that is sent from then on is affected.
+    fn end_at(&mut self, end: Span) {
+        self.end = Some(end);
+        if let Impairment::Drop(messages) | Impairment::Hold(messages) | Impairment::Repeat(messages) =
+            &mut self.impairment
+        {
+            messages.within = messages.within.map(|within| within.min(Span(end.0 - self.start.0)));
+        }
+    }
+
     /// The rule of an impairment of messages.
     fn rule(&self, last: Span) -> Option<Rule> {
         let end = self.end.unwrap_or(last);

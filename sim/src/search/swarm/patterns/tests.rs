@@ -48,3 +48,21 @@ fn messages_are_held_on_ordered_links_too() {
     };
     assert!(20 <= (0..100).filter(holds).count());
 }
+
+#[test]
+fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
+    use crate::base::time::Span;
+    use schedule::{Impairment, Messages, Schedule};
+    let mut schedule = Schedule::new(&Capabilities::BASIC);
+    schedule.wait(Span::millis(10));
+    let messages = Messages { within: Some(Span::millis(50)), ..Messages::to(1) };
+    schedule.impair_for(&[Impairment::Hold(messages)], Span::millis(5));
+    // This one is released before its window ends.
+    schedule.impair(&[Impairment::Hold(Messages { to: Some(2), ..messages })]);
+    schedule.wait(Span::millis(19));
+    let rules = schedule.finish().1.into_iter().map(|rule| (rule.to, rule.before, rule.verdict));
+    let expected = [(2, 30, 20), (1, 60, 5)].map(|(to, before, delay)| {
+        (Some(to), Some(Span::millis(before)), crate::scenario::model::Verdict::Delay(Span::millis(delay)))
+    });
+    assert_eq!(Vec::from_iter(rules), expected);
+}
