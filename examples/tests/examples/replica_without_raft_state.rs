@@ -120,6 +120,20 @@ fn a_correct_server_passes() {
     Sweep::<Server<false>>::scenario(crashes(None)).seeds(0..100).assert_holds();
 }
 
+/// An empty entry lies between the opening of the session and its first request.
+#[test]
+fn empty_entries_do_not_end_a_session() {
+    let text = r#"{
+        "name": "short-sessions", "claim": "Writes are answered.", "duration": "1s",
+        "cluster": { "nodes": 1, "session_lifetime": 1 },
+        "timeline": [
+            { "at": "1ms", "do": { "invoke": { "client": 1, "command": { "Deposit": { "to": 1, "amount": 5 } } } } }
+        ]
+    }"#;
+    let report = System::<Server<true>>::new().simulator().run(&parse("short.json", text).unwrap(), 0);
+    assert_eq!((report.violated(), report.operations.ok), (None, 1));
+}
+
 #[test]
 fn each_bug_is_found_by_its_property() {
     for (bug, property) in [

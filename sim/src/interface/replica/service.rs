@@ -16,12 +16,15 @@ use seaworthy_core::types::{EntryId, LogIndex, Term, Token};
 pub struct Service<A: Application = Store> {
     machine: StateMachine<A>,
     applied: LogIndex,
+    /// The applied entries that hold a request. Only these age sessions: between two requests of a client, a protocol may
+    /// apply any number of others.
+    requests: LogIndex,
 }
 
 impl<A: Application> Service<A> {
     /// The state before the first entry.
     pub fn new(boot: &Boot<'_>) -> Self {
-        Self { machine: StateMachine::new(boot.limits), applied: LogIndex::ZERO }
+        Self { machine: StateMachine::new(boot.limits), applied: LogIndex::ZERO, requests: LogIndex::ZERO }
     }
 
     /// The number of entries applied so far.
@@ -44,11 +47,11 @@ impl<A: Application> Service<A> {
         request: &Request<A::Command>,
         effects: &mut Effects<R>,
     ) {
-        self.applied = self.applied.next();
+        (self.applied, self.requests) = (self.applied.next(), self.requests.next());
         let (outcome, request, executed) = match self.read(request) {
             Some(outcome) => (outcome, None, false),
             None => {
-                let result = self.machine.apply(self.applied, &request.encode());
+                let result = self.machine.apply(self.requests, &request.encode());
                 (result.outcome, result.request, result.executed)
             }
         };
