@@ -36,6 +36,7 @@ use crate::engine::trace::Recording;
 use crate::output::explanation::explain;
 use crate::scenario::{Diagnostics, Scenario};
 use serde::Serialize;
+use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -143,7 +144,7 @@ pub fn write(
     report: &RunReport,
     recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
-    let target = folder_for(out, report);
+    let target = folder_for(out, scenario, report);
     fs::create_dir_all(out).map_err(at(out))?;
     let staging = platform::temporary_folder(out).map_err(at(out))?;
     let fresh = staging.as_ref().join("new");
@@ -159,16 +160,21 @@ pub fn write(
     Ok(target)
 }
 
-/// Scenarios that differ only in their expectations give the same run. The later ones get `<fingerprint>-2` and so on.
-fn folder_for(out: &Path, report: &RunReport) -> PathBuf {
+/// Scenarios that differ in their expectations or injected bugs can give the same run. The later ones get `<fingerprint>-2`
+/// and so on.
+fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
     let fingerprint = Fingerprint(report.fingerprint);
     let names =
         [fingerprint.to_string()].into_iter().chain((2..).map(|number| format!("{fingerprint}-{number}")));
-    let saved =
-        |folder: &Path| serde_json::from_slice::<ResultRecord>(&fs::read(folder.join(RESULT)).ok()?).ok();
+    let holds_another = |folder: &Path| {
+        let json = |file| serde_json::from_slice::<Value>(&fs::read(folder.join(file)).ok()?).ok();
+        let (result, saved) = (json(RESULT)?, json(SCENARIO).unwrap_or_default());
+        let injected = saved["injected"].as_array().map_or(&[][..], Vec::as_slice);
+        Some(result["missed"].as_str() != report.missed.as_deref() || injected != scenario.injected)
+    };
     names
         .map(|name| out.join(name))
-        .find(|folder| saved(folder).is_none_or(|saved| saved.run.missed == report.missed))
+        .find(|folder| holds_another(folder) != Some(true))
         .expect("the names do not end")
 }
 

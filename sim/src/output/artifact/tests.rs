@@ -241,3 +241,13 @@ fn equal_runs_that_miss_different_expectations_are_both_kept() {
     });
     assert!(first != second && first == again);
 }
+
+#[test]
+fn equal_runs_with_different_injected_bugs_are_both_kept() {
+    let out = tempfile::tempdir().unwrap();
+    let [first, second, again] = ["one", "other", "one"].map(|bug| {
+        let scenario = Scenario { injected: vec![bug.into()], ..Scenario::named("a", "It holds.") };
+        write(out.path(), &scenario, &sample(1, Verdict::Violation), &Recording::default()).unwrap()
+    });
+    assert!(first != second && first == again);
+}
