@@ -270,13 +270,15 @@ fn summary(report: &BugsReport, time: Duration) -> Vec<String> {
         lines.push(format!("{FAINT}* searched for in a scenario of its own, not in random ones{FAINT:#}"));
     }
     if swarm.bugs > 1 {
+        let has_seed_limit = report.seeds != SEEDS_WITH_TIME_LIMIT.end;
+        let seeds = has_seed_limit.then(|| format!(" of {}", counted(report.seeds, "seed")));
         lines.push(format!(
-            "random scenarios: {} of {} bugs found, {} within 20 runs ({} of {} each); median {}, worst {}",
+            "random scenarios: {} of {} bugs found, {} within 20 runs ({}{} each); median {}, worst {}",
             swarm.found,
             swarm.bugs,
             swarm.within_20,
             counted(report.bases.len() as u64, "search"),
-            counted(report.seeds, "seed"),
+            seeds.unwrap_or_default(),
             number(swarm.median),
             number(swarm.worst)
         ));
