@@ -123,19 +123,28 @@ impl Simulator {
     ) -> (RunReport, Recording) {
         let settings =
             Settings { keeps_records: true, ..self.settings(Options { max_steps, ..Options::default() }) };
-        let (report, recording) = (self.run)(scenario, &mut Randomness::seeded(seed), settings);
-        (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
     }
 
     /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
     pub fn run_with(
         &self,
         scenario: &Scenario,
-        mut random: Randomness,
+        random: Randomness,
         seed: u64,
         options: Options,
     ) -> (RunReport, Recording) {
-        let (report, recording) = (self.run)(scenario, &mut random, self.settings(options));
+        self.run_with_settings(scenario, random, seed, self.settings(options))
+    }
+
+    fn run_with_settings(
+        &self,
+        scenario: &Scenario,
+        mut random: Randomness,
+        seed: u64,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        let (report, recording) = (self.run)(scenario, &mut random, settings);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 }
