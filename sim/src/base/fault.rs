@@ -5,13 +5,8 @@
 //! count. So a fault that a scenario enables and that was never counted has tested nothing, and a sweep lists such
 //! faults.
 //!
-//! # To add a fault
-//! 1. Add a row to the table of [`Fault`].
-//! 2. `nemesis/faults.rs` no longer compiles: add the actions that begin and end the fault.
-//!
-//! Everything else follows from the row: the name in scenario files, the JSON Schema and its description, validation,
-//! the swarm, coverage of sweeps, and tests. A new row changes which scenario the swarm draws for a seed. Update the
-//! schema and the reference with `UPDATE_INDEX=1 cargo test -p seaworthy-sim --test bundled_scenarios_and_schema`.
+//! The name of a fault in scenario files, the JSON Schema, validation, the swarm and the coverage of sweeps all follow from its
+//! row. `CONTRIBUTING.md` in the repository has the steps to add one.
 //!
 //! # To add an action
 //! Only a fault that no [`Action`](crate::scenario::model::Action) can express needs a new action. Add the variant, and

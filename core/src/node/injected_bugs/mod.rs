@@ -5,8 +5,7 @@
 //! Afterwards it may change what that code has done: its effects, or the state. Where neither is enough, the bug
 //! handles the message in its own way, and the right code is skipped ([`ControlFlow::Break`]).
 //!
-//! To add a bug: a variant in [`Bug`], a few lines in the file here that its activity belongs to, and a row in the
-//! simulator's catalogue, which says where the bug really happened and which property must catch it.
+//! `CONTRIBUTING.md` in the repository has the steps to add a bug.
 
 mod elections;
 mod replication;

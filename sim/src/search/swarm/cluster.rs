@@ -31,9 +31,8 @@ impl Generator {
         }
     }
 
-    /// Draws the settings that were added to the protocol later: learners, spares, frequent snapshots, small limits in
-    /// bytes, and sessions that expire soon. These draws follow all others, so that the rest of the scenario of a seed
-    /// stays the same.
+    /// Draws learners, spares, frequent snapshots, small limits in bytes, and sessions that expire soon. These draws follow
+    /// all others, so that the rest of the scenario of a seed does not depend on them.
     pub(super) fn extend(&mut self, scenario: &mut Scenario) {
         let Scenario { cluster, clocks, workload, liveness, .. } = scenario;
         if self.one_in(2) {
