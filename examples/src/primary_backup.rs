@@ -109,3 +109,8 @@ impl Replica for PrimaryBackup {
 pub fn system() -> System<PrimaryBackup> {
     System::new()
 }
+
+/// The same without its types. With this function, the simulation is compiled once, and not for each program and test.
+pub fn simulator() -> seaworthy_sim::run::Simulator {
+    system().simulator()
+}

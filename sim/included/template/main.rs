@@ -1,5 +1,5 @@
 //! The command line of the simulator, for this protocol.
 
 fn main() -> std::process::ExitCode {
-    MODULE::system().main()
+    MODULE::simulator().main()
 }

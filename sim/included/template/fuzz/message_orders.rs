@@ -2,4 +2,4 @@
 
 #![no_main]
 
-seaworthy_sim::fuzz_message_orders!(MODULE::system());
+seaworthy_sim::fuzz_message_orders!(MODULE::simulator());

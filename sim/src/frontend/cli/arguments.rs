@@ -1,7 +1,6 @@
 //! The commands and options of the command line, and their help.
 
 use super::argument_values::{node, positive, seed, seeds, shard};
-use super::check_arguments::CheckArguments;
 use super::system_changes::{InjectArguments, WithoutArguments};
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
@@ -213,7 +212,8 @@ pub(super) enum Command {
     /// Keep a failure as a regression test: a scenario that fails until the bug is fixed
     Keep(KeepArguments),
     /// Check whether recorded histories of any system are linearizable
-    Check(CheckArguments),
+    #[cfg(feature = "cli")]
+    Check(super::check_arguments::CheckArguments),
     /// Check or debug a system in another language, for --system
     #[cfg(feature = "process")]
     Process(super::process::ProcessArguments),

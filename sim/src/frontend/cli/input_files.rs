@@ -1,4 +1,5 @@
 //! Finds the files that `check` and `merge` read, and decompresses them.
+#![cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only `check` needs all of it"))]
 
 use super::Error;
 use crate::base::short_text::printable_character;

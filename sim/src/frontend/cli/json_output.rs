@@ -1,6 +1,7 @@
 //! `--format json` and `jsonl`: one object per line, each with its type and the version of its schema.
 
 use super::Output;
+#[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::failure::ProcessedOutcome;
 use crate::engine::report::{Reached, RunRecord, RunReport, SCHEMA_VERSION};
@@ -38,6 +39,7 @@ enum Line<'a> {
     #[serde(rename = "sweep")]
     Shard(&'a ShardResult),
     /// A recorded history.
+    #[cfg(feature = "cli")]
     History(HistoryRecord<'a>),
     /// The results of `seaworthy bugs`.
     Bugs(&'a BugsReport),
@@ -95,6 +97,7 @@ pub(super) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()>
 }
 
 /// Prints the verdict about a recorded history.
+#[cfg(feature = "cli")]
 pub(super) fn history(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     output.json(&Line::History(HistoryRecord::new(history)))
 }

@@ -11,8 +11,11 @@ mod bugs;
 mod parallel_bug_searches;
 mod bugs_shrink;
 mod new_system_crate;
+#[cfg(feature = "cli")]
 mod check;
+#[cfg(feature = "cli")]
 mod check_arguments;
+#[cfg(feature = "cli")]
 mod check_output;
 mod sweep_coverage;
 mod completions;
@@ -182,6 +185,7 @@ fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> 
         Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
+        #[cfg(feature = "cli")]
         Command::Check(arguments) => check::check(&arguments, &mut output),
         #[cfg(feature = "process")]
         Command::Process(process) => process::process(&arguments.system, &process, &mut output),
