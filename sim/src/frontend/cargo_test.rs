@@ -470,9 +470,9 @@ mod tests {
                 ("swarm", 1, 2),
                 ("message-orders", 5, 10),
                 ("transitions", 6, 12),
-                ("staged", 64, 128),
-                ("leader-changes", 6, 12),
-                ("reconfigurations", 15, 30),
+                ("staged", 56, 112),
+                ("leader-changes", 12, 24),
+                ("reconfigurations", 17, 34),
                 ("aftermaths", 2, 4),
                 ("storms", 1, 2)
             ]

@@ -14,10 +14,10 @@ const RANDOM: [(Source, u64, u64); 8] = [
     (Source::MESSAGE_ORDERS, random_message_order::PER_SWARM_SEED, random_message_order::PER_SWARM_SEED),
     (Source::TRANSITIONS, transitions::PER_SWARM_SEED, transitions::PER_SWARM_SEED),
     (pattern(Pattern::Staged), 56, 30),
-    (pattern(Pattern::LeaderChanges), 12, 47),
+    (pattern(Pattern::LeaderChanges), 12, 42),
     (pattern(Pattern::Reconfigurations), 17, 4),
     (pattern(Pattern::Aftermaths), 2, 1),
-    (pattern(Pattern::Storms), 1, 6),
+    (pattern(Pattern::Storms), 1, 11),
 ];
 
 /// A part with at most so many runs per seed has long ones. They begin in this round, because a few short runs find most bugs.

@@ -19,7 +19,11 @@ use crate::search::swarm::Generator;
 enum Trouble {
     /// A member's writes do not become durable in this round, and are lost at its end.
     Forgetting,
+    /// A member's writes become durable only in the next round.
+    LateWrites,
     Restart,
+    /// One link is slower than the others for a while.
+    SlowLink,
     /// What the other nodes send, or would receive, arrives in a later round.
     LateOutsiders,
     /// What the leader sends or receives arrives again in a later round.
@@ -34,12 +38,16 @@ enum Trouble {
     StaleLeader,
     /// Several writes are under way at once.
     Pipelining,
+    /// Clients read at one node before, during and after the write.
+    Reads,
     Snapshot,
 }
 
-const TROUBLES: [(Trouble, u32); 10] = [
+const TROUBLES: [(Trouble, u32); 13] = [
     (Trouble::Forgetting, 6),
+    (Trouble::LateWrites, 2),
     (Trouble::Restart, 4),
+    (Trouble::SlowLink, 3),
     (Trouble::LateOutsiders, 4),
     (Trouble::Repetition, 3),
     (Trouble::Interruption, 5),
@@ -47,6 +55,7 @@ const TROUBLES: [(Trouble, u32); 10] = [
     (Trouble::Rival, 2),
     (Trouble::StaleLeader, 2),
     (Trouble::Pipelining, 2),
+    (Trouble::Reads, 2),
     (Trouble::Snapshot, 2),
 ];
 
@@ -83,7 +92,7 @@ struct Round {
 }
 
 pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
-    let by_timeout = !system.shows_raft_state() && draw.one_in(8);
+    let by_timeout = !system.shows_raft_state() && draw.one_in(5);
     let (layout, timeout, heartbeat) = match by_timeout {
         true => (BY_TIMEOUT, 60, 20),
         false => (BY_CAMPAIGN, 600, draw.of(&[(BY_CAMPAIGN.end / 2, 1), (2 * BY_CAMPAIGN.end, 2)])),
@@ -108,14 +117,9 @@ pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
 impl Script<'_> {
     /// Some rounds, of which `first` leads the first.
     pub(super) fn rounds(&mut self, first: u64, count: u64, layout: Layout) {
-        let weight = |(trouble, weight)| {
-            (
-                trouble,
-                if trouble == Trouble::Snapshot && !self.system.has(Feature::Snapshots) { 0 } else { weight },
-            )
-        };
-        let weights = TROUBLES.map(weight);
-        let troubles = Vec::from_iter((0..self.draw.between(1, 4)).map(|_| self.draw.of(&weights)));
+        let is_possible = |trouble| trouble != Trouble::Snapshot || self.system.has(Feature::Snapshots);
+        let weights = TROUBLES.map(|(trouble, weight)| (trouble, weight * u32::from(is_possible(trouble))));
+        let troubles = Vec::from_iter((0..self.draw.between(2, 4)).map(|_| self.draw.of(&weights)));
         // In some protocols, only the next node can lead.
         let (in_turn, reads) = (self.draw.one_in(5), self.draw.one_in(2));
         let mut quorum = self.quorum_of(first, None);
@@ -193,9 +197,8 @@ impl Script<'_> {
                 self.schedule.impair(&[Impairment::Drop(Messages::to(node))]);
                 self.schedule.now = now;
             }
-            for messages in
-                [Messages::from(node), Messages::to(node)].into_iter().take(2 - usize::from(listens))
-            {
+            let directions = [Messages::from(node), Messages::to(node)];
+            for &messages in &directions[..if listens { 1 } else { 2 }] {
                 let rest = self.time_until(round, until);
                 if are_late && !self.draw.one_in(4) {
                     self.postpone(round, Messages { within: Some(rest), ..messages }, Impairment::Hold);
@@ -235,6 +238,24 @@ impl Script<'_> {
                 let node = self.draw.of(&[(*shared, 4), (leader, 1), (partner, 1)]);
                 self.schedule.impair(&[Impairment::LoseWrites(node)]);
             }
+            (Trouble::LateWrites, _) if 0 < round.left => {
+                self.go_to(round, layout.write - 1);
+                let length = Span::millis(layout.end - layout.write + any_time);
+                self.schedule.impair_for(&[Impairment::StallDisk(*shared)], length);
+            }
+            (Trouble::SlowLink, _) => {
+                let other = self.draw.any_of(&[partner, outsider.unwrap_or(partner)]);
+                let millis = self.draw.any_of(&[0, any_time, layout.write - 1]);
+                self.go_to(round, millis);
+                self.slow_link(other);
+            }
+            (Trouble::Reads, _) => {
+                let node = Target::Node(self.any_node());
+                for millis in [any_time, layout.write, layout.read] {
+                    self.go_to(round, millis);
+                    self.schedule.read(node, ReadModeName::Follower);
+                }
+            }
             (Trouble::Restart, _) => {
                 let [leader, partner, previous] = [leader, partner, *previous_leader].map(Target::Node);
                 let node = self.draw.any_of(&[leader, partner, previous, Target::All]);
@@ -247,12 +268,7 @@ impl Script<'_> {
             (Trouble::Interruption, _) => {
                 let millis = self.draw.any_of(&[any_time / 4 + 2, any_time, layout.write - 1]);
                 self.go_to(round, millis);
-                let messages = self.draw.of(&[(Messages::from(leader), 2), (Messages::to(leader), 1)]);
-                if self.draw.one_in(2) {
-                    self.postpone(round, messages, Impairment::Hold);
-                } else {
-                    self.schedule.impair(&[Impairment::Drop(messages), Impairment::Separate(leader, leader)]);
-                }
+                self.interrupt_leader(round);
             }
             (Trouble::Rival, Some(rival)) => self.rival(round, rival, partner),
             (Trouble::StaleLeader, Some(node)) => {
@@ -275,14 +291,33 @@ impl Script<'_> {
                 let node = self.draw.any_of(&[Target::Node(leader), Target::Node(partner), Target::All]);
                 self.schedule.act(Action::TakeSnapshot(node));
             }
-            (Trouble::LateOutsiders | Trouble::OtherVoters, _) | (_, None) => {}
+            (Trouble::LateOutsiders | Trouble::OtherVoters | Trouble::LateWrites, _) | (_, None) => {}
+        }
+    }
+
+    /// For some round trips, one direction between the leader and `other` is slow.
+    fn slow_link(&mut self, other: u64) {
+        let (from, to) = self.draw.any_of(&[(self.leader, other), (other, self.leader)]);
+        let within = Some(Span(self.draw.between(1, 4) * 2 * LATENCY.0));
+        let messages = Messages { within, ..Messages::of_link(from, to) };
+        self.schedule.impair_for(&[Impairment::Hold(messages)], Span(self.draw.between(2, 8) * LATENCY.0));
+    }
+
+    /// For the rest of the round, the leader reaches or hears no node.
+    fn interrupt_leader(&mut self, round: &Round) {
+        let leader = self.leader;
+        let messages = self.draw.of(&[(Messages::from(leader), 2), (Messages::to(leader), 1)]);
+        if self.draw.one_in(2) {
+            self.postpone(round, messages, Impairment::Hold);
+        } else {
+            self.schedule.impair(&[Impairment::Drop(messages), Impairment::Separate(leader, leader)]);
         }
     }
 
     /// The `voter` hears the rival too, a little later, and both candidates get a write.
     fn rival(&mut self, round: &Round, rival: u64, voter: u64) {
-        let (late, within) =
-            (Span(self.draw.between(1, 5) * LATENCY.0), Some(self.time_until(round, round.layout.end)));
+        let late = Span(self.draw.between(1, 5) * LATENCY.0);
+        let within = Some(self.time_until(round, round.layout.end));
         for (from, to, delay) in [(rival, voter, late), (voter, rival, LATENCY)] {
             let messages = Messages { within, ..Messages::of_link(from, to) };
             self.schedule.impair_for(&[Impairment::Hold(messages)], delay);

@@ -8,10 +8,12 @@ use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::scenario::Scenario;
 use crate::scenario::model::{
-    Action, Cluster, Disks, Distribution, Fault, Liveness, Nemesis, Network, Workload,
+    Action, Cluster, CommandName, Disks, Distribution, Fault, Liveness, Nemesis, Network, ReadModeName,
+    Workload,
 };
 use crate::scenario::scalar::{Ppm, Target};
 use crate::search::swarm::{Generator, describe, liveness_limit};
+use std::collections::BTreeMap;
 
 const TIMEOUT: Span = Span::millis(150);
 
@@ -41,13 +43,19 @@ pub(super) fn generate(name: &str, seed: u64, system: &Capabilities) -> Scenario
     // With slow syncs, more crashes happen while a write is not durable.
     let sync = up_to(Span::millis(draw.of(&[(2, 1), (25, 1)])));
     let think_time = up_to(Span(unit.0 / 2));
-    let workload = Workload {
+    let mut workload = Workload {
         clients: 2,
         keys: 1,
         think_time,
         attempt_timeout: Span(2 * unit.0),
         ..Workload::default()
     };
+    // With a single value, each read can be stale.
+    if draw.one_in(2) {
+        workload.commands = BTreeMap::from([(CommandName::Set, 1), (CommandName::Get, 1)]);
+        workload.reads.insert(ReadModeName::Follower, 1);
+        workload.sticky_readers = draw.any_of(&[0, 1]);
+    }
     let campaigns: &[(Fault, u32)] = if is_fast { &[(Fault::Campaign, 1)] } else { &[] };
     let files = system.has(Feature::Files) && draw.one_in(2);
     let nemesis: [&[_]; 3] = [&OF_LINKS, if files { &OF_FILES } else { &OF_HOSTS }, campaigns];
