@@ -7,6 +7,7 @@ use crate::checking::check::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{LogIndex, SessionId};
+use std::collections::BTreeMap;
 
 /// The operations of a run, and their checkers.
 pub(super) struct ClientOperations<A: Application> {
@@ -16,7 +17,7 @@ pub(super) struct ClientOperations<A: Application> {
     keeps_commands: bool,
     open: SortedMap<ClientId, OpenOperation<A>>,
     /// The writes that were sent and have not run, by session and number.
-    sent: SortedMap<(SessionId, u64), (OperationId, A::Command)>,
+    sent: BTreeMap<(SessionId, u64), (OperationId, A::Command)>,
     /// The commands that have run, in order.
     executed: Vec<A::Command>,
     /// The index of each of them.
@@ -42,7 +43,7 @@ impl<A: Application> ClientOperations<A> {
             checkers,
             unchecked,
             open: SortedMap::new(),
-            sent: SortedMap::new(),
+            sent: BTreeMap::new(),
             executed: Vec::new(),
             indexes: Vec::new(),
             answered: Vec::new(),
