@@ -7,7 +7,7 @@ pub use crate::interface::replica::guarantees::{
 pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf};
 pub use crate::{Capabilities, Cluster, Feature, Property, Replica, Service, Shows, Sweep, System};
 pub use seaworthy_core::kv::{self, Store};
-pub use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
+pub use seaworthy_core::raft::{ReadMode, Refusal};
 pub use seaworthy_core::role::Role;
 pub use seaworthy_core::state_machine::{Operation, Outcome, Request};
 pub use seaworthy_core::types::{Instant, NodeId, SessionId, Term, Token, WriteSeq};

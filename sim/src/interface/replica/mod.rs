@@ -22,7 +22,7 @@ pub(crate) use injected_bug::deviations;
 pub use injected_bug::{DirectedScenario, InjectedBug};
 pub use message_facts::{MessageFacts, MessageKind};
 pub use message_name::MessageName;
-pub use seaworthy_core::raft::Input;
+pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
 pub use storage_format::StorageFormat;
 
