@@ -21,7 +21,7 @@ fn bugs_prints_the_table_and_obeys_its_options() {
         &mistakes(),
         "bugs votes_twice --searches 1 --seeds 1 --study",
         0,
-        &["85 runs", "| votes_twice |"],
+        &["83 runs", "| votes_twice |"],
     );
 
     let lines =
@@ -48,7 +48,7 @@ fn a_sweep_has_all_kinds_of_random_scenarios() {
             "leader-changes",
             "aftermaths",
             "storms",
-            "ok: 86 runs",
+            "ok: 84 runs",
         ],
     );
 }

@@ -274,7 +274,7 @@ impl Script<'_> {
             (Trouble::StaleLeader, Some(node)) => {
                 self.go_to(round, layout.write);
                 (0..self.draw.of(&[(0, 2), (1, 2), (10, 1)]))
-                    .for_each(|_| self.schedule.write(Target::Node(node)));
+                    .for_each(|_| self.schedule.write_other_key(Target::Node(node)));
                 self.go_to(round, layout.read);
                 self.schedule.read(Target::Node(node), ReadModeName::Leader);
             }

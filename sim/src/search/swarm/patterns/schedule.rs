@@ -17,12 +17,16 @@ const CLIENTS: u32 = 100;
 /// The number of the first of them. Lower ones are left to a workload.
 const FIRST_CLIENT: u32 = 10;
 
+/// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
+const APPENDS_MAX: u32 = 6;
+
 pub(super) struct Schedule<'a> {
     system: &'a Capabilities,
     pub(super) now: Span,
     events: Vec<TimelineEvent>,
     impairments: Vec<Period>,
     operations: u32,
+    appends: u32,
 }
 
 #[derive(Clone, Copy)]
@@ -112,7 +116,14 @@ impl Impairment {
 
 impl<'a> Schedule<'a> {
     pub(super) fn new(system: &'a Capabilities) -> Self {
-        Self { system, now: Span::ZERO, events: Vec::new(), impairments: Vec::new(), operations: 0 }
+        Self {
+            system,
+            now: Span::ZERO,
+            events: Vec::new(),
+            impairments: Vec::new(),
+            operations: 0,
+            appends: 0,
+        }
     }
 
     /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
@@ -150,7 +161,17 @@ impl<'a> Schedule<'a> {
 
     /// A new client appends to the value, so that every later read shows whether the write is lost.
     pub(super) fn append(&mut self, node: Target) {
-        self.invoke(self.operations + 1, format!("APPEND a0 v{}", self.operations + 1), node, None);
+        self.appends += 1;
+        if self.appends <= APPENDS_MAX {
+            self.ask(format!("APPEND a0 v{}", self.operations + 1), node);
+        } else {
+            self.write_other_key(node);
+        }
+    }
+
+    /// A new client writes a key of its own.
+    pub(super) fn write_other_key(&mut self, node: Target) {
+        self.ask(format!("SET a{0} v{0}", self.operations + 1), node);
     }
 
     /// A new client reads the value, and asks `node` first.
