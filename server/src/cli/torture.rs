@@ -5,7 +5,7 @@ use super::torture_arguments::Torture;
 use super::{Result, USAGE};
 use crate::torture::{
     Fault, NetworkKind, OverloadReport, Plan, Report, TortureError, check_disk_faults_possible,
-    check_kernel_network_possible, server_command, torture as run,
+    check_kernel_network_possible, server_command, torture as run, with_default_timeouts,
 };
 use seaworthy_sim::linearizability::Verdict;
 use std::process::ExitCode;
@@ -53,12 +53,13 @@ pub(super) async fn torture(torture: &Torture) -> Result<ExitCode> {
         overload_duration: Duration::from_millis(torture.overload_duration),
     };
     let program = std::env::current_exe()?;
+    let command = if torture.default_timeouts { with_default_timeouts } else { server_command };
     let on_round = |round, fault: Fault, answered| {
         eprintln!("round {round}: {}; {answered} operations so far", fault.name());
     };
     let termination_signal = termination_signal()?;
     tokio::select! {
-        report = run(&plan, |launch| server_command(launch, &program), on_round) => match report {
+        report = run(&plan, |launch| command(launch, &program), on_round) => match report {
             Ok(report) => Ok(print_report(&report)),
             Err(error @ TortureError::Machine(_)) => {
                 eprintln!("error: {error}");

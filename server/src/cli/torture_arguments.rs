@@ -26,6 +26,9 @@ pub(super) struct Torture {
     /// The network between the servers
     #[arg(long, default_value = "proxies")]
     pub(super) network: Network,
+    /// Keep the default timeouts of the servers, instead of an election timeout of 150 ms and a heartbeat of 50 ms
+    #[arg(long)]
+    pub(super) default_timeouts: bool,
     /// With the fault overload: number of additional clients
     #[arg(long, alias = "crowd", default_value_t = 512, value_parser = clap::value_parser!(u32).range(1..=4096), value_name = "N")]
     pub(super) overload_clients: u32,

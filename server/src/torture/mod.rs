@@ -116,8 +116,14 @@ pub fn check_kernel_network_possible() -> io::Result<()> {
 /// by default: they are what most faults test. It takes several snapshots per second, so that faults also hit
 /// snapshots, their transfers, and reused files.
 pub fn server_command(launch: &LaunchOptions, program: &Path) -> Command {
-    let mut command = launch.serve_command(program);
+    let mut command = with_default_timeouts(launch, program);
     command.args(["--election-timeout", "150", "--heartbeat", "50"]);
+    command
+}
+
+/// [`server_command`] with the timeouts of a real deployment.
+pub(crate) fn with_default_timeouts(launch: &LaunchOptions, program: &Path) -> Command {
+    let mut command = launch.serve_command(program);
     command.args(["--snapshot-bytes", "8000"]);
     command
 }
