@@ -5,6 +5,7 @@ use seaworthy_sim::prelude::*;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
+use seaworthy_sim::scenario::model::FaultPointRule;
 use seaworthy_sim::shrink::{self, shrink};
 use seaworthy_sim::sweep::Source;
 use std::num::NonZeroUsize;
@@ -61,7 +62,6 @@ fn a_shrunk_scenario_names_the_one_firing_that_matters() {
     let simulator = simulator();
     let fails =
         |(scenario, seed): &(Scenario, u64)| simulator.run(scenario, *seed).verdict == Verdict::Violation;
-    let (scenario, seed) = runs_with_bug(&simulator).find(fails).unwrap();
     let options = shrink::Options {
         simulator: &simulator,
         jobs: NonZeroUsize::MIN,
@@ -69,9 +69,18 @@ fn a_shrunk_scenario_names_the_one_firing_that_matters() {
         stop: &|| false,
         progress: &|_| {},
     };
-    let shrunk = shrink(&scenario, seed, &options).unwrap();
-    let [rule] = &shrunk.scenario.fault_points[..] else { panic!("{}", shrunk.scenario) };
-    assert!(rule.nth.is_some() && rule.node == Some(1) && rule.probability.is_none(), "{rule:?}");
+    // Some failures need two firings.
+    let has_one_firing = |rules: &[FaultPointRule]| {
+        let is_firing =
+            |rule: &FaultPointRule| rule.nth.is_some() && rule.node == Some(1) && rule.probability.is_none();
+        assert!(rules.iter().all(is_firing), "{rules:?}");
+        rules.len() == 1
+    };
+    let shrunk = runs_with_bug(&simulator)
+        .filter(fails)
+        .map(|(scenario, seed)| shrink(&scenario, seed, &options).unwrap())
+        .find(|shrunk| has_one_firing(&shrunk.scenario.fault_points))
+        .unwrap();
     let (saved, _) = simulator.system().parse("shrunk.json", &shrunk.scenario.to_short_json()).unwrap();
     let (report, recording) = simulator.run_recorded(&saved, shrunk.seed);
     assert_eq!(report.violated(), shrunk.failure.property());

@@ -130,7 +130,8 @@ fn empty_entries_do_not_end_a_session() {
             { "at": "1ms", "do": { "invoke": { "client": 1, "command": { "Deposit": { "to": 1, "amount": 5 } } } } }
         ]
     }"#;
-    let report = System::<Server<true>>::new().simulator().run(&parse("short.json", text).unwrap(), 0);
+    let simulator = System::<Server<true>>::new().simulator();
+    let report = simulator.run(&simulator.system().parse("short.json", text).unwrap().0, 0);
     assert_eq!((report.violated(), report.operations.ok), (None, 1));
 }
 
