@@ -80,7 +80,7 @@ pub fn check<M: Model>(
         let indices = parts.get(part);
         let steps = budget.attempt(attempt, indices.len());
         let selection = Selection { model, history, indices, start };
-        let found = checker.decide(&selection, |_| Role::Recorded, steps);
+        let found = checker.decide(&selection, &|_| Role::Recorded, steps);
         // Only after a short search, so that histories which that decides take no longer.
         if found == Found::Undecided
             && attempt == 0

@@ -34,7 +34,10 @@ impl Fields {
         let operations = items.iter().map(|item| selection.view(item));
         let effects =
             operations.map(|operation| selection.model.field_effect(operation.command, operation.answer));
-        let effects: Vec<FieldEffect> = effects.collect::<Option<_>>()?;
+        Self::of_effects(&effects.collect::<Option<Vec<_>>>()?)
+    }
+
+    fn of_effects(effects: &[FieldEffect]) -> Option<Self> {
         let used = effects.iter().flat_map(|effect| effect.reads.iter().chain(&effect.writes));
         let mut values: IndexSet<_, FxBuildHasher> = IndexSet::default();
         used.for_each(|(field, _)| _ = values.insert((*field, None)));
@@ -51,7 +54,7 @@ impl Fields {
         let fields =
             values.iter().map(|(field, _)| values.get_index_of(&(*field, None)).expect("it is used") as u32);
         let field_of: Vec<u32> = fields.collect();
-        for (reads, effect) in reads.iter_mut().zip(&effects) {
+        for (reads, effect) in reads.iter_mut().zip(effects) {
             if effect.reads_all {
                 let mut is_named = vec![false; count];
                 reads.iter().for_each(|value| is_named[field_of[*value as usize] as usize] = true);

@@ -47,7 +47,7 @@ impl<S: Clone + Eq + Hash> Part<S> {
     }
 
     /// Replaces the operations by the selected ones.
-    pub(crate) fn load<M: Model<State = S>>(&mut self, selection: &Selection<M>, role: impl Fn(u32) -> Role) {
+    pub(crate) fn load<M: Model<State = S>>(&mut self, selection: &Selection<M>, role: &dyn Fn(u32) -> Role) {
         let Selection { model, history, indices, start } = *selection;
         self.fields = None;
         self.items.clear();

@@ -51,10 +51,10 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
     pub(crate) fn decide<M: Model<State = S>>(
         &mut self,
         selection: &Selection<M>,
-        role: impl Fn(u32) -> Role,
+        role: &dyn Fn(u32) -> Role,
         steps: u64,
     ) -> Found {
-        self.part.load(selection, &role);
+        self.part.load(selection, role);
         let found = self.decide_loaded(selection, Start::State, steps);
         if found != Found::Undecided || steps == 0 {
             return found;
@@ -70,7 +70,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
         let checkpoints: Vec<u32> = checkpoints.take(64).collect();
         let mut tried = [0, 3, 15, 63].into_iter().filter_map(|number| checkpoints.get(number));
         let has_no_order =
-            tried.any(|checkpoint| self.has_no_order_since(selection, &role, *checkpoint, steps / 8));
+            tried.any(|checkpoint| self.has_no_order_since(selection, role, *checkpoint, steps / 8));
         if has_no_order { Found::NoOrder } else { Found::Undecided }
     }
 
@@ -78,11 +78,11 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
     pub(crate) fn has_no_order_since<M: Model<State = S>>(
         &mut self,
         selection: &Selection<M>,
-        role: impl Fn(u32) -> Role,
+        role: &dyn Fn(u32) -> Role,
         checkpoint: u32,
         steps: u64,
     ) -> bool {
-        self.part.load(selection, |index| match role(index) {
+        self.part.load(selection, &|index| match role(index) {
             Role::Recorded => selection.role_since(Some(checkpoint), index),
             other => other,
         });

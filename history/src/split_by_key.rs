@@ -81,7 +81,7 @@ impl Parts {
         let mut parts = Self { indices, ranges };
         if !is_sorted {
             for part in 0..parts.len() {
-                parts.get_mut(part).sort_by_key(|index| history[*index as usize].call);
+                parts.get_mut(part).sort_by_cached_key(|index| history[*index as usize].call);
             }
         }
         Ok(parts)

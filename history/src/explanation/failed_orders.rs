@@ -66,7 +66,7 @@ pub(super) fn failed_orders<M: Model>(
     let mut search =
         Search { selection, roles, placed: order[..fixed].to_vec(), steps: 0, found: Vec::new() };
     search.extend(&state, &rest);
-    search.found.sort_by_key(|(length, order)| (order.failing != last, Reverse(*length)));
+    sort_best_first(&mut search.found, last);
     let mut orders: Vec<FailedOrder> = Vec::new();
     for (_, order) in search.found {
         if !orders.iter().any(|other| other.failing == order.failing && other.instead == order.instead) {
@@ -75,6 +75,10 @@ pub(super) fn failed_orders<M: Model>(
     }
     orders.truncate(ORDERS_MAX);
     orders
+}
+
+fn sort_best_first(found: &mut [(usize, FailedOrder)], last: usize) {
+    found.sort_by_key(|(length, order)| (order.failing != last, Reverse(*length)));
 }
 
 struct Search<'a, M: Model> {

@@ -71,7 +71,8 @@ pub(super) fn reduce<M: Model>(
     }
     let with = |first: &[usize], second: &[usize]| {
         let mut all = [first, second].concat();
-        all.sort_unstable_by_key(|index| (history[*index].call, *index));
+        all.sort_unstable();
+        all.sort_by_cached_key(|index| history[*index].call);
         all.dedup();
         all
     };
@@ -128,7 +129,7 @@ struct Reduction<'a, M: Model> {
 impl<M: Model> Reduction<'_, M> {
     fn has_order(&mut self) -> bool {
         self.checker.steps < self.steps_end
-            && self.checker.decide(&self.selection, |index| self.roles[index as usize], self.steps)
+            && self.checker.decide(&self.selection, &|index| self.roles[index as usize], self.steps)
                 == Found::Order
     }
 
@@ -151,13 +152,13 @@ impl<M: Model> Reduction<'_, M> {
         };
         match proof {
             _ if self.steps_end <= self.checker.steps => false,
-            Proof::WithoutSearch => self.checker.decide(selection, role, 0) == Found::NoOrder,
+            Proof::WithoutSearch => self.checker.decide(selection, &role, 0) == Found::NoOrder,
             Proof::SinceFirstCheckpoint => {
                 (selection.indices.iter().find(is_checkpoint)).is_some_and(|checkpoint| {
-                    self.checker.has_no_order_since(selection, role, *checkpoint, self.steps)
+                    self.checker.has_no_order_since(selection, &role, *checkpoint, self.steps)
                 })
             }
-            Proof::Search => self.checker.decide(selection, role, self.steps) == Found::NoOrder,
+            Proof::Search => self.checker.decide(selection, &role, self.steps) == Found::NoOrder,
         }
     }
 

@@ -70,7 +70,7 @@ impl<M: Model> Suspect<'_, M> {
     ) -> bool {
         let selection = self.called_until(end.0);
         let steps = budget.attempt(1, selection.indices.len()).min(budget.steps / 16);
-        checker.decide(&selection, |index| self.role(index, end, under_way), steps) == Found::NoOrder
+        checker.decide(&selection, &|index| self.role(index, end, under_way), steps) == Found::NoOrder
     }
 
     /// The operations that were called up to this time.

@@ -130,7 +130,7 @@ impl Texts<'_> {
         let role =
             |index: u32| if items[index as usize].is_required { Role::Recorded } else { Role::Optional };
         let mut checker = PartChecker::new();
-        match checker.decide(&selection, role, STEPS_PER_OPERATION * items.len() as u64) {
+        match checker.decide(&selection, &role, STEPS_PER_OPERATION * items.len() as u64) {
             Found::Order => Some(Decision::Order(checker.order().collect())),
             Found::NoOrder => Some(Decision::NoOrder),
             Found::Undecided => None,

@@ -153,7 +153,7 @@ impl<M: Model> Window<M> {
             Some(_) => {
                 let indices = self.indices();
                 let Suspect { selection, checkpoint } = self.suspect(model, &indices);
-                checker.decide(&selection, |index| selection.role_since(checkpoint, index), budget.steps)
+                checker.decide(&selection, &|index| selection.role_since(checkpoint, index), budget.steps)
                     == Found::NoOrder
             }
         };
@@ -177,7 +177,7 @@ impl<M: Model> Window<M> {
         }
         let selection =
             Selection { model, history: &self.operations, indices: &indices, start: &start.state };
-        let found = checker.decide(&selection, |_| Role::Recorded, steps(indices.len()));
+        let found = checker.decide(&selection, &|_| Role::Recorded, steps(indices.len()));
         if found == Found::Order {
             self.order.truncate(prefix);
             let mut optional = Vec::new();
@@ -242,7 +242,7 @@ impl<M: Model> Window<M> {
         history.extend_from_slice(&self.operations);
         let indices: Vec<u32> = (0..history.len() as u32).collect();
         let selection = Selection { model, history: &history, indices: &indices, start: &self.start.state };
-        checker.decide(&selection, |_| Role::Recorded, budget.attempt(1, history.len())) != Found::NoOrder
+        checker.decide(&selection, &|_| Role::Recorded, budget.attempt(1, history.len())) != Found::NoOrder
     }
 
     /// The indices of all operations.

@@ -191,7 +191,7 @@ fn counterexample<M: Model>(
     };
     let mut context: Vec<usize> =
         (0..operations.len()).filter(|index| is_context(&operations[*index])).collect();
-    context.sort_by_key(|index| operations[*index].call);
+    context.sort_by_cached_key(|index| operations[*index].call);
     let first_recent = context.len().saturating_sub(SHOWN_MAX);
     let mut involved = explanation.operations.iter().peekable();
     let operations = context.iter().enumerate().filter_map(|(number, index)| {

@@ -1,7 +1,7 @@
 //! Chooses the operations that the search tries next, and their order.
 
 use super::Search;
-use crate::compact_operation::{Item, NumberedEffect};
+use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::model::Model;
 use crate::operation::Operation;
 use crate::part::Part;
@@ -40,13 +40,7 @@ impl Search {
         }
         // The state that the operation needs which must come next.
         let need = self.urgent.and_then(|item| items[item as usize].effect.need());
-        candidates.sort_unstable_by_key(|candidate| {
-            let item = &items[*candidate as usize];
-            let is_needed = need.is_some() && item.effect.result() == need;
-            // A replacement is possible now and perhaps never again. A write is possible at any time.
-            let is_replacement = matches!(item.effect, NumberedEffect::Replace(..));
-            Reverse((!item.is_required, !is_replacement, !is_needed, item.end, *candidate))
-        });
+        sort_best_last(&mut candidates, items, need);
         for (position, candidate) in candidates.iter().enumerate() {
             // Comparing all pairs of thousands of candidates takes far more than the budget. Keeping one is always safe.
             let is_over_budget = steps_max < self.steps;
@@ -79,6 +73,16 @@ impl Search {
         }
         &self.concurrent
     }
+}
+
+fn sort_best_last(candidates: &mut [u32], items: &[Item], need: Option<StateNumber>) {
+    candidates.sort_unstable_by_key(|candidate| {
+        let item = &items[*candidate as usize];
+        let is_needed = need.is_some() && item.effect.result() == need;
+        // A replacement is possible now and perhaps never again. A write is possible at any time.
+        let is_replacement = matches!(item.effect, NumberedEffect::Replace(..));
+        Reverse((!item.is_required, !is_replacement, !is_needed, item.end, *candidate))
+    });
 }
 
 /// Whether two operations have the same effect and can change places in every order in which both could be next.

@@ -49,6 +49,12 @@ struct Replacement {
     item: u32,
 }
 
+impl Replacement {
+    fn sort(replacements: &mut [Self]) {
+        replacements.sort_unstable_by_key(|replacement| (replacement.from, replacement.item));
+    }
+}
+
 /// How the system can come to a state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Way {
@@ -93,7 +99,7 @@ impl LookAhead {
                 self.optional.push(Replacement { from, to, item });
             }
         }
-        self.optional.sort_unstable_by_key(|replacement| (replacement.from, replacement.item));
+        Replacement::sort(&mut self.optional);
         if self.way == Way::Long {
             self.find_targets(model, part);
         }
