@@ -49,7 +49,7 @@ jobs:
       - name: Run the property tests with new seeds and many cases
         env:
           PROPTEST_CASES: "200000"
-        run: cargo test --locked -p seaworthy-core -p seaworthy-sim
+        run: cargo test --locked -p seaworthy-core -p seaworthy-sim -p seaworthy-sim-unit-tests
 
   # .ci/run compares the profile `quick` with a debug build. This is the profile of installed programs.
   determinism:

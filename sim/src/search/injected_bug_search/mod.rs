@@ -180,7 +180,7 @@ impl BugSearch {
 
     /// As [`Self::run`], with checkers of any visibility. The first `clean` runs are known to find nothing: they are
     /// counted, but not run.
-    fn run_with_visibility(
+    pub fn run_with_visibility(
         &self,
         visibility: Visibility,
         clean: u64,

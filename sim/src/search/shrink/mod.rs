@@ -235,6 +235,3 @@ pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<S
     search.restore(least);
     Ok(search.finish())
 }
-
-#[cfg(test)]
-mod tests;

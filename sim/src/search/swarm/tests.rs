@@ -28,16 +28,6 @@ fn usual(distribution: &Distribution) -> (Span, Span) {
 }
 
 #[test]
-fn every_scenario_is_valid_and_survives_its_text() {
-    let kinds = [generate, random_message_order::generate, transitions::generate];
-    for scenario in (0..DRAWS).flat_map(|seed| kinds.map(|generate| generate(seed))) {
-        assert_eq!(crate::scenario::validate(&scenario), Ok(()), "{}", scenario.name);
-        let read = crate::scenario::parse("drawn.json", &scenario.to_json());
-        assert_eq!(read.as_ref(), Ok(&scenario), "{}", scenario.name);
-    }
-}
-
-#[test]
 fn a_healed_cluster_can_elect_and_commit_within_an_election_timeout() {
     for seed in 0..DRAWS {
         let Scenario { cluster, network, disk, workload, liveness, clocks, .. } = generate(seed);

@@ -64,12 +64,13 @@ fn has_order(operations: &[Operation], done: &mut Vec<bool>, store: &BTreeMap<By
         if !fits {
             continue;
         }
-        let mut after = store.clone();
-        if let Some(next) = step.next {
+        let changed = step.next.map(|next| {
+            let mut after = store.clone();
             after.insert(key.clone(), next);
-        }
+            after
+        });
         done[position] = true;
-        let is_possible = has_order(operations, done, &after);
+        let is_possible = has_order(operations, done, changed.as_ref().unwrap_or(store));
         done[position] = false;
         if is_possible {
             return true;
@@ -78,13 +79,13 @@ fn has_order(operations: &[Operation], done: &mut Vec<bool>, store: &BTreeMap<By
     false
 }
 
-/// The position of the first event with which the history is not linearizable.
-fn first_impossible(history: &[Event]) -> Option<usize> {
+/// Whether `refused` is the position of the first event with which the history is not linearizable.
+fn is_first_impossible(history: &[Event], refused: Option<usize>) -> bool {
     // Every prefix of a linearizable history is linearizable.
-    if is_linearizable(history) {
-        return None;
+    match refused {
+        None => is_linearizable(history),
+        Some(position) => is_linearizable(&history[..position]) && !is_linearizable(&history[..=position]),
     }
-    (0..history.len()).find(|end| !is_linearizable(&history[..=*end]))
 }
 
 /// Both must accept the same histories, and refuse the others at the same answer.
@@ -95,7 +96,7 @@ fn the_checker_agrees_with_brute_force() {
     for round in 0..300_000 {
         let history = generator.history(6);
         let found = first_refused(&history).map(|(position, _)| position);
-        assert_eq!(found, first_impossible(&history), "history {round}: {history:#?}");
+        assert!(is_first_impossible(&history, found), "history {round}, refused at {found:?}: {history:#?}");
         refused += u32::from(found.is_some());
     }
     assert!((60_000..240_000).contains(&refused), "{refused} histories are not linearizable");
@@ -111,7 +112,7 @@ fn the_checker_agrees_with_brute_force_about_long_reads() {
         let reads = 1 + generator.below(3);
         let history = generator.history_with_long_reads(6, reads);
         let found = first_refused(&history).map(|(position, _)| position);
-        assert_eq!(found, first_impossible(&history), "history {round}: {history:#?}");
+        assert!(is_first_impossible(&history, found), "history {round}, refused at {found:?}: {history:#?}");
         refused += u32::from(found.is_some_and(|position| position + reads as usize >= history.len()));
     }
     assert!((2_000..).contains(&refused), "{refused} histories are refused at a long read");

@@ -1,9 +1,12 @@
-use super::*;
-use crate::run::run;
-use crate::scenario::model::{Action, TimelineEvent};
-use crate::scenario::{parse, validate};
-use crate::search::swarm;
-use crate::systems::builtin::bug_catalogue;
+//! Shrinking.
+
+use seaworthy_sim::report::Verdict;
+use seaworthy_sim::run::{Simulator, run};
+use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
+use seaworthy_sim::scenario::{Scenario, parse, validate};
+use seaworthy_sim::shrink::{Failure, Options, ShrinkError, ShrunkScenario, Size, shrink};
+use seaworthy_sim::{Property, bug_catalogue, swarm};
+use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The swarm's scenario of `seed` with an injected bug.
@@ -178,7 +181,7 @@ fn a_missed_expectation_shrinks_to_the_fault_that_causes_it() {
             {"at": "2s", "do": {"crash": "leader"}}, {"at": "3s", "do": {"restart": "all"}}],
         "expect": [{"that": "converged"}, {"that": {"elections_at_most": 1}}]"#,
     );
-    assert_eq!(run(&scenario, seed).verdict, crate::engine::report::Verdict::Expectation);
+    assert_eq!(run(&scenario, seed).verdict, Verdict::Expectation);
     assert!(
         scenario.workload.is_none() && scenario.nemesis.is_empty() && scenario.expect.len() == 1,
         "{scenario}"
