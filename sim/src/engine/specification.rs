@@ -128,6 +128,10 @@ impl<A: Application> CommandText for Specification<A> {
         )
     }
 
+    fn are_of_the_store(&self) -> bool {
+        self.has_store_commands
+    }
+
     fn instead_of(&self, store_command: &str, seed: u64) -> Option<String> {
         (!self.has_store_commands).then(|| {
             let is_read = Command::parse(store_command).is_ok_and(|command| command.is_read());

@@ -1,6 +1,6 @@
 //! What scenarios need to know about the system for which they are read or generated.
 
-use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent};
+use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent, Workload};
 use super::restrictions::restrict;
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::contract::Contract;
@@ -49,6 +49,9 @@ pub(crate) trait CommandText: Send + Sync {
 
     /// Says what a command looks like.
     fn help(&self) -> String;
+
+    /// Whether they are those of the key-value store.
+    fn are_of_the_store(&self) -> bool;
 
     /// The command to send where a random scenario has this one of the key-value store; `None` if it is the same.
     fn instead_of(&self, store_command: &str, seed: u64) -> Option<String>;
@@ -152,11 +155,19 @@ impl SystemDescription {
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.capabilities);
         self.adapt_commands(&mut scenario.timeline, seed);
+        self.reset_fields_of_the_store(&mut scenario);
         if scenario.fault_points.is_empty() {
             let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
             scenario.fault_points.extend(rules);
         }
         self.validate(&scenario).is_ok().then_some(scenario)
+    }
+
+    /// Gives their defaults to the fields that only the key-value store reads, if this system has commands of its own.
+    pub(crate) fn reset_fields_of_the_store(&self, scenario: &mut Scenario) {
+        if let Some(workload) = scenario.workload.as_mut().filter(|_| !self.commands.are_of_the_store()) {
+            Workload { commands: workload.commands, keys: workload.keys, .. } = Workload::default();
+        }
     }
 
     /// Replaces the commands of the key-value store by those of this system's application.

@@ -32,6 +32,10 @@ pub(crate) enum UnusedPart {
     NoChange(usize),
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
+    /// An expectation about something that the system has not shown, with what would show it.
+    NotShown(usize, &'static str),
+    /// A field of the workload that only the key-value store reads.
+    OfTheStore(&'static str),
 }
 
 impl Unused {
@@ -91,6 +95,19 @@ impl Unused {
             UnusedPart::NeverDue(position) => {
                 action(position, "the node did not get to such a step or disk operation afterwards")
             }
+            UnusedPart::NotShown(position, help) => Problem {
+                code: "W0004",
+                message: "the system does not show what this expectation is about".into(),
+                path: format!("expect[{position}].that"),
+                help: help.into(),
+            },
+            UnusedPart::OfTheStore(field) => Problem {
+                code: "W0004",
+                message: "only the key-value store reads this field".into(),
+                path: format!("workload.{field}"),
+                help: "`System::commands` chooses the commands, or `commands` in the `hello` of a process"
+                    .into(),
+            },
         }
     }
 

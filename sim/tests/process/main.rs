@@ -340,7 +340,8 @@ fn a_process_gets_no_input_that_it_has_not_declared() {
         "nemesis": {"fault": "rival_campaign", "every": "200ms", "for": "200ms"}}"#;
     std::fs::write(seaworthy.0.path().join("rivals.json"), rivals).unwrap();
     let system = broken("assert event['type'] not in ('transfer', 'snapshot')");
-    seaworthy.expect(&system, "run rivals.json", 0, &["transfer_leadership"]);
+    let text = seaworthy.expect(&system, "run rivals.json", 0, &["campaign"]);
+    assert!(!text.contains("transfer_leadership") && !text.contains("take_snapshot"), "{text}");
 }
 
 #[test]

@@ -36,9 +36,12 @@ fn the_default_sweep_finds_the_bug_of_the_example_and_it_is_kept() {
         1,
         &["no_lost_updates", "was acknowledged"],
     );
+    assert!(text.contains(" write ⇨") && !text.contains("of session"), "{text}");
     let saved = text.split_whitespace().find(|word| word.starts_with("seaworthy.out/")).unwrap();
     seaworthy.expect(&system, &format!("keep {saved} --candidates 30 -o kept.json"), 0, &[]);
     seaworthy.expect(&system, "run kept.json --trace", 1, &[" writes ", " state: clock ", " logs: version "]);
+    let kept = seaworthy.read("kept.json");
+    assert!(!kept.contains("\"commands\"") && !kept.contains("\"keys\""), "{kept}");
     let fixed = format!("{system} --fixed");
     seaworthy.expect(&fixed, "run kept.json", 0, &[]);
     seaworthy.expect(
@@ -48,6 +51,47 @@ fn the_default_sweep_finds_the_bug_of_the_example_and_it_is_kept() {
         &["marks: ignored an older write", "fired: gossips one key"],
     );
     seaworthy.expect(&fixed, "process check", 0, &["ok       request", "ok       marks, fault points"]);
+}
+
+#[test]
+fn what_does_not_apply_to_the_system_gets_a_warning() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let run = |fields: &str, status| {
+        let text = format!(r#"{{ "name": "a", "claim": "It holds.", "duration": "200ms", {fields} }}"#);
+        std::fs::write(seaworthy.0.path().join("a.json"), text).unwrap();
+        seaworthy.expect(&server("", ""), "run a.json", status, &[])
+    };
+    for (fields, status, help) in [
+        (r#""expect": { "elections_at_most": 0 }"#, 0, "no node has said that it leads"),
+        (r#""expect": { "leader_exists": true }"#, 1, "no node has said that it leads"),
+        (r#""expect": { "term_at_most": 0 }"#, 0, "no node has shown a term"),
+        (r#""expect": { "commit_at_most": 0 }"#, 0, "it shows no entries"),
+        (r#""expect": { "voters": [1] }"#, 1, "only a Raft shows this"),
+        (r#""expect": { "violated": "election_safety" }"#, 1, "this property does not apply"),
+        (r#""workload": { "commands": { "GET": 1 } }"#, 0, "only the key-value store reads this"),
+        (r#""workload": { "keys": 1 }"#, 0, "only the key-value store reads this"),
+    ] {
+        let text = run(fields, status);
+        assert!(text.contains("warning[W0004]") && text.contains(help), "{fields}: {text}");
+    }
+    let text = run(r#""workload": { "clients": 1 }, "expect": { "answered_at_least": 1 }"#, 0);
+    assert!(!text.contains("warning"), "{text}");
+}
+
+#[test]
+fn random_scenarios_have_none_of_rafts_words() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let system = server(CONVERGENT, "");
+    let texts = Vec::from_iter((0..6).map(|seed| {
+        seaworthy.expect(&system, &format!("new {seed}.json --swarm {seed}"), 0, &[]);
+        let text = seaworthy.read(&format!("{seed}.json"));
+        let report = seaworthy.expect(&system, &format!("run {seed}.json"), 0, &[]);
+        assert!(!report.contains("W0004"), "{report}");
+        text.lines().find(|line| line.contains("\"claim\"")).unwrap().to_owned()
+    }));
+    for word in ["PreVote", "CheckQuorum", "snapshot", "follower", "session"] {
+        assert!(texts.iter().all(|text| !text.contains(word)), "{word}: {texts:#?}");
+    }
 }
 
 #[test]

@@ -24,6 +24,8 @@ pub struct Recording {
     pub(crate) details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub(crate) has_own_words: bool,
+    /// Whether its clients open no sessions.
+    pub(crate) lacks_sessions: bool,
     /// The operations for which a search has found no order.
     pub(crate) contradiction: Option<Contradiction>,
     /// The records of the trace, of a run that keeps nothing else.

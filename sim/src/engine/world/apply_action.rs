@@ -45,11 +45,9 @@ impl<R: Replica> World<'_, R> {
         let status = self.status();
         let mut actions = std::mem::take(&mut self.actions);
         let next = self.nemeses.wake(position, now, &status, self.random, &mut actions);
-        // `rival_campaign` also crashes and pauses nodes. What operators request, a system can refuse by itself.
-        actions.retain(|action| {
-            matches!(action, Action::TransferLeadership(_) | Action::TakeSnapshot(_))
-                || action.fault_kind().is_none_or(|kind| self.declaration.capabilities.supports(kind))
-        });
+        // `rival_campaign` also crashes and pauses nodes, and makes requests of an operator.
+        let capabilities = &self.declaration.capabilities;
+        actions.retain(|action| action.fault_kind().is_none_or(|kind| capabilities.supports(kind)));
         let done =
             actions.drain(..).try_for_each(|action| self.apply_action(Owner::Nemesis(position), &action));
         self.actions = actions;

@@ -276,7 +276,7 @@ impl<'a, R: Replica> World<'a, R> {
             waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
             last_completions: SortedMap::new(),
             counts: Counts::default(),
-            scenario_use: ScenarioUse::new(scenario),
+            scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             ending_pauses: Vec::new(),
             effects: Effects::default(),
             clogged: Vec::new(),

@@ -1,7 +1,9 @@
 //! Watches whether a run tests what its scenario says: whether rules match and actions change something, and whether the
 //! marks, messages and snapshots that it expects occur.
 
+use super::Declaration;
 use super::{Stop, World};
+use crate::base::capabilities::Shows;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::observation::LogFacts;
@@ -10,6 +12,7 @@ use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::interface::replica::{MessageKind, Replica, WriteFacts};
 use crate::scenario::message_wording::quoted;
+use crate::scenario::model::Workload;
 use crate::scenario::model::{Action, Predicate, Scenario};
 use crate::scenario::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
@@ -27,13 +30,19 @@ pub(super) struct ScenarioUse {
 }
 
 impl ScenarioUse {
-    pub(super) fn new(scenario: &Scenario) -> Self {
+    pub(super) fn new(scenario: &Scenario, has_store_commands: bool) -> Self {
         let expects =
             |wanted: fn(&Predicate) -> bool| scenario.expect.iter().any(|expected| wanted(&expected.that));
         let names_own_kind =
             scenario.rules.iter().any(|rule| matches!(rule.kind, Some(MessageKind::Other(_))));
+        let ignored = scenario.workload.iter().filter(|_| !has_store_commands).flat_map(|workload| {
+            let usual = Workload::default();
+            let fields =
+                [("commands", workload.commands != usual.commands), ("keys", workload.keys != usual.keys)];
+            fields.into_iter().filter_map(|(field, is_set)| is_set.then_some(UnusedPart::OfTheStore(field)))
+        });
         Self {
-            unused: Unused::default(),
+            unused: Unused { parts: ignored.collect(), ..Unused::default() },
             watches_kinds: names_own_kind || expects(|that| matches!(that, Predicate::Delivered(_))),
             watches_snapshots: expects(|that| matches!(that, Predicate::InstalledSnapshot(_))),
             kinds_delivered: Vec::new(),
@@ -168,6 +177,43 @@ impl<R: Replica> World<'_, R> {
                 unused.parts.push(UnusedPart::NeverDue(position));
             }
         }
+        for (position, expectation) in self.scenario.expect.iter().enumerate() {
+            unused
+                .parts
+                .extend(self.not_shown(&expectation.that).map(|help| UnusedPart::NotShown(position, help)));
+        }
         unused
+    }
+
+    /// What the system lacks, if the verdict on `predicate` says nothing about it.
+    fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
+        use Predicate::*;
+        let Declaration { capabilities, contract, .. } = &self.declaration;
+        let (is_missing, help) = match predicate {
+            Violated(property) => {
+                let is_checked = capabilities.shows.is_enough_for(*property)
+                    && contract.includes(*property)
+                    && !self.unchecked.contains(*property);
+                (!is_checked, "this property does not apply to the system, or is switched off")
+            }
+            _ if capabilities.shows_raft_state() => return None,
+            LeaderExists(_) | Leads(_) | DoesNotLead(_) | ElectionsAtMost(_) | ElectionsAtLeast(_) => (
+                self.counts.elections == 0,
+                "no node has said that it leads: set `role` in `Replica::view`, or expect a mark",
+            ),
+            TermAtMost(_) | TermAtLeast(_) => (
+                self.hosts.iter().all(|host| host.view.term.0 == 0),
+                "no node has shown a term: set `term` in `Replica::view`, or expect a mark",
+            ),
+            CommitAtLeast(_) | CommitAtMost(_) => (
+                capabilities.shows == Shows::Answers,
+                "it shows no entries: use `answered_at_least` or `answered_at_most`",
+            ),
+            VotedFor { .. } | Log { .. } | SnapshotAtLeast { .. } | Voters(_) | Learners(_) => {
+                (true, "only a Raft shows this: expect a mark, a delivered message or an answer")
+            }
+            _ => return None,
+        };
+        is_missing.then_some(help)
     }
 }

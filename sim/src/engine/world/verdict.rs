@@ -148,6 +148,7 @@ impl<R: Replica> World<'_, R> {
         let checkers = &self.observers.operations.checkers;
         let recording = Recording {
             has_own_words: self.observers.trace.has_own_words(),
+            lacks_sessions: !self.declaration.contract.has_sessions(self.declaration.capabilities.shows),
             records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),
             history: self.observers.history.unwrap_or_default(),

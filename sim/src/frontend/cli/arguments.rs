@@ -24,7 +24,7 @@ A scenario describes a cluster, its clients and its faults. The swarm generates
 a random scenario for each seed. The same seed always gives the same run.
 
 Examples:
-  seaworthy sweep                           test everything, for about a minute
+  seaworthy sweep                           run the bundled and random scenarios
   seaworthy run elections/first-election    run one bundled scenario
   seaworthy new my.json                     start a scenario of your own
   seaworthy --system 'node raft.js' sweep   test your own Raft

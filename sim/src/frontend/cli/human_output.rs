@@ -6,8 +6,8 @@ use crate::base::time::Span;
 use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::trace::TraceLine;
 use crate::output::artifact::Difference;
-use crate::scenario::Scenario;
-use crate::search::swarm::describe;
+use crate::scenario::{Scenario, SystemDescription};
+use crate::search::swarm::describe_for;
 use crate::search::sweep::{Summary, Tally};
 use anstyle::Style;
 use comfy_table::presets::NOTHING;
@@ -69,12 +69,12 @@ pub(super) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
 }
 
 /// Prints the features of a random scenario, in the same form.
-pub(super) fn swarm_features(output: &mut Output, scenario: &Scenario) -> io::Result<()> {
-    let mut scenario = scenario.clone();
-    if !is_raft() {
-        (scenario.cluster.pre_vote, scenario.cluster.check_quorum) = (true, true);
-    }
-    let items: Vec<String> = describe(&scenario).split(", ").map(str::to_owned).collect();
+pub(super) fn swarm_features(
+    output: &mut Output,
+    system: &SystemDescription,
+    scenario: &Scenario,
+) -> io::Result<()> {
+    let items: Vec<String> = describe_for(system, scenario).split(", ").map(str::to_owned).collect();
     list(output, FAINT, "  features  ", &items)
 }
 

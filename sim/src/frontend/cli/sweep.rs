@@ -20,7 +20,7 @@ use std::ops::{ControlFlow, Range};
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
-/// Default seeds of each bundled scenario. Together with [`SWARM_SEEDS`] they take about a minute on two cores.
+/// Default seeds of each bundled scenario.
 const BUNDLED_SEEDS: Range<u64> = 0..20;
 /// Default seeds of each scenario that is named on the command line.
 const NAMED_SEEDS: Range<u64> = 0..100;

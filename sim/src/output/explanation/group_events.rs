@@ -27,6 +27,7 @@ impl<'a> Steps<'a> {
                 cuts: cut_periods(trace, end),
                 end,
                 has_own_words: recording.has_own_words,
+                lacks_sessions: recording.lacks_sessions,
                 shows_raft_state: false,
                 shows_writes: false,
             },

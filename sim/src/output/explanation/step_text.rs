@@ -26,7 +26,7 @@ const LOGGED_MAX: usize = 24;
 
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
-    let mut text = input(step);
+    let mut text = input(step, selection.run.lacks_sessions);
     if let Some((count @ 3.., first)) = selection.repetitions.get(&position) {
         text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
     }
@@ -69,7 +69,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
     }
 }
 
-fn input(step: &Step) -> String {
+fn input(step: &Step, lacks_sessions: bool) -> String {
     let node = list_nodes(step.node.into_iter());
     match step.input {
         Input::Message { message, sent, is_duplicate, .. } => {
@@ -88,6 +88,7 @@ fn input(step: &Step) -> String {
                 RequestKind::Read(ReadMode::Lease) => "lease read".to_owned(),
                 RequestKind::Read(ReadMode::Follower) => "follower read".to_owned(),
                 RequestKind::Read(ReadMode::Stale) => "stale read".to_owned(),
+                RequestKind::Write { .. } if lacks_sessions => "write".to_owned(),
                 RequestKind::Write { session, sequence } => request(session, sequence),
             };
             format!("{node} ← {caller} {asks}")

@@ -26,6 +26,7 @@ pub(super) struct Steps<'a> {
     pub(super) end: Time,
     /// Whether the system is no Raft.
     pub(super) has_own_words: bool,
+    pub(super) lacks_sessions: bool,
     /// Whether nodes have shown Raft's terms. Otherwise their roles and commit indexes mean nothing.
     pub(super) shows_raft_state: bool,
     /// Whether nodes have shown what they write.

@@ -414,6 +414,7 @@ impl<'a> Search<'a> {
         self.any_seed &= self.failure.property().is_some();
         let (report, _) = self.recorded();
         let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
+        self.options.simulator.system().reset_fields_of_the_store(&mut self.best);
         let best = match self.failure {
             Failure::Violates(property) => {
                 let best = without_raft_settings(self.options.simulator, self.best, &report);

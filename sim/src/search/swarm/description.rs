@@ -1,10 +1,11 @@
 //! Describes a scenario by its features.
 
+use crate::base::capabilities::Feature;
 use crate::base::serialized_name::serialized_name;
-use crate::scenario::Scenario;
 use crate::scenario::message_wording::count;
-use crate::scenario::model::{Action, ReadModeName, TimelineEvent, Verdict, Workload};
+use crate::scenario::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
 use crate::scenario::scalar::Ppm;
+use crate::scenario::{Scenario, SystemDescription};
 use std::fmt::Write;
 
 /// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
@@ -85,6 +86,29 @@ pub fn describe(scenario: &Scenario) -> String {
         add(true, &serialized_name(&nemesis.fault));
     }
     features.join(", ")
+}
+
+/// The same, without the settings of a Raft that mean nothing to `system`.
+pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
+    let capabilities = &system.capabilities;
+    if capabilities.shows_raft_state() {
+        return describe(scenario);
+    }
+    let (mut scenario, usual) = (scenario.clone(), Cluster::default());
+    let cluster = &mut scenario.cluster;
+    cluster.pre_vote |= !capabilities.has(Feature::PreVote);
+    cluster.check_quorum |= !capabilities.has(Feature::CheckQuorum);
+    if !capabilities.has(Feature::Snapshots) {
+        (cluster.snapshot_interval, cluster.max_chunk_bytes) =
+            (usual.snapshot_interval, usual.max_chunk_bytes);
+    }
+    if !system.contract.has_sessions(capabilities.shows) {
+        (cluster.max_sessions, cluster.session_lifetime) = (usual.max_sessions, usual.session_lifetime);
+    }
+    if let Some(workload) = scenario.workload.as_mut().filter(|_| !capabilities.has(Feature::FollowerReads)) {
+        workload.reads.remove(&ReadModeName::Follower);
+    }
+    describe(&scenario)
 }
 
 /// The probability as a decimal number: `0.012`.

@@ -35,6 +35,7 @@ use crate::scenario::Scenario;
 use crate::scenario::model::{Cluster, Cpus, Liveness, Workload};
 use crate::scenario::scalar::Ppm;
 pub use description::describe;
+pub(crate) use description::describe_for;
 
 #[doc(hidden)]
 pub use crate::released::items::swarm::*;

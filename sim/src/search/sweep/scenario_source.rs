@@ -369,10 +369,10 @@ fn generate_for(
     let drawn = generate(seed);
     let again = |attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed);
     let adapted = system.adapt(drawn.clone(), seed).or_else(|| (1..1_000).find_map(again))?;
-    if adapted == drawn {
+    if adapted == drawn && system.capabilities.shows_raft_state() {
         return Some(drawn);
     }
-    let claim = format!("All properties hold with {}.", swarm::describe(&adapted));
+    let claim = format!("All properties hold with {}.", swarm::describe_for(system, &adapted));
     Some(Scenario { name: drawn.name, claim, ..adapted })
 }
 

@@ -36,7 +36,7 @@ impl Reporter for Human {
         let (run, has_failed) = (&processed.run, processed.failure.is_some());
         if let Outcome::Finished(report) = &run.outcome {
             if matches!(source, Source::Generated { .. }) && !is_quiet() {
-                human_output::swarm_features(output, &source.scenario(run.seed))?;
+                human_output::swarm_features(output, simulator.system(), &source.scenario(run.seed))?;
             }
             if let Some(recording) = run.recording.as_ref().filter(|_| has_failed && !how.is_traced) {
                 print_explanation(output, Some(source), report, recording)?;
