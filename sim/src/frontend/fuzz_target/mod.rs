@@ -39,7 +39,11 @@ macro_rules! fuzz_message_orders {
             ::std::sync::LazyLock::new(|| $crate::fuzz_target::MessageOrders::new($system.into()).into());
 
         ::libfuzzer_sys::fuzz_target!(
-            init: $crate::fuzz_target::restart_with_flags(),
+            init: {
+                $crate::fuzz_target::restart_with_flags();
+                // Later, libFuzzer would take the exit after a wrong option for a crash.
+                ::std::sync::LazyLock::force(&SEAWORTHY_FUZZER);
+            },
             |input: $crate::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
                 let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
                 match fuzzer.run(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
