@@ -49,7 +49,8 @@ jobs:
       - name: Run the property tests with new seeds and many cases
         env:
           PROPTEST_CASES: "200000"
-        run: cargo test --locked -p seaworthy-core -p seaworthy-sim -p seaworthy-sim-unit-tests
+        # With `--lib`, the unit tests of the simulator are optimized.
+        run: cargo test --locked -p seaworthy-core -p seaworthy-sim --lib --tests
 
   # .ci/run compares the profile `quick` with a debug build. This is the profile of installed programs.
   determinism:
