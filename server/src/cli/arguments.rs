@@ -290,7 +290,7 @@ pub(super) struct TlsFiles {
     /// Own certificate, in PEM format
     #[arg(long, env = "SEAWORTHY_TLS_CERT", requires = "tls_ca", value_name = "FILE")]
     tls_cert: Option<PathBuf>,
-    /// Private key of the own certificate, in PEM format; only the owner may have access to the file
+    /// Private key of the own certificate, in PEM format; only its owner and group may have access to the file
     #[arg(long, env = "SEAWORTHY_TLS_KEY", requires = "tls_ca", value_name = "FILE")]
     tls_key: Option<PathBuf>,
 }
