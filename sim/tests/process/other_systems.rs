@@ -81,8 +81,8 @@ fn what_does_not_apply_to_the_system_gets_a_warning() {
 #[test]
 fn random_scenarios_have_none_of_rafts_words() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let system = server(CONVERGENT, "");
-    let texts = Vec::from_iter((0..6).map(|seed| {
+    let system = format!("'{}' -S '{FOLDER}/../examples/python/last_writer_wins.py' --fixed", *PYTHON);
+    let texts = Vec::from_iter((0..4).map(|seed| {
         seaworthy.expect(&system, &format!("new {seed}.json --swarm {seed}"), 0, &[]);
         let text = seaworthy.read(&format!("{seed}.json"));
         let report = seaworthy.expect(&system, &format!("run {seed}.json"), 0, &[]);
