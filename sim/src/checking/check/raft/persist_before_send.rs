@@ -24,7 +24,9 @@ pub(crate) fn on_campaign(
 ) -> Result<(), Violation> {
     on_vote(observed, from, from, term)?;
     let node = observed.node(from);
-    if node.disk_hard_state.term > term || node.disk_log.id(last.index) == Some(last) {
+    // A snapshot from the leader of this term can become durable in the same sync as the vote.
+    let is_compacted = last.index < node.disk_log.base() && last.term <= node.disk_log.last().term;
+    if node.disk_hard_state.term > term || node.disk_log.id(last.index) == Some(last) || is_compacted {
         return Ok(());
     }
     let me = NodeAtTerm(from, term);

@@ -1,6 +1,7 @@
 //! Snapshots that replace the beginning of a log, or all of it.
 
 use super::scripted_cluster::{ScriptedCluster, Snapshot, Write};
+use crate::base::observation::Promise;
 use crate::base::property::Property::*;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, NodeId};
@@ -37,6 +38,18 @@ fn a_node_restarts_from_its_snapshot() {
     cluster.boot(1);
     assert_eq!(cluster.node(1).applied, 5);
     cluster.assert_no_violation();
+}
+
+#[test]
+fn a_request_for_votes_may_name_an_entry_that_a_snapshot_has_replaced() {
+    let mut cluster = compacted();
+    cluster.campaign(3);
+    cluster.install(1, 3);
+    cluster.sync(3);
+    cluster.release(3, 2, 1, Promise::Campaign { last: EntryId::ZERO });
+    cluster.assert_no_violation();
+    cluster.release(3, 2, 1, Promise::Campaign { last: EntryId::new(2, 1) });
+    cluster.assert_violation(PersistBeforeSend, "asked for votes with a log that ends at 1@2");
 }
 
 #[test]
