@@ -18,3 +18,9 @@ pub const REMOVED_LEADER_STAYS: &str = "removed_leader_stays";
 pub const LEADS_ON_HANGING_DISK: &str = "leads_on_hanging_disk";
 /// Term and vote are not restored after `RawNode::new` has reset them.
 pub const FORGETS_TERM_AT_START: &str = "forgets_term_at_start";
+/// A leader handles a forwarded read again if it arrives twice.
+pub const REPEATS_FORWARDED_READ: &str = "repeats_forwarded_read";
+/// A candidate of an earlier term gets no reply.
+pub const IGNORES_STALE_CANDIDATE: &str = "ignores_stale_candidate";
+/// The commit index is not written when a membership change is applied.
+pub const LOSES_COMMIT_OF_CHANGE: &str = "loses_commit_of_change";

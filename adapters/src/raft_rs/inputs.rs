@@ -2,7 +2,7 @@
 
 use super::library::AsConsensus;
 use super::{Library, RaftRs, bugs};
-use raft::eraftpb::MessageType;
+use raft::eraftpb::{Message, MessageType};
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::raft::Instruction;
 use seaworthy_sim::prelude::*;
@@ -13,7 +13,7 @@ impl<L: Library> RaftRs<L> {
         let timeout = self.ticks.election_timeout();
         self.ticks.catch_up(now, || skips || self.library.tick(timeout));
         // The library applies only entries that its own disk has, but its heartbeats keep the others from an election.
-        let disk_hangs = self.disk_worked_at + 3 * self.settings.election_timeout_max <= now;
+        let disk_hangs = self.disk_worked_at + 2 * self.settings.election_timeout_max <= now;
         if disk_hangs && self.library.leads() && !self.has_bug(bugs::LEADS_ON_HANGING_DISK) {
             self.library.set_role(Role::Follower);
         }
@@ -27,11 +27,7 @@ impl<L: Library> RaftRs<L> {
     pub(super) fn on_input(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Persisted { seq } => self.durable = seq,
-            Input::Message(message)
-                if message.msg_type != MessageType::MsgTimeoutNow || self.may_campaign() =>
-            {
-                self.library.receive(message);
-            }
+            Input::Message(message) => self.on_message(message, effects),
             Input::Request { token, request, mode } => {
                 let answer =
                     self.service.on_request(&mut AsConsensus(&mut self.library), now, token, &request, mode);
@@ -47,7 +43,43 @@ impl<L: Library> RaftRs<L> {
             {
                 self.library.campaign();
             }
-            Input::Timeout | Input::Message(_) | Input::Campaign | Input::WorkFinished(_) => {}
+            Input::Timeout | Input::Campaign | Input::WorkFinished(_) => {}
+        }
+    }
+
+    fn on_message(&mut self, message: Message, effects: &mut Effects<Self>) {
+        match message.msg_type {
+            MessageType::MsgTimeoutNow if !self.may_campaign() => return,
+            // The library would take a late answer to the first heartbeat with this context for one to the second.
+            MessageType::MsgReadIndex
+                if self.library.leads() && !self.has_bug(bugs::REPEATS_FORWARDED_READ) =>
+            {
+                let is_new = self.forwarded_reads.insert(message.entries[0].data.to_vec());
+                if !is_new {
+                    return;
+                }
+            }
+            MessageType::MsgRequestVote if !self.has_bug(bugs::IGNORES_STALE_CANDIDATE) => {
+                self.help_stale_candidate(&message, effects);
+            }
+            _ => {}
+        }
+        self.library.receive(message);
+    }
+
+    /// The library does not tell a candidate of an earlier term the current one (Raft Figure 2). If their configurations differ,
+    /// no other message may do so either, and this node, which cannot win, may always be one term ahead.
+    fn help_stale_candidate(&mut self, request: &Message, effects: &mut Effects<Self>) {
+        let (term, last) = (self.library.disk().hard_state().term.0, self.library.disk().last());
+        if request.term < term {
+            let (msg_type, from, to) = (MessageType::MsgRequestVoteResponse, request.to, request.from);
+            let refusal = Message { msg_type, from, to, term, reject: true, ..Message::default() };
+            effects.send(NodeId::new(to), refusal);
+        }
+        let has_newer_log = (last.term.0, last.index.0) < (request.log_term, request.index);
+        if request.term <= term && has_newer_log && self.library.leader().is_none() {
+            // This restarts the election timer, so that the candidate has an even chance to be first.
+            self.library.set_role(Role::Follower);
         }
     }
 

@@ -19,7 +19,7 @@ use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::disk_content::{Disk, Write};
 use seaworthy_sim::replica::kv_service::KvService;
 use seaworthy_sim::replica::{InitialState, MessageFacts, WriteFacts};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// raft-rs 0.7.0.
 pub type RaftRs07 = RaftRs<raft::RawNode<DiskStorage>>;
@@ -48,6 +48,8 @@ pub struct RaftRs<L> {
     persisting: VecDeque<(WriteSeq, u64)>,
     /// The followers to which a snapshot was sent, and when. Removed after a timeout.
     sent_snapshots: BTreeMap<NodeId, Instant>,
+    /// The contexts of the forwarded reads that it has received as a leader.
+    forwarded_reads: BTreeSet<Vec<u8>>,
     /// Term and leader after the last step.
     leader: (Term, Option<NodeId>),
 }
@@ -90,6 +92,7 @@ impl<L: Library> Replica for RaftRs<L> {
             installed: WriteSeq::ZERO,
             persisting: VecDeque::new(),
             sent_snapshots: BTreeMap::new(),
+            forwarded_reads: BTreeSet::new(),
             leader: (Term::ZERO, None),
         };
         node.step(now, Input::Timeout, effects);

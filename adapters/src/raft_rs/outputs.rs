@@ -5,7 +5,7 @@ use super::{Library, RaftRs, bugs, convert};
 use raft::eraftpb::MessageType;
 use seaworthy_core::types::{EntryId, LogIndex};
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::replica::disk_content::{Entry, Snapshot, Write};
+use seaworthy_sim::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use std::sync::Arc;
 
 impl<L: Library> RaftRs<L> {
@@ -86,6 +86,13 @@ impl<L: Library> RaftRs<L> {
 
     fn change_membership(&mut self, entry: &Entry, effects: &mut Effects<Self>) {
         let commit = self.library.hard_state().commit;
+        // Without it, a node starts with the configuration before, whose other voters may be gone by then.
+        if !self.has_bug(bugs::LOSES_COMMIT_OF_CHANGE) {
+            let stored = self.library.disk().hard_state();
+            let write = Write::HardState(HardState { commit: stored.commit.max(entry.id.index), ..stored });
+            self.library.disk_mut().write(write.clone());
+            effects.write(write);
+        }
         // The library keeps a leader without a vote, and panics when a removed one commits or persists an entry.
         let loses_vote = entry.membership.as_ref().is_some_and(|new| !new.voters.contains(self.settings.id));
         if loses_vote && self.library.leads() && !self.has_bug(bugs::REMOVED_LEADER_STAYS) {

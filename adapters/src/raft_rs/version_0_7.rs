@@ -37,6 +37,9 @@ impl Library for RawNode<DiskStorage> {
         bugs::SOLE_VOTER_LEADS_AT_ONCE,
         bugs::REMOVED_LEADER_STAYS,
         bugs::LEADS_ON_HANGING_DISK,
+        bugs::REPEATS_FORWARDED_READ,
+        bugs::IGNORES_STALE_CANDIDATE,
+        bugs::LOSES_COMMIT_OF_CHANGE,
     ];
 
     fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self {

@@ -14,6 +14,7 @@ mod raft_rs {
     mod next_index_at_match_index;
     mod duplicate_read_index;
     mod stale_candidate_is_ignored;
+    mod commit_of_a_removal_is_lost;
     mod leader_on_a_hanging_disk;
     mod lease_of_a_paused_leader;
 }
