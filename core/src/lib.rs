@@ -205,6 +205,8 @@
 //! - **A configuration is in force when appended** (thesis §4.1), unlike in etcd, where it is when applied. A node may
 //!   campaign if it is a voter in either of the last two configurations of its log, and a learner grants its vote when
 //!   a candidate requests it.
+//! - **A learner campaigns once** if it has refused a candidate for an older log and hears no leader. If it wins, it
+//!   commits one entry and hands over to a voter.
 //! - **A disk without a snapshot is blank.** Founding members start from a snapshot before the first entry. A blank
 //!   node votes for no candidate, and receives a snapshot only if it is no voter and has acknowledged nothing: a server
 //!   that lost its disk must return under a new identity.

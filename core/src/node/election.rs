@@ -23,7 +23,8 @@ impl<B: Bugs> Node<B> {
         // an index which only a leader can tell or commit.
         self.forget_leader(effects);
         // A node that granted a lease may not vote for itself either.
-        if !self.may_campaign() || self.lease_grant_excludes(now, self.config.id) {
+        let may_campaign = self.may_campaign() || self.blocks_candidate && self.may_be_learner();
+        if !may_campaign || self.lease_grant_excludes(now, self.config.id) {
             return;
         }
         // While the last term or vote is still being written, a new campaign would only replace one that no voter knows
@@ -31,6 +32,8 @@ impl<B: Bugs> Node<B> {
         if self.queue.hard_state() != WriteSeq::ZERO {
             return;
         }
+        // One campaign for each request: without PreVote, a learner that is cut off would raise the term forever.
+        self.blocks_candidate = false;
         if self.config.pre_vote {
             self.become_pre_candidate(now, effects);
         } else {
@@ -161,9 +164,16 @@ impl<B: Bugs> Node<B> {
     }
 
     /// A candidate whose log ends with `last` asks for a vote. If that log is older, this node may be the only one that can
-    /// be elected.
+    /// be elected, even if it is a learner by its own log:
+    ///
+    /// 1. The leader n1 appends the promotion of the learner n4, and no other node receives it.
+    /// 2. n2 is elected by n3. Only n4 receives its first entry, and n2 fails.
+    /// 3. n3 needs the vote of n1, and n1 that of n4. Both requests go to a newer log.
+    ///
+    /// Its campaign is safe, because only the votes of its configuration count.
     fn campaign_sooner_if_ahead_of(&mut self, now: Instant, last: EntryId) {
         if !self.is_up_to_date(last) {
+            self.blocks_candidate = true;
             self.election_timer.shorten(now, &self.config);
         }
     }

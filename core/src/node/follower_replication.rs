@@ -140,6 +140,7 @@ impl<B: Bugs> Node<B> {
         }
         self.expire_forwarded_reads(now, effects);
         self.leader_heard_at = now;
+        self.blocks_candidate = false;
         self.lease_grant = LeaseGrant { to: Some(leader), until: now + self.config.election_timeout_min };
         self.election_timer.reset(now, &self.config);
         true

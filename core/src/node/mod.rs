@@ -105,6 +105,8 @@ pub struct Node<B: Bugs = NoBugs> {
     /// Until when this node must not help to elect another leader.
     lease_grant: LeaseGrant,
     election_timer: ElectionTimer,
+    /// Whether a candidate with an older log has asked for this node's vote since it last heard a leader or campaigned.
+    blocks_candidate: bool,
     /// Whether a message within [`REPEATED_TERM_INCREASE_MAX`] was dropped since the node last adopted a term.
     heard_far_term: bool,
     /// The marks that were not taken yet.
@@ -145,6 +147,7 @@ impl<B: Bugs> Node<B> {
             leader_heard_at: now,
             lease_grant: LeaseGrant::at_start(now, config.election_timeout_min),
             election_timer,
+            blocks_candidate: false,
             heard_far_term: false,
             marks: Marks::default(),
             config,

@@ -77,14 +77,12 @@ impl<B: Bugs> Node<B> {
             self.track_followers(now);
         }
         let latest = self.configurations.latest();
-        if latest.is_joint() {
-            if latest.auto_leave {
-                self.marks.note::<B>(Mark::JointLeft);
-                self.leave_joint(now, effects);
-            }
-        } else if !latest.voters.contains(self.config.id) {
+        if !latest.voters.contains(self.config.id) {
             self.marks.note::<B>(Mark::LeaderRetired);
             self.retire(now, effects);
+        } else if latest.is_joint() && latest.auto_leave {
+            self.marks.note::<B>(Mark::JointLeft);
+            self.leave_joint(now, effects);
         }
     }
 
@@ -94,8 +92,8 @@ impl<B: Bugs> Node<B> {
         self.append(now, Payload::Membership(Box::new(next)), effects);
     }
 
-    /// A leader that has removed itself steps down when that is committed (thesis §4.2.2). It tells the voter with the
-    /// longest log to campaign, so that no election timeout has to pass.
+    /// A leader that is no voter steps down when its configuration is committed (thesis §4.2.2). It tells the voter with
+    /// the longest log to campaign, so that no election timeout has to pass.
     fn retire(&mut self, now: Instant, effects: &mut Effects) {
         self.broadcast(now, effects);
         if let State::Leader(leadership) = &self.state {
@@ -149,6 +147,12 @@ impl<B: Bugs> Node<B> {
     pub(super) fn may_campaign(&self) -> bool {
         let votes = |membership: &Membership| membership.voters.contains(self.config.id);
         votes(self.configurations.latest()) || self.configurations.previous().is_some_and(votes)
+    }
+
+    /// Whether this node is a learner of one of the last two configurations of its log.
+    pub(super) fn may_be_learner(&self) -> bool {
+        let learns = |membership: &Membership| membership.learners.contains(&self.config.id);
+        learns(self.configurations.latest()) || self.configurations.previous().is_some_and(learns)
     }
 
     /// Whether `node` is a voter of the configuration in force, or of the previous one while that may still come back.

@@ -179,7 +179,7 @@ fn a_read_that_waits_for_its_index_is_refused_when_leadership_is_lost() {
     assert_eq!(bench.hear_in(Term(9), Body::Stale), [refused]);
 }
 
-/// A learner never campaigns, so it hears of no new leader if the old one disappears with the majority.
+/// No candidate asks this learner for its vote, so it hears of no new leader if the old one disappears with the majority.
 #[test]
 fn a_read_of_a_learner_that_waits_for_its_index_is_refused_when_the_leader_is_silent() {
     let membership = Membership { learners: vec![ME], ..Membership::new([OTHER]) };
