@@ -3,6 +3,7 @@
 
 mod injected_request_bugs;
 mod marks;
+mod node_events;
 mod state_snapshots;
 
 use crate::application::Application;
@@ -10,7 +11,7 @@ use crate::background_work::{BackgroundWork, FinishedWork};
 use crate::config::{Config, StartError};
 use crate::durable_state::DurableState;
 pub use crate::effect::Refusal;
-use crate::effect::{self, Event, Send, Write};
+use crate::effect::{self, Send, Write};
 use crate::injected_bug::{Bugs, NoBugs};
 use crate::input;
 pub use crate::input::ReadMode;
@@ -344,46 +345,6 @@ impl<A: Application, B: Bugs> Raft<A, B> {
             }
             Instruction::StepDown => self.step_node(now, input::Input::StepDown { token }, effects),
             Instruction::TakeSnapshot => self.on_take_snapshot(token, effects),
-        }
-    }
-
-    /// Steps the consensus and handles its events.
-    fn step_node(&mut self, now: Instant, input: input::Input, effects: &mut Effects<A>) {
-        self.node.step(now, input, &mut self.effects);
-        effects.writes.append(&mut self.effects.writes);
-        effects.sends.append(&mut self.effects.sends);
-        let mut installed = None;
-        for event in self.effects.events.drain(..) {
-            match event {
-                Event::Proposed { token, id } => {
-                    self.writers.insert((id.index, token), id.term);
-                }
-                Event::ReadReady { token, index } => {
-                    if let Some(command) = self.unconfirmed_reads.remove(&token) {
-                        self.confirmed_reads.insert((index, token), command);
-                    }
-                }
-                Event::Done { token } => effects.replies.push(Reply { token, result: Ok(Outcome::Done) }),
-                Event::Refused { token, refusal } => {
-                    self.unconfirmed_reads.remove(&token);
-                    effects.replies.push(Reply { token, result: Err(refusal) });
-                }
-                Event::SnapshotReceived { snapshot } => {
-                    self.snapshot_files += 1;
-                    effects.background_work.push(BackgroundWork::decode(snapshot, self.snapshot_files));
-                }
-                Event::SnapshotInstalled { last } => installed = Some(last),
-                Event::Compacted { entries, snapshot } => {
-                    effects.background_work.push(BackgroundWork::drop_log(entries, snapshot));
-                }
-                Event::SnapshotRefused { node, refusal } => effects.refused_snapshots.push((node, refusal)),
-                Event::StateLost { node } => effects.nodes_with_lost_state.push(node),
-                // `apply` asks for the commit index itself.
-                Event::Committed { .. } => {}
-            }
-        }
-        if let Some(last) = installed {
-            self.continue_from_snapshot(last, effects);
         }
     }
 

@@ -1,0 +1,58 @@
+//! Steps the consensus, and turns its events into replies and work.
+
+use super::{Effects, Raft, Reply};
+use crate::application::Application;
+use crate::background_work::BackgroundWork;
+use crate::effect::Event;
+use crate::injected_bug::Bugs;
+use crate::input;
+use crate::state_machine::Outcome;
+use crate::types::Instant;
+
+impl<A: Application, B: Bugs> Raft<A, B> {
+    /// Steps the consensus and handles its events.
+    pub(super) fn step_node(&mut self, now: Instant, input: input::Input, effects: &mut Effects<A>) {
+        self.node.step(now, input, &mut self.effects);
+        effects.writes.append(&mut self.effects.writes);
+        effects.sends.append(&mut self.effects.sends);
+        if !self.effects.events.is_empty() {
+            self.handle_events(effects);
+        }
+    }
+
+    fn handle_events(&mut self, effects: &mut Effects<A>) {
+        let mut installed = None;
+        for event in self.effects.events.drain(..) {
+            match event {
+                Event::Proposed { token, id } => {
+                    self.writers.insert((id.index, token), id.term);
+                }
+                Event::ReadReady { token, index } => {
+                    if let Some(command) = self.unconfirmed_reads.remove(&token) {
+                        self.confirmed_reads.insert((index, token), command);
+                    }
+                }
+                Event::Done { token } => effects.replies.push(Reply { token, result: Ok(Outcome::Done) }),
+                Event::Refused { token, refusal } => {
+                    self.unconfirmed_reads.remove(&token);
+                    effects.replies.push(Reply { token, result: Err(refusal) });
+                }
+                Event::SnapshotReceived { snapshot } => {
+                    self.snapshot_files += 1;
+                    effects.background_work.push(BackgroundWork::decode(snapshot, self.snapshot_files));
+                }
+                Event::SnapshotInstalled { last } => installed = Some(last),
+                Event::Compacted { entries, snapshot } => {
+                    effects.background_work.push(BackgroundWork::drop_log(entries, snapshot));
+                }
+                Event::SnapshotRefused { node, refusal } => effects.refused_snapshots.push((node, refusal)),
+                Event::StateLost { node } => effects.nodes_with_lost_state.push(node),
+                // `apply` asks for the commit index itself.
+                Event::Committed { .. } => {}
+            }
+        }
+        if let Some(last) = installed {
+            self.continue_from_snapshot(last, effects);
+        }
+    }
+}
