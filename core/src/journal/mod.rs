@@ -178,9 +178,12 @@ mod write_snapshot_file;
 mod readable_file;
 mod recovery;
 mod recovery_error;
+mod leftovers;
 
 pub use disk_operation::{DiskOperation, File, PaddedBytes};
 pub use journal_writer::Journal;
+#[doc(hidden)]
+pub use leftovers::leftovers;
 pub use readable_file::ReadableFile;
 pub use recovery::{Recovery, RecoveryReport, TornTail};
 pub use recovery_error::RecoveryError;

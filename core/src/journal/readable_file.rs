@@ -11,7 +11,8 @@ pub trait ReadableFile {
     fn size(&self) -> u64;
 
     /// The first `length` bytes, at most [`size`](Self::size). They may be read into `buffer`, which is reused for all
-    /// files. `None` if they cannot be read.
+    /// files. `None` if they cannot be read. Zeros that are more than 64 bytes past the end of each write of data that
+    /// was ever begun may be left out.
     fn read_start<'a>(&'a self, length: usize, buffer: &'a mut Vec<u8>) -> Option<&'a [u8]>;
 
     /// Opens the file of a snapshot, which is also read after the recovery. `None` if that fails.

@@ -2,6 +2,7 @@
 
 use super::disk_operation::{FORMAT_VERSION, File};
 use super::journal_writer::{Journal, JournalStart};
+use super::leftovers::NeededFiles;
 use super::log_outline::OlderSegments;
 use super::record_body::{RecordKind, first_appended, replay};
 use super::segment::{HEADER_SIZE, Header, Segment};
@@ -85,17 +86,11 @@ impl<F: Bugs> Journal<F> {
         let named = snapshot.as_deref().and_then(File::of_snapshot);
         snapshot.map_or(Ok(()), |snapshot| find_data(snapshot, &contents))?;
         let (first, last) = (segments.first(), segments.last().segment);
-        let leftover = |file: &File| match file {
-            File::Segment(number) => *number < first.segment,
-            File::Temporary(_) => true,
-            File::Latest(number) => *number < last,
-            File::Snapshot { .. } => Some(*file) != named,
-        };
         let report = RecoveryReport {
             segments: last - first.segment + 1,
             records: replayed.end - first.first,
             torn: replayed.torn,
-            leftovers: contents.keys().copied().filter(leftover).collect(),
+            leftovers: NeededFiles { first: first.segment, last, snapshot: named }.others(contents.keys()),
             unknown_files,
         };
         let rewrites = segments.are_to_be_rewritten(&journal_config);
@@ -270,7 +265,7 @@ impl<'a> Segments<'a> {
 }
 
 /// The first record of a segment that has one of this kind.
-fn start(segment: &Segment<'_>) -> Option<SegmentStart<Option<Snapshot>>> {
+pub(super) fn start(segment: &Segment<'_>) -> Option<SegmentStart<Option<Snapshot>>> {
     segment.first_kind().filter(|kind| *kind == RecordKind::Start)?;
     let record = segment.record(HEADER_SIZE, segment.header.first)?;
     SegmentStart::decode(record.body).filter(|_| record.kind == RecordKind::Start as u8)

@@ -74,7 +74,7 @@ impl SegmentStart<Option<Snapshot>> {
 /// The latest snapshot, as each segment names it.
 pub(super) fn encode_snapshot(snapshot: Option<&Snapshot>) -> Vec<u8> {
     let Some(snapshot) = snapshot else { return [tag::NO_SNAPSHOT].into() };
-    let mut out = Vec::new();
+    let mut out = Vec::with_capacity(64);
     let file = snapshot.data.file_number();
     out.push(if file.is_some() { tag::DATA_IN_FILE } else { tag::DATA_HERE });
     snapshot.last.encode(&mut out);

@@ -50,7 +50,7 @@ mod answer {
 
 impl StateEncoding for Store {
     fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
-        let mut start = Vec::new();
+        let mut start = Vec::with_capacity(256);
         let (mut entries, mut ahead) = (self.iter().enumerate(), self.iter().map(|(_, value)| value));
         put_varint(&mut start, entries.len() as u64);
         let mut next = Some(start);

@@ -201,7 +201,7 @@ impl<A: Application> StateMachine<A> {
     /// The bytes of [`encode`](Self::encode) in pieces of some hundred kilobytes, each encoded when it is needed. A larger
     /// value is not split.
     pub fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
-        let mut start = Vec::new();
+        let mut start = Vec::with_capacity(256);
         self.sessions.encode(&mut start);
         iter::once(start).chain(self.application.encode_in_pieces())
     }

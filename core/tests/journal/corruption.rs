@@ -215,6 +215,8 @@ fn obsolete_files_are_deleted_and_unknown_files_are_left_alone() {
         (report.leftovers.as_slice(), report.unknown_files),
         (&leftovers[..], vec!["notes.txt".to_string()])
     );
+    let named = files.iter().map(|(name, bytes)| (name.as_str(), &bytes[..]));
+    assert_eq!(seaworthy_core::journal::leftovers(IDENTITY, named), Some(leftovers.to_vec()));
     let mut disk = Disk::holding(&files);
     while let Some(operation) = journal.next_operation() {
         disk.carry_out(&operation);

@@ -33,6 +33,13 @@ pub(crate) struct Contract {
 }
 
 impl Contract {
+    /// Whether a property can be checked for a system with this contract and these capabilities.
+    pub(crate) fn applies(&self, capabilities: &Capabilities, property: Property) -> bool {
+        self.includes(property)
+            && capabilities.shows.is_enough_for(property)
+            && (property != Property::NODE_AVAILABILITY || capabilities.has(Feature::FollowerReads))
+    }
+
     /// False for the properties of guarantees that the system does not give.
     pub(crate) fn includes(&self, property: Property) -> bool {
         match property {

@@ -173,11 +173,13 @@ macro_rules! fault_kinds {
 pub(crate) fn counts_by_name<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<&'static str, u64>, D::Error> {
-    let known = |(name, count): (String, u64)| match FAULT_KINDS.iter().find(|kind| kind.name() == name) {
-        Some(kind) => Ok((kind.name(), count)),
-        None => Err(serde::de::Error::custom(format!("there is no fault {name:?}"))),
-    };
-    crate::released::json_keys::read_faults(deserializer)?.into_iter().map(known).collect()
+    let mut counts = BTreeMap::new();
+    for (name, count) in crate::released::json_keys::read_faults(deserializer)? {
+        let kind = FAULT_KINDS.iter().find(|kind| kind.name() == name);
+        let kind = kind.ok_or_else(|| serde::de::Error::custom(format!("there is no fault {name:?}")))?;
+        counts.insert(kind.name(), count);
+    }
+    Ok(counts)
 }
 
 fault_kinds! {

@@ -4,6 +4,7 @@ pub mod randomness;
 pub mod time;
 pub(crate) mod nearest_name;
 pub(crate) mod serialized_name;
+pub(crate) mod shared_sort;
 pub(crate) mod short_text;
 pub(crate) mod sorted_map;
 pub(crate) mod catch_panic;

@@ -2,13 +2,17 @@
 
 /// The name that is most similar to `given`; `None` if no name is similar.
 pub(crate) fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    nearest_of(given, &mut names.into_iter())
+}
+
+fn nearest_of<'a>(given: &str, names: &mut dyn Iterator<Item = &'a str>) -> Option<&'a str> {
     // The comparison takes time proportional to the product of the lengths, and no name is that long.
     if given.chars().nth(40).is_some() {
         return None;
     }
     let plain = |name: &str| name.to_lowercase().replace(['-', ' '], "_");
     let given = plain(given);
-    let names: Vec<&str> = names.into_iter().collect();
+    let names: Vec<&str> = names.collect();
     let distance = |name: &str| strsim::damerau_levenshtein(&given, &plain(name));
     let near = names.iter().map(|name| (distance(name), *name)).min_by_key(|(distance, _)| *distance);
     let limit = (given.chars().count() / 3).max(1);

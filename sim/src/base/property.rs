@@ -159,12 +159,18 @@ impl Unchecked {
     }
 
     /// Drops a violation of one of them.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
         match verdict {
-            Err(violation) if !self.contains(violation.property) => Err(violation),
-            _ => Ok(()),
+            Ok(()) => Ok(()),
+            Err(violation) => self.filter_violation(violation),
         }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn filter_violation(&self, violation: Violation) -> Result<(), Violation> {
+        if self.contains(violation.property) { Ok(()) } else { Err(violation) }
     }
 }
 

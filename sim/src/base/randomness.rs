@@ -66,6 +66,12 @@ enum Source {
     Recorded { draws: Vec<u64>, position: usize },
 }
 
+/// One of `0..bound`, by multiplying and shifting (Lemire 2019). Without rejection the bias is below bound / 2^64.
+#[inline]
+fn scaled(generator: &mut ChaCha8Rng, bound: u64) -> u64 {
+    ((u128::from(generator.next_u64()) * u128::from(bound)) >> 64) as u64
+}
+
 impl Randomness {
     /// Random numbers from a seed.
     pub fn seeded(seed: u64) -> Self {
@@ -113,6 +119,17 @@ impl Randomness {
         if bound == 1 {
             return 0;
         }
+        if let Self { source: Source::Seeded { streams, .. }, record: None } = self
+            && let Some(generator) = &mut streams[stream.slot()]
+        {
+            return scaled(generator, bound);
+        }
+        self.below_from_any_source(stream, bound)
+    }
+
+    /// Apart from the usual case, which then needs only a few instructions.
+    #[inline(never)]
+    fn below_from_any_source(&mut self, stream: Stream, bound: u64) -> u64 {
         let answer = match &mut self.source {
             Source::Seeded { seed, streams } => {
                 let slot = stream.slot();
@@ -121,8 +138,7 @@ impl Randomness {
                     generator.set_stream(slot as u64);
                     Box::new(generator)
                 });
-                // Multiply and shift (Lemire 2019). Without rejection the bias is below bound / 2^64.
-                ((u128::from(generator.next_u64()) * u128::from(bound)) >> 64) as u64
+                scaled(generator, bound)
             }
             Source::Bytes { bytes, position } => {
                 let width = (u64::BITS - (bound - 1).leading_zeros()).div_ceil(8) as usize;

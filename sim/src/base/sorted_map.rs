@@ -3,8 +3,12 @@
 //! A B-tree is several times as much code, which is compiled again for each type of key and value, also in the crates of
 //! users. Use one only for a collection that can be large and changes anywhere but at its end: here that takes linear time.
 
+use std::cmp::Ordering;
 use std::fmt::{self, Debug};
 use std::ops::Index;
+
+/// How many entries are compared one by one, before a binary search.
+const SEARCHED_FROM_END: usize = 4;
 
 /// Invariant: the keys ascend strictly.
 #[derive(Clone, PartialEq, Eq)]
@@ -109,7 +113,17 @@ impl<K: Ord, V> SortedMap<K, V> {
 
     /// The place of `key`, or else where it belongs.
     fn find(&self, key: &K) -> Result<usize, usize> {
-        self.0.binary_search_by(|(other, _)| other.cmp(key))
+        // Most maps are small, or are used near their end.
+        let mut rest = &self.0[..];
+        for _ in 0..SEARCHED_FROM_END {
+            let Some(((last, _), others)) = rest.split_last() else { break };
+            match last.cmp(key) {
+                Ordering::Less => return Err(rest.len()),
+                Ordering::Equal => return Ok(others.len()),
+                Ordering::Greater => rest = others,
+            }
+        }
+        rest.binary_search_by(|(other, _)| other.cmp(key))
     }
 }
 

@@ -6,15 +6,18 @@ use std::collections::BinaryHeap;
 
 /// A queue of events.
 ///
-/// The heap holds keys of 16 bytes, the events stay in a slab beside it: moving events through the heap would cost
-/// more than handling them.
+/// It orders keys of 16 bytes, the events stay in a slab beside them: moving events would cost more than handling them.
+/// Most new events come before nearly all others, so the next few are kept sorted, and only the rest in a heap.
 ///
 /// Invariants:
-/// - every key in the heap names a full slot, and no two keys name the same;
-/// - a slot is either full or in the free list.
+/// - every key names a full slot, and no two keys name the same;
+/// - a slot is either full or in the free list;
+/// - all keys of `soon` are below those of `later`.
 #[derive(Clone, Debug)]
 pub struct Queue<E> {
-    heap: BinaryHeap<Reverse<Key>>,
+    /// Descending, and at most [`SOON_MAX`].
+    soon: Vec<Key>,
+    later: BinaryHeap<Reverse<Key>>,
     slots: Vec<Option<E>>,
     free: Vec<u32>,
     scheduled: u64,
@@ -40,12 +43,13 @@ impl Key {
     }
 }
 
+const SOON_MAX: usize = 32;
 const SLOT_BITS: u32 = 24;
 const LAST: u64 = 1 << 63;
 
 impl<E> Default for Queue<E> {
     fn default() -> Self {
-        Self { heap: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), scheduled: 0 }
+        Self { soon: Vec::new(), later: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), scheduled: 0 }
     }
 }
 
@@ -62,7 +66,11 @@ impl<E> Queue<E> {
 
     /// Removes the next event.
     pub fn pop(&mut self) -> Option<(Time, E)> {
-        let Reverse(key) = self.heap.pop()?;
+        if self.soon.is_empty() {
+            self.soon.extend(std::iter::from_fn(|| Some(self.later.pop()?.0)).take(SOON_MAX / 2));
+            self.soon.reverse();
+        }
+        let key = self.soon.pop()?;
         self.free.push(key.slot());
         let event = self.slots[key.slot() as usize].take().expect("every key names a full slot");
         Some((key.at(), event))
@@ -70,17 +78,17 @@ impl<E> Queue<E> {
 
     /// The time of the next event; `None` if there is none.
     pub fn next_event_at(&self) -> Option<Time> {
-        self.heap.peek().map(|Reverse(key)| key.at())
+        self.soon.last().or_else(|| Some(&self.later.peek()?.0)).map(|key| key.at())
     }
 
     /// The number of future events.
     pub fn len(&self) -> usize {
-        self.heap.len()
+        self.soon.len() + self.later.len()
     }
 
     /// Whether there are no future events.
     pub fn is_empty(&self) -> bool {
-        self.heap.is_empty()
+        self.len() == 0
     }
 
     fn insert(&mut self, at: Time, last: u64, event: E) {
@@ -97,7 +105,23 @@ impl<E> Queue<E> {
         assert!(slot < 1 << SLOT_BITS, "more than 16 million future events");
         self.scheduled += 1;
         assert!(self.scheduled < 1 << (63 - SLOT_BITS), "more events than a run can have");
-        self.heap.push(Reverse(Key::new(at, last, self.scheduled, slot)));
+        self.insert_key(Key::new(at, last, self.scheduled, slot));
+    }
+
+    fn insert_key(&mut self, key: Key) {
+        if self.later.peek().is_some_and(|Reverse(first)| *first < key) {
+            return self.later.push(Reverse(key));
+        }
+        let mut place = self.soon.len();
+        self.soon.push(key);
+        while 0 < place && self.soon[place - 1] < key {
+            self.soon[place] = self.soon[place - 1];
+            place -= 1;
+        }
+        self.soon[place] = key;
+        if SOON_MAX < self.soon.len() {
+            self.later.extend(self.soon.drain(..SOON_MAX / 2).map(Reverse));
+        }
     }
 }
 
@@ -109,7 +133,7 @@ mod tests {
     proptest! {
         #[test]
         fn events_come_by_time_then_class_then_order_of_scheduling(
-            steps in prop::collection::vec((0u64..6, any::<bool>(), any::<bool>()), 0..200),
+            steps in prop::collection::vec((0u64..6, any::<bool>(), prop::bool::weighted(0.3)), 0..300),
         ) {
             // The simple model: a vector that is searched from end to end.
             let mut model: Vec<(u64, bool, usize)> = Vec::new();

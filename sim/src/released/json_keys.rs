@@ -1,6 +1,7 @@
 //! Former keys in JSON. Each is written beside the current one.
 
 use crate::base::fault::FaultKind;
+use crate::base::shared_sort::tree_of;
 use crate::checking::check::Visibility;
 use crate::search::injected_bug_search::detection_study::{BugStudy, VisibilityResult};
 use crate::search::injected_bug_search::results::BugResult;
@@ -15,7 +16,7 @@ pub(crate) fn write_faults<S: Serializer>(
     counts: &BTreeMap<impl AsRef<str>, u64>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
-    let mut all: BTreeMap<&str, u64> = counts.iter().map(|(name, count)| (name.as_ref(), *count)).collect();
+    let mut all: BTreeMap<&str, u64> = tree_of(counts.iter().map(|(name, count)| (name.as_ref(), *count)));
     if let Some(count) = all.get(CURRENT).copied() {
         all.insert(FORMER, count);
     }

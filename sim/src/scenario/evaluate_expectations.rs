@@ -5,6 +5,7 @@ use super::model::Predicate;
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::View;
 use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Term};
@@ -195,7 +196,7 @@ fn membership(
     let expected = || format!("the {what} to be {wanted:?}");
     let Some(view) = state.leader() else { return verdict(false, expected, || state.roles()) };
     let mut wanted = wanted.to_vec();
-    wanted.sort();
+    wanted.sort_shared();
     let found: Vec<u64> = of(&view.membership).iter().map(|node| node.get()).collect();
     let settled = view.membership_index <= view.commit && !view.membership.is_joint();
     verdict(settled && found == wanted, expected, || {

@@ -3,6 +3,7 @@
 use super::model::{Action, Scenario};
 use super::scalar::Ppm;
 use crate::base::fault::FaultKind;
+use crate::base::shared_sort::tree_of;
 use std::collections::BTreeSet;
 
 impl Action {
@@ -65,7 +66,7 @@ impl Scenario {
             (FaultKind::Rule, !self.rules.is_empty()),
         ];
         let of_network = of_network.into_iter().filter(|(_, enabled)| *enabled).map(|(kind, _)| kind);
-        random.chain(scheduled).chain(of_network).collect()
+        tree_of(random.chain(scheduled).chain(of_network))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::model::ReadModeName;
 use super::{Scenario, old_names, short_forms};
+use crate::base::shared_sort::tree_of;
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value};
@@ -33,6 +34,6 @@ pub(super) fn reads(generator: &mut SchemaGenerator) -> Schema {
         weight.insert("description".into(), mode["description"].clone());
         (name.to_owned(), weight.to_value())
     };
-    let properties: Map<String, Value> = modes.iter().map(property).collect();
+    let properties: Map<String, Value> = tree_of(modes.iter().map(property));
     json_schema!({ "type": "object", "properties": properties, "additionalProperties": false })
 }

@@ -2,7 +2,7 @@
 
 use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent, Workload};
 use super::restrictions::restrict;
-use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::capabilities::Capabilities;
 use crate::base::contract::Contract;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
@@ -96,8 +96,8 @@ impl SystemDescription {
     /// The name, and the properties that the user has switched off.
     #[cfg(feature = "system-cli")]
     pub(crate) fn name_with_unchecked(&self) -> String {
-        let unchecked: std::collections::BTreeSet<_> = self.unchecked.iter().collect();
-        unchecked.into_iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))
+        let unchecked: crate::base::sorted_map::SortedSet<_> = self.unchecked.iter().collect();
+        unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))
     }
 
     /// When a custom property or one of convergence is checked; `None` for all others.
@@ -111,12 +111,7 @@ impl SystemDescription {
     /// Whether a property applies to the system, and is not switched off.
     pub fn checks(&self, property: Property) -> bool {
         let unchecked = Unchecked([self.capabilities.unchecked, &self.unchecked].concat());
-        let applies =
-            property != Property::NODE_AVAILABILITY || self.capabilities.has(Feature::FollowerReads);
-        applies
-            && self.contract.includes(property)
-            && self.capabilities.shows.is_enough_for(property)
-            && !unchecked.contains(property)
+        self.contract.applies(&self.capabilities, property) && !unchecked.contains(property)
     }
 
     /// The injected bug with this name.

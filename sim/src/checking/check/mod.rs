@@ -272,7 +272,7 @@ impl Checkers {
     }
 
     /// Checks that each node serves, which needs no state of Raft.
-    #[inline]
+    #[inline(always)]
     fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         let Some(progress) = &mut self.progress else { return Ok(()) };
         self.unchecked.filter(progress.observe_service(fact))

@@ -11,6 +11,7 @@ pub(crate) use session_guarantees::SessionGuarantees;
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Violation};
+use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
@@ -98,7 +99,7 @@ impl<A: Application> ConvergentHistory<A> {
             && let Some(earlier) = self.ids.insert(id.clone(), self.updates.len())
         {
             let mut both = [&self.updates[earlier].answered, &answered];
-            both.sort_by_key(|update| update.operation);
+            both.sort_shared_by_key(|update| update.operation);
             let (earlier, later) = (both[0], both[1].describe(&self.text));
             let crash = convergence::crash_text(replicas.last_crashed_with(earlier.pair()));
             let (earlier, id) = (earlier.describe(&self.text), printable(&id, QUOTED_MAX));

@@ -151,7 +151,7 @@ impl<R: Replica> FaultyStorage<R> {
     }
 
     pub(super) fn recover(&mut self) -> Result<R::DurableState, StartFailure> {
-        let recovered = self.format.recover(&self.files.list());
+        let recovered = self.format.recover_sparse(&self.files.list());
         let durable = recovered.map_err(|why| StartFailure::Refused { why, corrupted: self.corrupted })?;
         self.carry_out().map_err(StartFailure::Failed)?;
         // Recovery has checked all that it still needs, and never reads the rest.
@@ -160,7 +160,7 @@ impl<R: Replica> FaultyStorage<R> {
     }
 
     pub(super) fn unneeded_files(&mut self) -> Vec<File> {
-        self.format.unneeded_files(&self.files.list())
+        self.format.unneeded_sparse_files(&self.files.list())
     }
 
     fn perform(&mut self, operation: DiskOperation) -> Result<(), DiskFailure> {
@@ -169,7 +169,7 @@ impl<R: Replica> FaultyStorage<R> {
         let full = self.full && matches!(operation, DiskOperation::Create(_) | DiskOperation::Write { .. });
         if full || points.middle.is_some() && [self.crash_at, self.kill_at].contains(&points.middle) {
             if let DiskOperation::Write { file, offset, bytes } = operation {
-                self.files.carry_out(DiskOperation::Write { file, offset, bytes: bytes.half() });
+                self.files.write_half(file, offset, bytes);
             }
             self.check_crash_point(points.middle)?;
             return Err(DiskFailure::Full);

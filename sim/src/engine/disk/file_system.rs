@@ -6,7 +6,12 @@
 
 use super::damage::{Damage, DamageKind};
 use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::interface::replica::SparseFile;
 use seaworthy_core::journal::{DiskOperation, File, PaddedBytes};
+use std::fmt::Write;
+
+/// The length of the longest name of a file.
+const NAME_MAX: usize = 42;
 
 /// Draws a number below its argument. 0 is the answer that disturbs least.
 pub(super) type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
@@ -53,6 +58,8 @@ struct Inode {
     /// The appended writes: how many bytes of `appended` each has, and how many zeros follow them.
     pieces: Vec<(usize, usize)>,
     length: usize,
+    /// The highest `length` that a write has had or aimed at. Zeros can take the place of the end of an interrupted one.
+    longest: usize,
     /// The length that is durable.
     durable: usize,
     /// Where the zeros end that were written ahead of the data, if that is after `length`. They are not stored.
@@ -142,6 +149,15 @@ impl FileSystem {
         }
     }
 
+    /// Carries out the first half of a write.
+    pub(super) fn write_half(&mut self, file: File, offset: u64, bytes: PaddedBytes) {
+        if !bytes.bytes.is_empty() {
+            let inode = self.inode(file);
+            inode.longest = inode.longest.max(offset as usize + bytes.len());
+        }
+        self.carry_out(DiskOperation::Write { file, offset, bytes: bytes.half() });
+    }
+
     /// The host crashes. Each sector and each name that was not synced is kept or lost on its own. With `torn_sectors`
     /// a sector can also be torn. A file may have its new length without its new bytes.
     pub(super) fn crash(&mut self, torn_sectors: bool, draw: Draw<'_>) -> CrashLosses {
@@ -209,18 +225,21 @@ impl FileSystem {
     }
 
     /// The names and contents of all files, as a process reads them.
-    pub(super) fn list(&mut self) -> Vec<(String, &[u8])> {
+    pub(super) fn list(&mut self) -> Vec<SparseFile<'_>> {
         for inode in self.inodes.values_mut() {
-            let length = inode.length.max(inode.extended);
-            // The zeros ahead stay from one reading to the next.
+            let length = inode.size().min(inode.longest + SparseFile::ZEROS_KEPT);
             if !inode.pieces.is_empty() {
                 inode.bytes.reserve_exact(length.saturating_sub(inode.bytes.len()));
                 inode.contiguous();
             }
             inode.bytes.resize(length, 0);
         }
-        let contents = |(file, number): (&File, &u64)| (file.to_string(), &self.inodes[number].bytes[..]);
-        self.names.iter().map(contents).collect()
+        let sparse = |(file, number): (&File, &u64)| {
+            let (inode, mut name) = (&self.inodes[number], String::with_capacity(NAME_MAX));
+            write!(name, "{file}").expect("a string takes any text");
+            SparseFile { name, start: &inode.bytes, size: inode.size() }
+        };
+        self.names.iter().map(sparse).collect()
     }
 
     fn inode(&mut self, file: File) -> &mut Inode {
@@ -241,6 +260,11 @@ impl Change {
 }
 
 impl Inode {
+    /// The length of the file, with the zeros ahead.
+    fn size(&self) -> usize {
+        self.length.max(self.extended)
+    }
+
     fn write(&mut self, offset: usize, bytes: PaddedBytes, sector_size: usize) {
         let end = offset + bytes.len();
         if bytes.bytes.is_empty() && self.length <= offset {
@@ -249,6 +273,7 @@ impl Inode {
         }
         self.remove_zeros_ahead();
         self.last_write = offset;
+        self.longest = self.longest.max(end);
         let durable = self.durable;
         let overwrites = offset / sector_size..durable.min(end).div_ceil(sector_size);
         if overwrites.is_empty() && offset == self.length {

@@ -1,6 +1,7 @@
 //! A run as a JSON object.
 
 use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict};
+use crate::base::shared_sort::tree_of;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -73,7 +74,7 @@ impl RunRecord {
             messages: report.messages,
             operations: report.operations,
             elections: report.elections,
-            faults: report.faults.iter().map(|(name, count)| ((*name).to_owned(), *count)).collect(),
+            faults: tree_of(report.faults.iter().map(|(name, count)| ((*name).to_owned(), *count))),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! What a run has reached in the code of the system, and what it has not used of its scenario.
 
+use crate::base::shared_sort::tree_of;
 use crate::scenario::Unused;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -42,7 +43,7 @@ impl Reached {
 
     /// No counts yet, for these declared names.
     pub(crate) fn declared(marks: &[&str], fault_points: &[&str]) -> Self {
-        let zeros = |names: &[&str]| names.iter().map(|name| ((*name).to_owned(), 0)).collect();
+        let zeros = |names: &[&str]| tree_of(names.iter().map(|name| ((*name).to_owned(), 0)));
         Self {
             marks: zeros(marks),
             fault_points_asked: zeros(fault_points),

@@ -1,6 +1,7 @@
 //! Cut links, as periods of the timeline in which the same links were cut.
 
 use super::{Record, TraceLine};
+use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::network::Owner;
@@ -82,7 +83,7 @@ impl CutLinks {
             return;
         }
         if !self.cuts.is_empty() {
-            let links = self.cuts.keys().copied().collect();
+            let links = tree_of(self.cuts.keys().copied());
             let text = text(&links, self.nodes);
             self.periods.push(CutPeriod { from: self.since.0, until: at.0, line: self.line, text, links });
         }

@@ -77,6 +77,14 @@ impl Trace {
     pub fn note(&mut self, at: Time, step: u64, record: Record) {
         self.fingerprint.word(at.0);
         record.hash_into(&mut self.fingerprint);
+        if self.records.is_some() || self.lines.is_some() {
+            self.keep(at, step, record);
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn keep(&mut self, at: Time, step: u64, record: Record) {
         if let Some(records) = &mut self.records {
             records.push((at, record));
         }

@@ -4,6 +4,7 @@ use super::command_source::{CommandSource, Wanted};
 use super::generator::{Generator, Issuer, KeyUse};
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::Randomness;
+use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::SortedMap;
 use crate::scenario::model::{Action, Scenario, TimelineEvent, Workload};
 use seaworthy_core::kv::{Command, Store};
@@ -30,7 +31,7 @@ impl StoreCommands {
         Self {
             generator: Generator::new(scenario.workload.as_ref().unwrap_or(&Workload::default())),
             open: SortedMap::new(),
-            timeline_keys: scenario.timeline.iter().filter_map(key_of).collect(),
+            timeline_keys: tree_of(scenario.timeline.iter().filter_map(key_of)),
         }
     }
 }

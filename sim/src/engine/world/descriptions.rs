@@ -3,6 +3,7 @@
 use super::World;
 use super::observers::Observers;
 use crate::base::catch_panic::catch_panic;
+use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::debug_up_to;
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
@@ -179,6 +180,6 @@ fn missing(before: &[RequestId], after: &[RequestId]) -> Vec<RequestId> {
         return Vec::new();
     }
     let mut after = after.to_vec();
-    after.sort_unstable();
+    after.sort_shared();
     before[common..].iter().copied().filter(|request| after.binary_search(request).is_err()).collect()
 }

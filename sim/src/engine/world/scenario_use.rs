@@ -191,9 +191,8 @@ impl<R: Replica> World<'_, R> {
         let Declaration { capabilities, contract, .. } = &self.declaration;
         let (is_missing, help) = match predicate {
             Violated(property) => {
-                let is_checked = capabilities.shows.is_enough_for(*property)
-                    && contract.includes(*property)
-                    && !self.unchecked.contains(*property);
+                let is_checked =
+                    contract.applies(capabilities, *property) && !self.unchecked.contains(*property);
                 (!is_checked, "this property does not apply to the system, or is switched off")
             }
             _ if capabilities.shows_raft_state() => return None,

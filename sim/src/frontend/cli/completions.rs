@@ -2,6 +2,7 @@
 
 use super::arguments::Arguments;
 use super::{Error, Exit, Output, explain, list};
+use crate::base::shared_sort::tree_of;
 use crate::scenario::SystemDescription;
 use crate::search::sweep::built_in_names;
 use clap::CommandFactory;
@@ -45,7 +46,7 @@ pub(super) fn completions(
 
 fn all_names(system: &SystemDescription) -> [Names; 4] {
     let scenarios: Vec<&str> = built_in_names(system).collect();
-    let topics: BTreeSet<&str> = scenarios.iter().filter_map(|name| Some(name.rsplit_once('/')?.0)).collect();
+    let topics: BTreeSet<&str> = tree_of(scenarios.iter().filter_map(|name| Some(name.rsplit_once('/')?.0)));
     // The system chooses the names of its bugs and properties, and a shell would interpret other characters.
     let plain = |name: String| {
         let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));

@@ -2,6 +2,7 @@
 #![cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only `check` needs all of it"))]
 
 use super::Error;
+use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable_character;
 use flate2::read::MultiGzDecoder;
 use std::collections::BTreeSet;
@@ -78,7 +79,7 @@ fn add_folder(folder: &Path, visited: &mut BTreeSet<PathBuf>, found: &mut Vec<In
         return Ok(());
     }
     let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-    paths.sort();
+    paths.sort_shared();
     for path in paths {
         if path.is_dir() {
             add_folder(&path, visited, found)?;

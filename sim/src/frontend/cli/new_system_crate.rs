@@ -10,8 +10,9 @@ const SYSTEM: &str = "\"primary-backup\"";
 
 /// The path and the text of each file. `CRATE` stands for the name of the crate, `MODULE` for that name in Rust code, and
 /// `ORIGIN` for the source of this one.
-const FILES: [(&str, &str); 7] = [
+const FILES: [(&str, &str); 8] = [
     ("Cargo.toml", include_str!("../../../included/template/manifest.toml")),
+    (".cargo/config.toml", include_str!("../../../included/template/config.toml")),
     ("src/lib.rs", include_str!("../../../included/primary_backup.rs")),
     ("src/main.rs", include_str!("../../../included/template/main.rs")),
     ("tests/simulation.rs", include_str!("../../../included/template/simulation.rs")),

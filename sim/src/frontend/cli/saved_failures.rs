@@ -3,6 +3,7 @@
 use super::Error;
 use super::arguments::FailureArguments;
 use super::output::note;
+use crate::base::shared_sort::SharedSort;
 use crate::engine::report::Fingerprint;
 use crate::output::artifact::{ArtifactError, RESULT, read};
 use crate::scenario::SystemDescription;
@@ -66,7 +67,7 @@ fn newest_first(folder: &Path) -> Vec<PathBuf> {
         })
         .filter_map(|path| Some((path.join(RESULT).metadata().ok()?.modified().ok()?, path)))
         .collect();
-    saved.sort();
+    saved.sort_shared();
     saved.into_iter().rev().map(|(_, path)| path).collect()
 }
 

@@ -1,5 +1,6 @@
 //! The corpus of a fuzz target as the runs of a test.
 
+use crate::base::shared_sort::SharedSort;
 use crate::output::artifact::FuzzInput;
 use crate::scenario::SystemDescription;
 use crate::search::sweep::{Batch, Seeds, Source};
@@ -15,7 +16,7 @@ pub(crate) fn batches(path: &Path, system: &SystemDescription) -> Result<Vec<Bat
     if files.is_empty() {
         return Err(format!("{} has no input: `cargo fuzz run` fills it", path.display()));
     }
-    files.sort();
+    files.sort_shared();
     let batch = |file: &PathBuf| {
         let (name, mut bytes) = (file.to_string_lossy(), Vec::new());
         File::open(file)

@@ -3,6 +3,7 @@
 
 use super::state_coverage::abstract_state_hash;
 use crate::base::randomness::Randomness;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict, headline};
 use crate::engine::world::{Options, World};
@@ -268,7 +269,7 @@ impl Settings {
     }
 
     fn reads(&self, cluster: &Cluster) -> BTreeMap<ReadModeName, u32> {
-        let mut reads = BTreeMap::from([(ReadModeName::Leader, 1)]);
+        let mut reads: BTreeMap<_, _> = tree_of([(ReadModeName::Leader, 1)]);
         if self.reads & 1 == 1 {
             reads.insert(ReadModeName::Follower, 2);
         }

@@ -1,5 +1,6 @@
 //! The marks of a run: how often its nodes have said that something happened.
 
+use crate::base::shared_sort::tree_of;
 use std::collections::BTreeMap;
 
 /// The most different marks of a run.
@@ -39,6 +40,6 @@ impl Marks {
     }
 
     pub(crate) fn into_counts(self) -> BTreeMap<String, u64> {
-        self.0.into_iter().collect()
+        tree_of(self.0)
     }
 }

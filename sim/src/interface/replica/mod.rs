@@ -24,6 +24,8 @@ pub use message_facts::{MessageFacts, MessageKind};
 pub use message_name::MessageName;
 pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
+#[doc(hidden)]
+pub use storage_format::SparseFile;
 pub use storage_format::StorageFormat;
 
 use crate::base::capabilities::Capabilities;

@@ -1,9 +1,11 @@
 //! The trait by which a replica stores its writes in simulated files.
 
 use super::Replica;
-use seaworthy_core::journal::{DiskOperation, File, RecoveryError};
+use seaworthy_core::journal::{DiskOperation, File, ReadableFile, RecoveryError};
+use seaworthy_core::snapshot::StateSource;
 use seaworthy_core::types::WriteSeq;
 use std::fmt;
+use std::sync::Arc;
 
 /// Stores the writes of a replica in files, as [`seaworthy_core::journal::Journal`] does.
 pub trait StorageFormat<R: Replica>: fmt::Debug {
@@ -28,4 +30,65 @@ pub trait StorageFormat<R: Replica>: fmt::Debug {
 
     /// The files among these that no recovery would need. Checkers demand that a recovery leaves none.
     fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File>;
+
+    /// What the simulator calls in place of [`recover`](Self::recover). Our journal need not read the zeros that these
+    /// files leave out, which would take a twentieth of the time of a sweep.
+    #[doc(hidden)]
+    fn recover_sparse(&mut self, files: &[SparseFile<'_>]) -> Result<R::DurableState, RecoveryError> {
+        SparseFile::with_all_bytes(files, |files| self.recover(files))
+    }
+
+    /// The same for [`unneeded_files`](Self::unneeded_files).
+    #[doc(hidden)]
+    fn unneeded_sparse_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
+        SparseFile::with_all_bytes(files, |files| self.unneeded_files(files))
+    }
+}
+
+/// A file without most of the zeros that were written ahead of its data.
+#[doc(hidden)]
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct SparseFile<'a> {
+    pub(crate) name: String,
+    /// The bytes up to the end of each write of data that was ever begun, and [`Self::ZEROS_KEPT`] more if the file has them.
+    pub(crate) start: &'a [u8],
+    /// The length of the whole file.
+    pub(crate) size: usize,
+}
+
+impl<'a> SparseFile<'a> {
+    /// More than any header of the journal, so that its recovery takes the rest for the end of a longer file.
+    pub(crate) const ZEROS_KEPT: usize = 64;
+
+    /// These files, with nothing left out.
+    pub(crate) fn whole(files: &[(String, &'a [u8])]) -> Vec<Self> {
+        files.iter().map(|(name, start)| Self { name: name.clone(), start, size: start.len() }).collect()
+    }
+
+    pub(crate) fn all_bytes(&self) -> Vec<u8> {
+        let mut bytes = self.start.to_vec();
+        bytes.resize(self.size, 0);
+        bytes
+    }
+
+    fn with_all_bytes<T>(files: &[Self], read: impl FnOnce(&[(String, &[u8])]) -> T) -> T {
+        let contents: Vec<Vec<u8>> = files.iter().map(Self::all_bytes).collect();
+        let named = files.iter().zip(&contents).map(|(file, bytes)| (file.name.clone(), &bytes[..]));
+        read(&named.collect::<Vec<_>>())
+    }
+}
+
+impl ReadableFile for &SparseFile<'_> {
+    fn size(&self) -> u64 {
+        self.size as u64
+    }
+
+    fn read_start<'a>(&'a self, length: usize, _: &'a mut Vec<u8>) -> Option<&'a [u8]> {
+        Some(&self.start[..length.min(self.start.len())])
+    }
+
+    fn open_state(&self) -> Option<Arc<dyn StateSource>> {
+        Some(Arc::new(self.all_bytes()))
+    }
 }

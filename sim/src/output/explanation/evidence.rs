@@ -10,6 +10,7 @@ use super::subjects::Subjects;
 use crate::base::history::OperationId;
 use crate::base::observation::{Promise, RequestKind, View};
 use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Write;
@@ -397,7 +398,7 @@ impl Selection<'_> {
             }
         }
         let mut latest: Vec<usize> = latest.into_values().collect();
-        latest.sort_unstable();
+        latest.sort_shared();
         for position in self.last_in(latest.into_iter(), Context, 12, |_| true) {
             self.repetitions.insert(position, by_text[steps[position].text]);
             if stuck.is_some() && steps[position].received().is_some() && self.quoted.len() < 2 {

@@ -7,6 +7,7 @@ use super::subjects::Subjects;
 use super::summary::clock;
 use crate::base::history::{ClientId, CommandText, Completion, HistoryEvent, OperationId, RecordedEvent};
 use crate::base::observation::RequestKind;
+use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use seaworthy_core::types::SessionId;
 use std::collections::BTreeMap;
@@ -48,7 +49,7 @@ pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &S
         .filter(|write| write.completion == Some(&Completion::Failed))
         .filter(|write| write.executed.is_some() || seen.is_some_and(|(seen, _)| seen == write.id))
         .collect();
-    failed.sort_by_key(|write| wrong.is_some_and(|wrong| wrong.command.key != write.command.key));
+    failed.sort_shared_by_key(|write| wrong.is_some_and(|wrong| wrong.command.key != write.command.key));
     let describe = |write: &Operation| {
         let ended = run.operations.get(&write.id)?.ended?;
         let effect = match write.executed.map(|step| &run.steps[step]) {

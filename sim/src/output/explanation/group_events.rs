@@ -3,6 +3,7 @@
 use super::action_text::action_text;
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
 use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
+use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::trace::arrows::sending_lines;
@@ -330,7 +331,7 @@ impl<'a> Grouping<'a> {
                     again.extend_from_slice(later.requests);
                 }
             }
-            again.sort_unstable();
+            again.sort_shared();
             write.removed =
                 removed.iter().copied().filter(|request| again.binary_search(request).is_err()).collect();
         }

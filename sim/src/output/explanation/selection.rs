@@ -3,6 +3,7 @@
 use super::causal_past::CausalPast;
 use super::steps::{Effect, Input, Step, Steps};
 use super::subjects::Subjects;
+use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::engine::trace::TraceLine;
 use crate::engine::trace::UNKNOWN_WRITE;
@@ -91,8 +92,18 @@ impl<'a> Selection<'a> {
         count: usize,
         wanted: impl Fn(&Step) -> bool,
     ) -> Vec<usize> {
-        let found: Vec<usize> =
-            steps.rev().filter(|step| wanted(&self.run.steps[*step])).take(count).collect();
+        self.first_in(&mut steps.rev(), rank, count, &wanted)
+    }
+
+    /// Not generic, because each kind of evidence would compile it again.
+    fn first_in(
+        &mut self,
+        steps: &mut dyn Iterator<Item = usize>,
+        rank: Rank,
+        count: usize,
+        wanted: &dyn Fn(&Step) -> bool,
+    ) -> Vec<usize> {
+        let found: Vec<usize> = steps.filter(|step| wanted(&self.run.steps[*step])).take(count).collect();
         self.add(rank, found.iter().copied());
         found
     }
@@ -177,7 +188,7 @@ impl<'a> Selection<'a> {
     /// The steps by rank. Within a rank the latest comes first.
     pub(super) fn best_first(&self) -> Vec<(Rank, usize)> {
         let mut steps: Vec<_> = self.ranks.iter().map(|(step, rank)| (*rank, *step)).collect();
-        steps.sort_by_key(|(rank, step)| (*rank, Reverse(*step)));
+        steps.sort_shared_by_key(|(rank, step)| (*rank, Reverse(*step)));
         steps
     }
 }

@@ -1,6 +1,7 @@
 //! The data of a page that shows a recorded history.
 
 use super::page_data::{Kind, Line, Operation, PageData};
+use crate::base::shared_sort::SharedSort;
 use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
 use crate::output::artifact::HistoryKind;
 use seaworthy_history::report::Counterexample;
@@ -19,7 +20,7 @@ impl PageData {
             events.push((operation.start, false, index));
             events.extend(operation.end.map(|end| (end, true, index)));
         }
-        events.sort_unstable();
+        events.sort_shared();
         let end = events.len() as u64 * EVENT;
         let mut processes: Vec<String> = Vec::new();
         let mut numbers: BTreeMap<&str, u32> = BTreeMap::new();

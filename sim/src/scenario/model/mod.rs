@@ -22,6 +22,7 @@ use super::validation::MAX_SPAN;
 use crate::base::capabilities::Feature;
 pub use crate::base::fault::Fault;
 use crate::base::property::Property;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use schemars::JsonSchema;
 use seaworthy_core::raft::ReadMode;
@@ -448,8 +449,8 @@ impl Default for Workload {
             attempt_timeout: Span::millis(300),
             operation_timeout: Span::seconds(2),
             keys: 4,
-            commands: BTreeMap::from(commands),
-            reads: BTreeMap::from([(ReadModeName::Leader, 1)]),
+            commands: tree_of(commands),
+            reads: tree_of([(ReadModeName::Leader, 1)]),
             misdirected: Ppm::new(50_000),
             resend: Ppm::ZERO,
             sticky_readers: 0,

@@ -4,6 +4,7 @@
 use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
 use super::{BugSearch, SearchEnd, SearchResult};
 use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
 use crate::checking::check::{VISIBILITIES, Visibility};
 use crate::engine::report::{SCHEMA_VERSION, Verdict};
 use crate::engine::run::Simulator;
@@ -128,7 +129,7 @@ impl BugStudy {
 impl VisibilityResult {
     fn new(visibility: Visibility, successful: &SuccessfulSearches<'_>) -> Self {
         let mut found_by = successful.properties();
-        found_by.sort();
+        found_by.sort_shared();
         Self {
             visibility,
             found: successful.len(),

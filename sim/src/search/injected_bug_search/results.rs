@@ -3,6 +3,7 @@
 use super::shrunk_sizes::{ShrinkResult, ShrinkSummary};
 use super::{BugSearch, SearchEnd, SearchResult};
 use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::interface::replica::InjectedBug;
 use crate::search::sweep::SWARM;
@@ -220,7 +221,7 @@ fn verdict(bug: &InjectedBug, results: &[(SearchResult, Duration)]) -> BugVerdic
 impl<T: Copy + Ord> MedianAndWorst<T> {
     /// The figure of `searches` searches, of which the successful ones have these values.
     pub fn new(mut successful: Vec<T>, searches: usize) -> Self {
-        successful.sort();
+        successful.sort_shared();
         let worst = successful.last().copied().filter(|_| successful.len() == searches);
         Self { median: successful.get(searches / 2).copied(), worst }
     }

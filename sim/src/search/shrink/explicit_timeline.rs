@@ -8,6 +8,7 @@ use super::recording_to_scenario::{
 use super::search::Search;
 use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_slow_disks, reset_settings};
 use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
@@ -122,7 +123,7 @@ fn drop_kinds(search: &mut Search<'_>) {
     let kinds = |scenario: &Scenario| {
         let mut kinds: Vec<String> =
             scenario.timeline.iter().flat_map(|event| kinds_of(&event.action)).collect();
-        kinds.sort_unstable();
+        kinds.sort_shared();
         kinds.dedup();
         kinds
     };
@@ -229,7 +230,7 @@ fn written(
         }
     }
     // At the same time, actions come before operations.
-    events.sort_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
+    events.sort_shared_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
     events.retain(|event| event.at <= written.duration);
     written.timeline = events;
     Some(written)

@@ -3,6 +3,7 @@
 use super::firings::drop_points;
 use super::search::Search;
 use crate::base::property::Property;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenario::model::{
@@ -10,7 +11,6 @@ use crate::scenario::model::{
     TimelineEvent, Workload,
 };
 use crate::scenario::scalar::{Ppm, Target};
-use std::collections::BTreeMap;
 
 /// The number of seeds among which the one with the shortest run is chosen.
 const SEEDS_TRIED: u64 = 160;
@@ -56,10 +56,10 @@ const SIMPLIFICATIONS: [Simplification; 39] = [
     |scenario| change_workload(scenario, |workload| workload.keys = 1),
     |scenario| change_workload(scenario, |workload| workload.stop = None),
     |scenario| {
-        change_workload(scenario, |workload| workload.reads = BTreeMap::from([(ReadModeName::Leader, 1)]));
+        change_workload(scenario, |workload| workload.reads = tree_of([(ReadModeName::Leader, 1)]));
     },
     |scenario| {
-        let commands = BTreeMap::from([(CommandName::Set, 1), (CommandName::Get, 1)]);
+        let commands = tree_of([(CommandName::Set, 1), (CommandName::Get, 1)]);
         change_workload(scenario, |workload| workload.commands = commands);
     },
     |scenario| {

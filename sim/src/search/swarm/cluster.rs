@@ -1,11 +1,11 @@
 //! Draws the cluster: the number of nodes, and their settings.
 
 use super::{Generator, whole_micros};
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::scenario::Scenario;
 use crate::scenario::model::{Cluster, Fault, ReadModeName};
 use crate::scenario::scalar::Ppm;
-use std::collections::BTreeMap;
 
 impl Generator {
     /// Mostly 3 and 5 nodes: their majorities are small, and split votes are rare. Sometimes an even number, which has
@@ -63,7 +63,7 @@ impl Generator {
                 u64::from(4 * workload.clients) + self.of(&[(0, 1), (10, 3), (100, 3)]);
         }
         if self.one_in(3) {
-            workload.reads = BTreeMap::from([(ReadModeName::Leader, 2), (ReadModeName::Follower, 3)]);
+            workload.reads = tree_of([(ReadModeName::Leader, 2), (ReadModeName::Follower, 3)]);
         }
         if self.one_in(8) {
             workload.reads.insert(ReadModeName::Stale, 2);

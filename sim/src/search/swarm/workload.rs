@@ -1,6 +1,7 @@
 //! Draws the workload: the clients, their commands and their frequency.
 
 use super::{Generator, STEPS, whole_micros};
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::scenario::model::{Cluster, CommandName, Distribution, Workload};
 use crate::scenario::scalar::Ppm;
@@ -82,6 +83,6 @@ impl Generator {
                 5 => &[(Get, 12), (Set, 2), (HGetAll, 2), (HSet, 1), (SHas, 2), (SSet, 1), (Exists, 2)],
                 _ => &[(Get, 3), (SMembers, 1), (Type, 1)],
             };
-        weights.iter().copied().collect()
+        tree_of(weights.iter().copied())
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Failure, FailureCause, Summary};
 use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
 use serde::Serialize;
 
 /// The failures that have the same cause.
@@ -53,14 +54,14 @@ impl Summary {
         let keyed =
             |(position, failure): (usize, &Failure)| (failure.cause_name(), self.size_of(failure), position);
         let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
-        sorted.sort_unstable();
+        sorted.sort_shared();
         let group = |runs: &[(String, u64, usize)]| CauseGroup {
             name: runs[0].0.clone(),
             steps: self.steps_of(&self.failures[runs[0].2]),
             failures: runs.iter().map(|(.., position)| *position).collect(),
         };
         let mut groups: Vec<CauseGroup> = sorted.chunk_by(|one, next| one.0 == next.0).map(group).collect();
-        groups.sort_unstable_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
+        groups.sort_shared_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
         groups
     }
 }

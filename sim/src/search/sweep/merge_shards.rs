@@ -2,6 +2,7 @@
 
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, Tally};
+use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
             let failed = result.summary.scenarios[position].tally.failed();
             whole.failures.extend(failures.take(failed as usize).cloned());
         }
-        whole.failures[first..].sort_by_key(|failure| batch.order(failure.seed));
+        whole.failures[first..].sort_shared_by_key(|failure| batch.order(failure.seed));
     }
     let mut slowest = Duration::ZERO;
     for ShardResult { summary, .. } in shards {
@@ -59,7 +60,7 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
         tally.add(&figures.tally);
         runs.extend(batch.seeds_of(result.shard).iter().zip(&figures.fingerprints));
     }
-    runs.sort_by_key(|(seed, _)| batch.order(*seed));
+    runs.sort_shared_by_key(|(seed, _)| batch.order(*seed));
     ScenarioFigures {
         scenario: shards[0].summary.scenarios[position].scenario.clone(),
         argument: batch.argument.clone(),

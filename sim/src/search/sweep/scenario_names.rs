@@ -1,6 +1,7 @@
 //! The names by which scenarios are selected: of bundled and random ones, of their topics, and of files in folders.
 
 use crate::base::program::program;
+use crate::base::shared_sort::SharedSort;
 use crate::output::artifact::{RESULT, shell_quoted};
 use crate::scenario::{Bundled, SystemDescription, bundled};
 use crate::search::swarm::RandomScenarios;
@@ -46,7 +47,7 @@ pub(super) fn scenario_files(folder: &Path) -> Vec<PathBuf> {
         return Vec::new();
     }
     let mut entries: Vec<_> = folder.read_dir().into_iter().flatten().flatten().collect();
-    entries.sort_by_key(std::fs::DirEntry::file_name);
+    entries.sort_shared_by_key(std::fs::DirEntry::file_name);
     let files = entries.into_iter().flat_map(|entry| {
         let (path, name) = (entry.path(), entry.file_name());
         let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());

@@ -2,6 +2,7 @@
 
 use super::{Batch, Outcome, Shard, runs};
 use crate::base::program::program;
+use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
     Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION,
     Verdict, property_name,
@@ -289,7 +290,7 @@ impl Tally {
                 operations: report.operations,
                 elections: report.elections,
                 faults: report.faults.clone(),
-                never_fired: report.enabled_faults.iter().map(|kind| (kind.name(), 1)).collect(),
+                never_fired: tree_of(report.enabled_faults.iter().map(|kind| (kind.name(), 1))),
                 ..one
             },
         }

@@ -8,7 +8,7 @@ use crate::base::observation::{
 use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{
     BackgroundWork, Boot, Effects, InitialState, InjectedBug, Input, InputOf, MessageFacts, MessageKind,
-    Replica, StorageFormat, Work, WriteFacts,
+    Replica, SparseFile, StorageFormat, Work, WriteFacts,
 };
 use seaworthy_core::Application;
 use seaworthy_core::background_work::FinishedWork;
@@ -16,7 +16,7 @@ use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{HardState, Record};
 use seaworthy_core::injected_bug::{Bugs, InjectedBugs, NoBugs};
 use seaworthy_core::journal::{
-    DiskOperation, File, Identity, Journal, JournalConfig, RecoveryError, write_snapshot_file,
+    DiskOperation, File, Identity, Journal, JournalConfig, RecoveryError, leftovers, write_snapshot_file,
 };
 use seaworthy_core::kv::Store;
 use seaworthy_core::log::Log;
@@ -61,6 +61,25 @@ impl FromInjected for NoBugs {
 impl FromInjected for InjectedBugs {
     fn from_injected(injected: InjectedBugs) -> Self {
         injected
+    }
+}
+
+impl<A: Application, F: FromInjected> RaftReplica<A, F> {
+    /// Does the work that a step has begun. The world decides when it counts as finished.
+    #[cold]
+    fn do_background_work(&mut self, effects: &mut Effects<Self>) {
+        for mut finished in self.effects.background_work.drain(..).filter_map(|work| work.run(|| true)) {
+            self.work_count += 1;
+            let (id, bytes) = (self.work_count, finished.bytes());
+            let mut disk_operations = Vec::new();
+            if let Some((file, state)) = finished.snapshot_file() {
+                disk_operations.extend(write_snapshot_file(file, state, self.bugs));
+                let state = Arc::new(state.clone());
+                finished.stored(state);
+            }
+            effects.background_work.push(BackgroundWork { id, bytes, disk_operations });
+            self.finished_work.insert(id, finished);
+        }
     }
 }
 
@@ -141,17 +160,8 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
         move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
         effects.applied.append(&mut out.applied);
-        for mut finished in out.background_work.drain(..).filter_map(|work| work.run(|| true)) {
-            self.work_count += 1;
-            let (id, bytes) = (self.work_count, finished.bytes());
-            let mut disk_operations = Vec::new();
-            if let Some((file, state)) = finished.snapshot_file() {
-                disk_operations.extend(write_snapshot_file(file, state, self.bugs));
-                let state = Arc::new(state.clone());
-                finished.stored(state);
-            }
-            effects.background_work.push(BackgroundWork { id, bytes, disk_operations });
-            self.finished_work.insert(id, finished);
+        if !out.background_work.is_empty() {
+            self.do_background_work(effects);
         }
     }
 
@@ -322,17 +332,24 @@ impl<A: Application, F: FromInjected> StorageFormat<RaftReplica<A, F>> for Journ
     }
 
     fn recover(&mut self, files: &[(String, &[u8])]) -> Result<DurableState, RecoveryError> {
-        let files = files.iter().map(|(name, bytes)| (name.as_str(), *bytes));
+        StorageFormat::<RaftReplica<A, F>>::recover_sparse(self, &SparseFile::whole(files))
+    }
+
+    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File> {
+        StorageFormat::<RaftReplica<A, F>>::unneeded_sparse_files(self, &SparseFile::whole(files))
+    }
+
+    fn recover_sparse(&mut self, files: &[SparseFile<'_>]) -> Result<DurableState, RecoveryError> {
+        let files = files.iter().map(|file| (file.name.as_str(), file));
         let recovery = Journal::recover(self.identity, self.journal_config, self.bugs, files)?;
         self.journal = recovery.journal;
         Ok(recovery.durable)
     }
 
-    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File> {
-        let files = files.iter().map(|(name, bytes)| (name.as_str(), *bytes));
+    fn unneeded_sparse_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
         // Files that recovery refuses are judged at the next start.
-        Journal::recover(self.identity, self.journal_config, NoBugs, files)
-            .map_or_else(|_| Vec::new(), |recovery| recovery.report.leftovers)
+        leftovers(self.identity, files.iter().map(|file| (file.name.as_str(), file.start)))
+            .unwrap_or_default()
     }
 }
 
@@ -352,7 +369,8 @@ fn describe_entries(entries: &[Entry], log: &mut LogFacts) {
 
 /// A hash of a configuration: its nodes in order, and the part of each.
 fn membership_hash(membership: &Membership) -> u64 {
-    let mut bytes = vec![u8::from(membership.auto_leave)];
+    let mut bytes = Vec::with_capacity(128);
+    bytes.push(u8::from(membership.auto_leave));
     let Membership { voters, learners, learners_next, .. } = membership;
     for nodes in [voters.incoming.voters(), voters.outgoing.voters(), learners, learners_next] {
         bytes.extend_from_slice(&nodes.len().to_le_bytes());

@@ -9,6 +9,7 @@ use super::observed_environment::ObservedEnvironment;
 use super::observed_snapshots::ObservedSnapshots;
 use super::view_summary::ViewSummary;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
@@ -172,7 +173,7 @@ impl ObservedCluster {
     /// Records the terms of a log with which the run starts.
     pub(crate) fn record_initial_terms(&mut self, log: &LogFacts) {
         self.initial_terms.extend(log.entries.iter().map(|entry| entry.id.term));
-        self.initial_terms.sort();
+        self.initial_terms.sort_shared();
         self.initial_terms.dedup();
     }
 

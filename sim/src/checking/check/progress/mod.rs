@@ -52,7 +52,8 @@ impl ProgressCheckers {
     /// Checks a fact of any system that shows the entries that it applies.
     #[inline]
     pub(super) fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        self.node_availability.as_mut().map_or(Ok(()), |checker| checker.observe(fact, &self.reliability))
+        let Some(checker) = &mut self.node_availability else { return Ok(()) };
+        checker.observe(fact, &self.reliability)
     }
 
     /// A leader sends a message about the entries after `previous`.

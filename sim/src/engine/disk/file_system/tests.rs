@@ -20,7 +20,7 @@ fn durable(bytes: &[u8]) -> FileSystem {
 }
 
 fn contents(files: &mut FileSystem) -> Vec<(String, Vec<u8>)> {
-    files.list().into_iter().map(|(name, bytes)| (name, bytes.to_vec())).collect()
+    files.list().into_iter().map(|file| (file.name.clone(), file.all_bytes())).collect()
 }
 
 /// All contents that a crash after these operations can leave.
@@ -123,6 +123,23 @@ fn zeros_ahead_of_the_data_keep_the_length_of_a_file_in_every_crash() {
     let written = [&ahead[..], &[zeros(12), write(SEGMENT, 4, b"abcd")]].concat();
     let expected: [&[u8]; 2] = [b"1234\0\0\0\0\0\0\0\0", b"1234abcd\0\0\0\0"];
     assert_eq!(of_segment(outcomes(|| durable(b"1234"), &written, false)), expected);
+}
+
+#[test]
+fn a_listing_leaves_out_only_zeros_that_are_far_past_all_data() {
+    let mut files = durable(b"1234");
+    let bytes = PaddedBytes { bytes: vec![], zeros: 1_000 };
+    files.carry_out(DiskOperation::Write { file: SEGMENT, offset: 4, bytes });
+    files.carry_out(DiskOperation::Sync(SEGMENT));
+    files.carry_out(write(SEGMENT, 4, &[7; 100]));
+    // All of the last write is lost, and the file gets its old length.
+    let mut draws = [2, 0].into_iter();
+    files.crash(false, &mut |_| draws.next().unwrap());
+    let listed = files.list();
+    assert_eq!((listed[0].start.len(), listed[0].size), (104 + SparseFile::ZEROS_KEPT, 1_004));
+    assert_eq!(listed[0].all_bytes(), [&b"1234"[..], &[0; 1_000]].concat());
+    files.write_half(SEGMENT, 4, vec![7; 200].into());
+    assert_eq!(files.list()[0].start.len(), 204 + SparseFile::ZEROS_KEPT);
 }
 
 #[test]

@@ -5,11 +5,11 @@ use super::moves::Act;
 use super::schedule::Impairment;
 use super::script::{ROUNDS, Script};
 use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::scenario::model::{Action, CommandName, Distribution, ReadModeName, Workload};
 use crate::scenario::scalar::Target;
 use crate::search::swarm::Generator;
-use std::collections::BTreeMap;
 
 /// The length of the calm, in shortest election timeouts: more than any check of progress waits.
 const CALM: u64 = 46;
@@ -50,8 +50,8 @@ pub(super) fn script(mut draw: Generator, system: &Capabilities) -> Script<'_> {
         keys: if is_busy { 8 } else { 1 },
         think_time: Distribution::Uniform { min: Span(pause.0 / 2), max: pause },
         attempt_timeout: script.timeouts(1),
-        commands: BTreeMap::from([(CommandName::Set, if is_busy { 8 } else { 1 }), (CommandName::Get, 1)]),
-        reads: BTreeMap::from([(ReadModeName::Leader, 1), (ReadModeName::Follower, 3)]),
+        commands: tree_of([(CommandName::Set, if is_busy { 8 } else { 1 }), (CommandName::Get, 1)]),
+        reads: tree_of([(ReadModeName::Leader, 1), (ReadModeName::Follower, 3)]),
         start: script.schedule.now,
         ..Workload::default()
     });

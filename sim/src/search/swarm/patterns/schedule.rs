@@ -3,6 +3,7 @@
 
 use crate::base::capabilities::Capabilities;
 use crate::base::fault::FaultKind;
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenario::model::{Action, Distribution, ReadModeName, Rule, TimelineEvent, Verdict};
@@ -256,7 +257,7 @@ impl<'a> Schedule<'a> {
         }
         self.impairments.iter().for_each(|period| period.add_actions(self.now, &mut events));
         events.append(&mut self.events);
-        events.sort_by_key(|event| event.at);
+        events.sort_shared_by_key(|event| event.at);
         (events, rules, self.now)
     }
 

@@ -5,6 +5,7 @@
 use super::schedule::Schedule;
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::fault::FaultKind;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::scenario::Scenario;
 use crate::scenario::model::{
@@ -13,7 +14,6 @@ use crate::scenario::model::{
 };
 use crate::scenario::scalar::{Ppm, Target};
 use crate::search::swarm::{Generator, describe, liveness_limit};
-use std::collections::BTreeMap;
 
 const TIMEOUT: Span = Span::millis(150);
 
@@ -52,7 +52,7 @@ pub(super) fn generate(name: &str, seed: u64, system: &Capabilities) -> Scenario
     };
     // With a single value, each read can be stale.
     if draw.one_in(2) {
-        workload.commands = BTreeMap::from([(CommandName::Set, 1), (CommandName::Get, 1)]);
+        workload.commands = tree_of([(CommandName::Set, 1), (CommandName::Get, 1)]);
         workload.reads.insert(ReadModeName::Follower, 1);
         workload.sticky_readers = draw.any_of(&[0, 1]);
     }

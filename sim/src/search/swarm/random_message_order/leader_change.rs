@@ -5,6 +5,7 @@
 //! other, a rival campaigns again and again, and operations and faults are drawn close to that moment.
 
 use super::{Actions, Generator, copies};
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenario::model::{Action, Cluster, Distribution, ReadModeName, Rule, TimelineEvent};
 use crate::scenario::scalar::Target;
@@ -51,7 +52,7 @@ impl Generator {
             self.fault_around_change(&mut actions, cluster, latency);
         }
         actions.retain(|(at, _)| Span::millis(*at) < DURATION);
-        actions.sort_by_key(|(at, _)| *at);
+        actions.sort_shared_by_key(|(at, _)| *at);
         let loses_disk = loses_disk(&actions);
         let event = |(at, action)| TimelineEvent { at: Span::millis(at), action };
         (actions.into_iter().map(event).collect(), loses_disk)

@@ -13,6 +13,7 @@ mod leader_change;
 
 use super::Generator;
 use super::description::describe;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenario::Scenario;
@@ -181,7 +182,7 @@ impl Generator {
             Elections::Scheduled | Elections::AtTimeouts => self.between(2, 8),
         };
         let pause = Span(duration.0 * u64::from(clients) / operations);
-        let mut reads = BTreeMap::from([(ReadModeName::Leader, 2)]);
+        let mut reads: BTreeMap<_, _> = tree_of([(ReadModeName::Leader, 2)]);
         if overlap || self.one_in(3) {
             reads.insert(ReadModeName::Follower, 4);
         }

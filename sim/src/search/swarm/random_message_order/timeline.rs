@@ -1,6 +1,7 @@
 //! Draws the timeline of a small scenario: campaigns, faults and requests of operators.
 
 use super::{Elections, Generator};
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenario::model::{Action, Cluster, Distribution, TimelineEvent};
 use crate::scenario::scalar::Target;
@@ -69,7 +70,7 @@ impl Generator {
                 bursts.add(end, repair);
             }
         }
-        bursts.events.sort_by_key(|event| event.at);
+        bursts.events.sort_shared_by_key(|event| event.at);
         (bursts.events, loses_disk)
     }
 

@@ -3,6 +3,7 @@
 //! The other nodes continue without it, and usually compact the entries that it lacks. Its snapshot takes a few round
 //! trips. In those, messages are lost, old ones arrive again, a disk is slow, a node crashes, or the leader changes.
 
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenario::Scenario;
 use crate::scenario::model::{
@@ -114,7 +115,7 @@ impl Generator {
             self.fault_around_return(&mut actions, cluster, absence);
         }
         actions.retain(|(at, _)| Span::millis(*at) < duration);
-        actions.sort_by_key(|(at, _)| *at);
+        actions.sort_shared_by_key(|(at, _)| *at);
         actions.into_iter().map(|(at, action)| TimelineEvent { at: Span::millis(at), action }).collect()
     }
 
