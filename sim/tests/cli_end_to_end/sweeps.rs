@@ -62,6 +62,14 @@ fn a_sweep_ends_with_a_table_and_a_verdict() {
     assert_eq!(lines.next_back(), Some("ok: 5 runs, 5 distinct"));
 }
 
+/// Without PreVote and CheckQuorum, a removed server deposes each leader. No Raft can prevent that (thesis §4.2.3).
+#[test]
+fn a_removed_server_that_survives_with_a_quorum_is_no_violation() {
+    let result = TestDirectory::new().run("run reconfigurations --seed 10218906 --trace");
+    assert_eq!(result.code, 0, "{}", result.stderr);
+    assert!(result.stdout.contains("n4 shut down permanently"), "the run no longer has such a server");
+}
+
 #[test]
 fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     let directory = TestDirectory::new();

@@ -2,7 +2,7 @@
 
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::Fact;
+use crate::base::observation::{Fact, View};
 use crate::base::randomness::Stream;
 use crate::engine::disk::Disk;
 use crate::engine::event::Event;
@@ -14,6 +14,7 @@ use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::raft::Instruction;
+use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Token};
 
 #[cfg(test)]
@@ -221,6 +222,29 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         nodes.iter().try_for_each(|node| self.shut_down(*node))
+    }
+
+    /// Shuts down a removed server that [`Self::decommission`] has not reached because the operators have stopped, if it keeps
+    /// the others from settling: they have committed its removal and elected leaders since, and it knows none of them.
+    /// Returns whether there was one.
+    pub(super) fn decommission_disruptive_server(&mut self) -> Result<bool, Stop> {
+        let cluster = &self.scenario.cluster;
+        if !self.operators_have_stopped() || cluster.pre_vote || cluster.check_quorum {
+            return Ok(false);
+        }
+        let running = || self.hosts.iter().filter(|host| host.replica.is_some()).map(|host| &host.view);
+        let furthest = running().max_by_key(|view| view.commit);
+        let Some(furthest) = furthest.filter(|view| view.membership_index <= view.commit) else {
+            return Ok(false);
+        };
+        let disrupts = |view: &&View| {
+            !furthest.membership.contains(view.node)
+                && view.role != Role::Leader
+                && view.last.term < furthest.last.term
+                && furthest.last.term <= view.term
+        };
+        let Some(node) = running().find(disrupts).map(|view| view.node) else { return Ok(false) };
+        self.shut_down(node).map(|()| true)
     }
 
     /// Stops a server permanently.

@@ -6,6 +6,7 @@ use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
 use crate::checking::check::Checkers;
+use crate::engine::event::Event;
 use crate::engine::report::{Cutoff, FoundViolation, RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::interface::custom_property::When;
@@ -89,6 +90,10 @@ impl<R: Replica> World<'_, R> {
             .and_then(|()| self.check_custom(When::Eventually))
             .and_then(|()| self.unchecked.filter(liveness(self.recovery_check.outstanding())));
         let Err(violation) = verdict else { return Err(Stop::Ended) };
+        if self.decommission_disruptive_server()? {
+            self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
+            return Ok(());
+        }
         let detail = format!("{} after the last fault: {}", self.scenario.liveness.within, violation.detail);
         Err(Stop::Violation(Violation { detail, ..violation }))
     }
