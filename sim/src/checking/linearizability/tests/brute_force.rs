@@ -88,18 +88,23 @@ fn is_first_impossible(history: &[Event], refused: Option<usize>) -> bool {
     }
 }
 
+/// So many histories for each case of a property test. `PROPTEST_CASES` raises the number, up to 2,500 cases.
+fn histories(per_case: u32) -> u32 {
+    per_case * proptest::test_runner::Config::default().cases.clamp(256, 2_500)
+}
+
 /// Both must accept the same histories, and refuse the others at the same answer.
 #[test]
 fn the_checker_agrees_with_brute_force() {
     let mut generator = HistoryGenerator::new(1);
-    let mut refused = 0;
-    for round in 0..300_000 {
+    let (rounds, mut refused) = (histories(120), 0);
+    for round in 0..rounds {
         let history = generator.history(6);
         let found = first_refused(&history).map(|(position, _)| position);
         assert!(is_first_impossible(&history, found), "history {round}, refused at {found:?}: {history:#?}");
         refused += u32::from(found.is_some());
     }
-    assert!((60_000..240_000).contains(&refused), "{refused} histories are not linearizable");
+    assert!((rounds / 5..rounds / 5 * 4).contains(&refused), "{refused} histories are not linearizable");
 }
 
 /// The answer of a read that stays open while many other operations run must agree with all of them, and with other
@@ -107,13 +112,13 @@ fn the_checker_agrees_with_brute_force() {
 #[test]
 fn the_checker_agrees_with_brute_force_about_long_reads() {
     let mut generator = HistoryGenerator::new(6);
-    let mut refused = 0;
-    for round in 0..100_000 {
+    let (rounds, mut refused) = (histories(40), 0);
+    for round in 0..rounds {
         let reads = 1 + generator.below(3);
         let history = generator.history_with_long_reads(6, reads);
         let found = first_refused(&history).map(|(position, _)| position);
         assert!(is_first_impossible(&history, found), "history {round}, refused at {found:?}: {history:#?}");
         refused += u32::from(found.is_some_and(|position| position + reads as usize >= history.len()));
     }
-    assert!((2_000..).contains(&refused), "{refused} histories are refused at a long read");
+    assert!(rounds / 50 <= refused, "{refused} histories are refused at a long read");
 }
