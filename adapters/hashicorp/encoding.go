@@ -7,20 +7,31 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// encode returns the number of a call, followed by the fields of its request or reply. It leaves out their names, which
-// would be most of a message.
-func encode(call uint64, message any) []byte {
-	c := coder{body: binary.BigEndian.AppendUint64(make([]byte, 0, 64), call)}
+// envelope begins each message.
+type envelope struct {
+	call uint64
+	// For a request in a pipeline, the call before it, or its own if it is the first. Otherwise 0.
+	follows uint64
+}
+
+const envelopeSize = 16
+
+// encode returns the envelope, followed by the fields of a request or reply. It leaves out their names, which would be
+// most of a message.
+func encode(head envelope, message any) []byte {
+	c := coder{body: make([]byte, envelopeSize, 64)}
+	binary.BigEndian.PutUint64(c.body, head.call)
+	binary.BigEndian.PutUint64(c.body[8:], head.follows)
 	c.message(message)
 	return c.body
 }
 
-func callNumber(body []byte) uint64 {
-	return binary.BigEndian.Uint64(body)
+func decodeEnvelope(body []byte) envelope {
+	return envelope{call: binary.BigEndian.Uint64(body), follows: binary.BigEndian.Uint64(body[8:])}
 }
 
 func decode(body []byte, message any) {
-	c := coder{body: body[8:], reads: true}
+	c := coder{body: body[envelopeSize:], reads: true}
 	c.message(message)
 }
 

@@ -113,9 +113,6 @@ func (n *node) run(f func()) {
 	if next, ok := n.bubble.NextTimer(); ok {
 		out.Deadline = protocol.Micros((time.Duration(next) - n.ahead + time.Microsecond - 1).Microseconds())
 	}
-	for i := range out.Sends {
-		out.Sends[i].Early = n.storage.lastUnawaited <= n.storage.durable || n.hasBug(sendsEarly)
-	}
 	// Checkers judge a commit by the configuration that they saw last, and a smaller one can commit entries at once.
 	if out.Role == "leader" && out.Membership != nil && n.shownCommit < out.Commit {
 		before := out

@@ -23,6 +23,9 @@ type transport struct {
 	lastCall uint64
 	replies  map[uint64]chan []byte // By the number of the call.
 
+	window int                      // How many calls of a pipeline may wait for their replies.
+	served map[callID]chan struct{} // See servedSignal.
+
 	acknowledged map[uint64]acknowledgement // The last one of each follower.
 }
 
@@ -38,6 +41,8 @@ func newTransport(start *protocol.Input, n *node) *transport {
 		// A reply to a call from before a crash must not match a new call.
 		lastCall:     start.Seed << 32,
 		replies:      map[uint64]chan []byte{},
+		window:       start.Settings.MaxInflightMessages,
+		served:       map[callID]chan struct{}{},
 		acknowledged: map[uint64]acknowledgement{},
 	}
 }
@@ -52,10 +57,6 @@ func (*transport) DecodePeer(peer []byte) raft.ServerAddress { return raft.Serve
 
 func (t *transport) SetHeartbeatHandler(fastPath func(raft.RPC)) { t.fastPath = fastPath }
 
-func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
-	return nil, raft.ErrPipelineReplicationNotSupported
-}
-
 func (t *transport) AppendEntries(
 	to raft.ServerID, _ raft.ServerAddress, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse,
 ) error {
@@ -63,10 +64,16 @@ func (t *transport) AppendEntries(
 		return raft.ErrLeadershipLost
 	}
 	err := t.call(to, request, reply)
-	if err == nil && reply.Success && lastIndex(request) > 0 {
-		t.acknowledged[nodeID(to)] = acknowledgement{request.Term, lastIndex(request)}
+	if err == nil {
+		t.noteAcknowledgement(to, request, reply)
 	}
 	return err
+}
+
+func (t *transport) noteAcknowledgement(to raft.ServerID, request *raft.AppendEntriesRequest, reply *raft.AppendEntriesResponse) {
+	if reply.Success && lastIndex(request) > 0 {
+		t.acknowledged[nodeID(to)] = acknowledgement{request.Term, lastIndex(request)}
+	}
 }
 
 func (t *transport) RequestVote(
@@ -76,6 +83,10 @@ func (t *transport) RequestVote(
 	// request for that vote.
 	for s := t.node.storage; (s.isBlocked() || s.isWritingVote) && s.term == request.Term; {
 		<-s.progress
+	}
+	// Meanwhile a leader may have replaced the end of the log, which the request names. Then it counts as lost.
+	if s := t.node.storage; s.snapshot.meta.Index < request.LastLogIndex && !s.hasEntry(request.LastLogIndex, request.LastLogTerm) {
+		return os.ErrDeadlineExceeded
 	}
 	return t.call(to, request, reply)
 }
@@ -100,17 +111,33 @@ func (t *transport) InstallSnapshot(
 func (t *transport) TimeoutNow(
 	to raft.ServerID, _ raft.ServerAddress, request *raft.TimeoutNowRequest, reply *raft.TimeoutNowResponse,
 ) error {
+	if !t.node.mayReplicateIn(t.node.lastTransferTerm) {
+		return raft.ErrLeadershipLost
+	}
 	return t.call(to, request, reply)
 }
 
 func (t *transport) call(to raft.ServerID, request, reply any) error {
+	call := t.beginCall()
+	t.sendRequest(to, envelope{call: call}, request)
+	return t.awaitReply(call, reply)
+}
+
+// beginCall returns the number of a new call.
+func (t *transport) beginCall() uint64 {
 	t.lastCall++
-	call, replied := t.lastCall, make(chan []byte, 1)
-	t.replies[call] = replied
+	t.replies[t.lastCall] = make(chan []byte, 1)
+	return t.lastCall
+}
+
+func (t *transport) sendRequest(to raft.ServerID, head envelope, request any) {
+	t.send(nodeID(to), describeRequest(request, t.node.storage.term), encode(head, request))
+}
+
+func (t *transport) awaitReply(call uint64, reply any) error {
 	defer delete(t.replies, call)
-	t.send(nodeID(to), describeRequest(request, t.node.storage.term), encode(call, request))
 	select {
-	case body := <-replied:
+	case body := <-t.replies[call]:
 		decode(body, reply)
 		return nil
 	case <-time.After(t.timeout):
@@ -121,14 +148,23 @@ func (t *transport) call(to raft.ServerID, request, reply any) error {
 }
 
 func (t *transport) receive(from uint64, message protocol.Message) {
-	call := callNumber(message.Body)
-	if request := newRequest(message.Type); request != nil {
-		decode(message.Body, request)
-		reply := t.serve(request)
-		t.send(from, describeReply(request, reply), encode(call, reply))
-	} else if replied, ok := t.replies[call]; ok {
-		replied <- message.Body
+	head := decodeEnvelope(message.Body)
+	request := newRequest(message.Type)
+	if request == nil {
+		if replied, ok := t.replies[head.call]; ok {
+			replied <- message.Body
+		}
+		return
 	}
+	decode(message.Body, request)
+	if head.follows != 0 {
+		if !t.awaitTurn(from, head) {
+			return
+		}
+		defer close(t.servedSignal(callID{from, head.call}))
+	}
+	reply := t.serve(request)
+	t.send(from, describeReply(request, reply), encode(envelope{call: head.call}, reply))
 }
 
 // serve passes a heartbeat to the fast path, as the library's NetworkTransport does. Other requests take turns, so that
@@ -177,5 +213,6 @@ func (t *transport) await(replied chan raft.RPCResponse) any {
 
 func (t *transport) send(to uint64, message protocol.Message, body []byte) {
 	message.To, message.Body = to, body
+	message.Early = t.node.storage.lastUnawaited <= t.node.storage.durable || t.node.hasBug(sendsEarly)
 	t.node.output.Sends = append(t.node.output.Sends, message)
 }

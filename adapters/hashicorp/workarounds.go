@@ -60,7 +60,7 @@ func (n *node) transferLeadership(to uint64) {
 }
 
 // mayReplicateIn reports whether a leader's request of this term may leave. The library's replication can outlast the
-// leadership, and then sends the log and commit index of a later term.
+// leadership, and then sends the log and commit index of a later term. A transfer can outlast it, too.
 func (n *node) mayReplicateIn(term uint64) bool {
 	return term == n.storage.term || n.hasBug(replicatesInOldTerm)
 }
