@@ -27,33 +27,47 @@ impl<L: Library> RaftRs<L> {
         }
     }
 
-    /// Writes the records of a `Ready` as one. A commit index without its entries would commit the entries that they
-    /// replace, and entries without the commit index could leave a node two configurations behind its log.
+    /// Writes the records of a `Ready` one by one, in the order of the library's documentation: snapshot, entries, commit index.
+    /// A new term comes first, because the checkers allow no entry of a later term than that of its node.
     fn write(&mut self, output: &mut Output, effects: &mut Effects<Self>) {
-        let state = self.library.hard_state();
-        let disk = self.library.disk_mut();
-        let stored = disk.hard_state();
+        let (state, stored) = (self.library.hard_state(), self.library.disk().hard_state());
         let has_snapshot = output.snapshot.is_some();
-        if (state.term, state.vote) == (stored.term, stored.vote)
-            && !has_snapshot
-            && output.entries.is_empty()
-        {
-            return;
+        let disk = self.library.disk_mut();
+        let mut records = Vec::new();
+        if (state.term, state.vote) != (stored.term, stored.vote) {
+            records.push(Write::HardState(HardState { commit: stored.commit, ..state }));
         }
-        let mut records = vec![Write::HardState(state)];
         if let Some(snapshot) = output.snapshot.take() {
             self.service.restore(&snapshot);
             records.push(Write::Snapshot { compacted: snapshot.last.index, snapshot });
         }
         records.iter().for_each(|record| disk.write(record.clone()));
+        let mut has_change = false;
         if !output.entries.is_empty() {
-            let append = Write::Append(convert::entries(&output.entries, disk));
-            disk.write(append.clone());
-            records.push(append);
+            let entries = convert::entries(&output.entries, disk);
+            has_change = entries.iter().any(|entry| entry.membership.is_some());
+            disk.write(Write::Append(entries.clone()));
+            records.push(Write::Append(entries));
         }
-        let seq = effects.write_atomically(records);
+        // The commit index alone need not be stored.
+        if records.is_empty() {
+            return;
+        }
+        if stored.commit < state.commit {
+            disk.write(Write::HardState(state));
+            records.push(Write::HardState(state));
+        }
+        // A change arrives with a commit index that covers the change before it. If a crash kept only the entries, the node
+        // could campaign with a configuration that is two changes old.
+        if has_change && !self.has_bug(bugs::SEPARATES_COMMIT_FROM_CHANGE) {
+            effects.write_atomically(records);
+        } else {
+            for record in records {
+                effects.write(record);
+            }
+        }
         if has_snapshot {
-            (self.installed, self.membership) = (seq, self.library.membership());
+            (self.installed, self.membership) = (effects.last_write(), self.library.membership());
         }
     }
 

@@ -40,12 +40,16 @@ impl Library for RawNode<DiskStorage> {
         bugs::REPEATS_FORWARDED_READ,
         bugs::IGNORES_STALE_CANDIDATE,
         bugs::LOSES_COMMIT_OF_CHANGE,
+        bugs::SEPARATES_COMMIT_FROM_CHANGE,
     ];
 
     fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self {
         let mut config = shared_config!(raft, boot.config, ticks, disk);
         // The library requires at least the size of the largest message.
         config.max_uncommitted_size = config.max_size_per_msg.max(boot.config.max_uncommitted_bytes as u64);
+        // Each of the fast paths is on in half of the starts.
+        config.batch_append = boot.config.seed & 1 << 8 != 0;
+        config.skip_bcast_commit = boot.config.seed & 1 << 9 != 0;
         if boot.has_bug(bugs::READS_ON_LEASE) && config.check_quorum {
             config.read_only_option = ReadOnlyOption::LeaseBased;
         }
