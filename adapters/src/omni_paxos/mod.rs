@@ -1,27 +1,34 @@
-//! omnipaxos 0.2 as a [`Replica`], without snapshots and reconfiguration. Checkers see only the entries that it applies.
+//! omnipaxos 0.2 as a [`Replica`], without reconfiguration. Checkers see only the entries that it applies.
 //!
 //! The library expects writes to be durable at once. Here all messages wait for all writes instead. That is as safe,
 //! because no entry is decided without an answer to such a message.
 
 mod storage;
 
-pub use storage::{Disk, Record};
+pub use storage::{Disk, Record, Snapshot};
 
 use omnipaxos::messages::Message;
 use omnipaxos::{ClusterConfig, OmniPaxosConfig, ServerConfig};
+use seaworthy_core::raft::Instruction;
 use seaworthy_sim::{prelude::*, replica::MessageFacts};
-use std::{rc::Rc, time::Duration};
+use std::{num::NonZeroU64, rc::Rc, time::Duration};
 use storage::SharedStorage;
 
 /// An injected bug: outgoing messages are fetched once per tick, as the library's documentation shows it.
 const SENDS_PERIODICALLY: &str = "sends_periodically";
+
+/// An injected bug: the storage returns the entries that the library asks for, also if they are not decided here.
+const RETURNS_UNDECIDED_ENTRIES: &str = "returns_undecided_entries";
+
+/// The largest `max_batch_entries` that is passed on as the size of batches.
+const BATCH_MAX: usize = 4;
 
 /// A request with the token of its client; `None` in an entry that only probes the links.
 #[derive(Clone, Debug)]
 pub struct Entry(Option<(Token, Request<kv::Command>)>);
 
 impl omnipaxos::storage::Entry for Entry {
-    type Snapshot = omnipaxos::storage::NoSnapshot;
+    type Snapshot = Snapshot;
 }
 
 /// A key-value server on omnipaxos. Reads go through the log.
@@ -35,6 +42,7 @@ pub struct OmniPaxos<const ORDERED_LINKS: bool = true> {
     applied: usize,
     tick: Duration,
     next_tick: Instant,
+    snapshot_interval: Option<NonZeroU64>,
     sends_periodically: bool,
 }
 
@@ -44,10 +52,10 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
         assumes_ordered_links: ORDERED_LINKS,
         assumes_no_duplicates: ORDERED_LINKS,
         min_voters: 2,
-        features: &[Feature::MinorityDown],
+        features: &[Feature::MinorityDown, Feature::Snapshots],
         ..Capabilities::BASIC
     };
-    const BUGS: &'static [&'static str] = &[SENDS_PERIODICALLY];
+    const BUGS: &'static [&'static str] = &[SENDS_PERIODICALLY, RETURNS_UNDECIDED_ENTRIES];
 
     type Application = Store;
     type Message = Message<Entry>;
@@ -65,14 +73,31 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
                 election_tick_timeout: election_ticks,
                 resend_message_tick_timeout: election_ticks,
                 buffer_size: 1,
+                // A node waits for a full batch or the next tick. Few clients would never fill a large one.
+                batch_size: Some(boot.config.max_batch_entries)
+                    .filter(|size| *size <= BATCH_MAX)
+                    .unwrap_or(1),
+                flush_batch_tick_timeout: 1,
                 ..ServerConfig::default()
             },
         };
-        let storage = SharedStorage { disk: Rc::new(disk.clone().into()), transactions: Rc::default() };
+        let storage = SharedStorage {
+            disk: Rc::new(disk.clone().into()),
+            transactions: Rc::default(),
+            returns_undecided_entries: boot.has_bug(RETURNS_UNDECIDED_ENTRIES),
+        };
         let paxos = config.build(storage.clone()).expect("the settings are valid");
         let (service, sends_periodically) = (Service::new(boot), boot.has_bug(SENDS_PERIODICALLY));
-        let mut node =
-            Self { paxos, storage, service, applied: 0, tick, next_tick: now + tick, sends_periodically };
+        let mut node = Self {
+            paxos,
+            storage,
+            service,
+            applied: 0,
+            tick,
+            next_tick: now + tick,
+            snapshot_interval: boot.config.snapshot_interval,
+            sends_periodically,
+        };
         node.write_and_apply(effects);
         node.send(effects);
         node
@@ -99,6 +124,10 @@ impl<const ORDERED_LINKS: bool> Replica for OmniPaxos<ORDERED_LINKS> {
                     .reply(token, Err(Refusal::NotLeader { leader: leader.map(|(id, _)| NodeId::new(id)) }));
             }
             Input::Campaign => self.paxos.try_become_leader(),
+            Input::Instruct { token, instruction: Instruction::TakeSnapshot } => {
+                self.take_snapshot();
+                effects.reply(token, Ok(Outcome::Done));
+            }
             Input::Instruct { .. } | Input::Persisted { .. } | Input::WorkFinished(_) => {}
         }
         self.write_and_apply(effects);
@@ -145,17 +174,23 @@ impl<const ORDERED_LINKS: bool> OmniPaxos<ORDERED_LINKS> {
         self.paxos.append(entry).expect("only a reconfiguration closes the log");
     }
 
+    fn take_snapshot(&mut self) {
+        self.paxos.snapshot(None, true).expect("decided entries can be compacted");
+    }
+
     fn write_and_apply(&mut self, effects: &mut Effects<Self>) {
-        for records in self.storage.transactions.take() {
-            effects.write_atomically(records);
-        }
-        for entry in
-            self.storage.disk.borrow().log.iter().take(self.paxos.get_decided_idx()).skip(self.applied)
-        {
-            self.applied += 1;
+        for entry in self.storage.disk.borrow().decided_from(self.applied) {
             if let Entry(Some((token, request))) = entry {
                 self.service.apply(*token, request, effects);
             }
+        }
+        self.applied = self.paxos.get_decided_idx();
+        let since_snapshot = (self.applied - self.storage.disk.borrow().compacted) as u64;
+        if self.snapshot_interval.is_some_and(|interval| interval.get() <= since_snapshot) {
+            self.take_snapshot();
+        }
+        for records in self.storage.transactions.take() {
+            effects.write_atomically(records);
         }
     }
 

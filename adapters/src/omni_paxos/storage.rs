@@ -2,8 +2,26 @@
 
 use super::Entry;
 use omnipaxos::ballot_leader_election::Ballot;
-use omnipaxos::storage::{NoSnapshot, StopSign, Storage, StorageOp, StorageResult};
-use std::{cell::RefCell, rc::Rc};
+use omnipaxos::storage::{StopSign, Storage, StorageOp, StorageResult};
+use std::{cell::RefCell, rc::Rc, sync::Arc};
+
+/// The entries before the log. The library makes its snapshots from entries alone, so that the simplest one keeps them all.
+#[derive(Clone, Debug)]
+pub struct Snapshot(Vec<Arc<[Entry]>>);
+
+impl omnipaxos::storage::Snapshot<Entry> for Snapshot {
+    fn create(entries: &[Entry]) -> Self {
+        Self(vec![entries.into()])
+    }
+
+    fn merge(&mut self, delta: Self) {
+        self.0.extend(delta.0);
+    }
+
+    fn use_snapshots() -> bool {
+        true
+    }
+}
 
 /// One change of a [`Disk`].
 #[derive(Clone, Debug)]
@@ -16,6 +34,12 @@ pub enum Record {
     Decided(usize),
     /// Keeps at most this number of entries, and appends others.
     Append(usize, Vec<Entry>),
+    /// Removes the entries before this index from the log.
+    Trim(usize),
+    /// The number of entries that the snapshot covers.
+    Compacted(usize),
+    /// Replaces the snapshot.
+    Snapshot(Option<Snapshot>),
 }
 
 /// The result of all records.
@@ -24,7 +48,11 @@ pub struct Disk {
     promised: Option<Ballot>,
     accepted: Option<Ballot>,
     decided: usize,
-    pub(super) log: Vec<Entry>,
+    pub(super) compacted: usize,
+    snapshot: Option<Snapshot>,
+    /// The index of the first entry of `log`.
+    trimmed: usize,
+    log: Vec<Entry>,
 }
 
 impl Disk {
@@ -34,10 +62,28 @@ impl Disk {
             Record::Accepted(ballot) => self.accepted = Some(ballot),
             Record::Decided(count) => self.decided = count,
             Record::Append(kept, entries) => {
-                self.log.truncate(kept);
+                self.log.truncate(kept - self.trimmed);
                 self.log.extend(entries);
             }
+            Record::Trim(index) => {
+                self.log.drain(..self.log.len().min(index - self.trimmed));
+                self.trimmed = index;
+            }
+            Record::Compacted(count) => self.compacted = count,
+            Record::Snapshot(snapshot) => self.snapshot = snapshot,
         }
+    }
+
+    /// The decided entries from the index `from` on, of the snapshot and of the log.
+    pub(super) fn decided_from(&self, from: usize) -> impl Iterator<Item = &Entry> {
+        let snapshot = self.snapshot.iter().filter(move |_| from < self.compacted);
+        let compacted = snapshot.flat_map(|snapshot| &snapshot.0).flat_map(|entries| &entries[..]).skip(from);
+        compacted.chain(self.entries(from.max(self.compacted), self.decided))
+    }
+
+    /// Empty unless the log has all of them, as the library demands.
+    fn entries(&self, from: usize, to: usize) -> &[Entry] {
+        self.log.get(from - self.trimmed..to - self.trimmed).unwrap_or_default()
     }
 }
 
@@ -46,6 +92,7 @@ impl Disk {
 pub(super) struct SharedStorage {
     pub(super) disk: Rc<RefCell<Disk>>,
     pub(super) transactions: Rc<RefCell<Vec<Vec<Record>>>>,
+    pub(super) returns_undecided_entries: bool,
 }
 
 impl Storage<Entry> for SharedStorage {
@@ -58,6 +105,9 @@ impl Storage<Entry> for SharedStorage {
                 StorageOp::SetDecidedIndex(count) => Record::Decided(count),
                 StorageOp::AppendOnPrefix(kept, entries) => Record::Append(kept, entries),
                 StorageOp::AppendEntries(entries) => Record::Append(usize::MAX, entries),
+                StorageOp::Trim(index) => Record::Trim(index),
+                StorageOp::SetCompactedIdx(count) => Record::Compacted(count),
+                StorageOp::SetSnapshot(snapshot) => Record::Snapshot(snapshot),
                 StorageOp::SetStopsign(None) => continue,
                 other => return Err(format!("the adapter does not support {other:?}").into()),
             });
@@ -103,7 +153,7 @@ impl Storage<Entry> for SharedStorage {
         self.write_atomically(vec![StorageOp::SetCompactedIdx(count)])
     }
 
-    fn set_snapshot(&mut self, snapshot: Option<NoSnapshot>) -> StorageResult<()> {
+    fn set_snapshot(&mut self, snapshot: Option<Snapshot>) -> StorageResult<()> {
         self.write_atomically(vec![StorageOp::SetSnapshot(snapshot)])
     }
 
@@ -123,12 +173,18 @@ impl Storage<Entry> for SharedStorage {
         Ok(self.disk.borrow().log.len())
     }
 
+    /// The library calls this only for snapshots. Before it merges one of another node, it asks for its own entries up to
+    /// the decided index of that node.
     fn get_entries(&self, from: usize, to: usize) -> StorageResult<Vec<Entry>> {
-        Ok(self.disk.borrow().log.get(from..to).unwrap_or_default().to_vec())
+        let disk = self.disk.borrow();
+        Ok(disk
+            .entries(from, if self.returns_undecided_entries { to } else { to.min(disk.decided) })
+            .to_vec())
     }
 
     fn get_suffix(&self, from: usize) -> StorageResult<Vec<Entry>> {
-        Ok(self.disk.borrow().log.get(from..).unwrap_or_default().to_vec())
+        let disk = self.disk.borrow();
+        Ok(disk.entries(from, disk.trimmed + disk.log.len()).to_vec())
     }
 
     fn get_stopsign(&self) -> StorageResult<Option<StopSign>> {
@@ -136,10 +192,10 @@ impl Storage<Entry> for SharedStorage {
     }
 
     fn get_compacted_idx(&self) -> StorageResult<usize> {
-        Ok(0)
+        Ok(self.disk.borrow().compacted)
     }
 
-    fn get_snapshot(&self) -> StorageResult<Option<NoSnapshot>> {
-        Ok(None)
+    fn get_snapshot(&self) -> StorageResult<Option<Snapshot>> {
+        Ok(self.disk.borrow().snapshot.clone())
     }
 }

@@ -15,6 +15,7 @@ mod raft_rs {
     mod duplicate_read_index;
     mod stale_candidate_is_ignored;
     mod commit_of_a_removal_is_lost;
+    mod commit_of_a_change_is_lost;
     mod leader_on_a_hanging_disk;
     mod lease_of_a_paused_leader;
 }
@@ -32,4 +33,5 @@ mod omni_paxos {
     mod late_accept_sync;
     mod late_prepare_req;
     mod promise_to_itself;
+    mod snapshot_of_undecided_entries;
 }

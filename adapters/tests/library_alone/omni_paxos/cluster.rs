@@ -14,14 +14,14 @@ impl Entry for Value {
 }
 
 pub(super) type Disk = MemoryStorage<Value>;
-pub(super) type Node = OmniPaxos<Value, Disk>;
+pub(super) type Node<T = Value> = OmniPaxos<T, MemoryStorage<T>>;
 
 pub(super) fn start(pid: u64) -> Node {
     start_from(pid, Disk::default())
 }
 
 /// Each tick of the node is an election timeout and a resend timeout.
-pub(super) fn start_from(pid: u64, disk: Disk) -> Node {
+pub(super) fn start_from<T: Entry>(pid: u64, disk: MemoryStorage<T>) -> Node<T> {
     let cluster_config = ClusterConfig { configuration_id: 1, nodes: vec![1, 2, 3], flexible_quorum: None };
     let server_config = ServerConfig { pid, resend_message_tick_timeout: 1, ..Default::default() };
     OmniPaxosConfig { cluster_config, server_config }.build(disk).unwrap()
@@ -35,22 +35,22 @@ pub(super) fn decided(node: &Node) -> Vec<u64> {
     node.read_decided_suffix(0).into_iter().flatten().map(value).collect()
 }
 
-pub(super) fn outgoing(node: &mut Node) -> Vec<Message<Value>> {
+pub(super) fn outgoing<T: Entry>(node: &mut Node<T>) -> Vec<Message<T>> {
     let mut messages = vec![];
     node.take_outgoing_messages(&mut messages);
     messages
 }
 
 /// Delivers messages among `nodes`, in order, until there are no more. Messages to other nodes are lost.
-pub(super) fn deliver(nodes: &mut [&mut Node]) {
+pub(super) fn deliver<T: Entry>(nodes: &mut [&mut Node<T>]) {
     deliver_except(nodes, |_| false);
 }
 
 /// Like [`deliver`], but returns the messages that `is_held` selects instead of delivering them.
-pub(super) fn deliver_except(
-    nodes: &mut [&mut Node],
-    is_held: fn(&PaxosMsg<Value>) -> bool,
-) -> Vec<Message<Value>> {
+pub(super) fn deliver_except<T: Entry>(
+    nodes: &mut [&mut Node<T>],
+    is_held: fn(&PaxosMsg<T>) -> bool,
+) -> Vec<Message<T>> {
     let mut held = vec![];
     loop {
         let messages: Vec<_> = nodes.iter_mut().flat_map(|node| outgoing(node)).collect();
@@ -69,7 +69,7 @@ pub(super) fn deliver_except(
 }
 
 /// Ticks `nodes`, and delivers the messages among them before and after each tick.
-pub(super) fn run(ticks: usize, nodes: &mut [&mut Node]) {
+pub(super) fn run<T: Entry>(ticks: usize, nodes: &mut [&mut Node<T>]) {
     deliver(nodes);
     for _ in 0..ticks {
         nodes.iter_mut().for_each(|node| node.tick());

@@ -3,16 +3,28 @@
 use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::storage::{Entry, StopSign, Storage, StorageOp, StorageResult};
 
-pub(super) struct MemoryStorage<T> {
+pub(super) struct MemoryStorage<T: Entry> {
     promised: Option<Ballot>,
     accepted: Option<Ballot>,
     decided: usize,
+    compacted: usize,
+    snapshot: Option<T::Snapshot>,
+    /// The index of the first entry of `log`.
+    trimmed: usize,
     log: Vec<T>,
 }
 
-impl<T> Default for MemoryStorage<T> {
+impl<T: Entry> Default for MemoryStorage<T> {
     fn default() -> Self {
-        Self { promised: None, accepted: None, decided: 0, log: vec![] }
+        Self {
+            promised: None,
+            accepted: None,
+            decided: 0,
+            compacted: 0,
+            snapshot: None,
+            trimmed: 0,
+            log: vec![],
+        }
     }
 }
 
@@ -25,10 +37,16 @@ impl<T: Entry> Storage<T> for MemoryStorage<T> {
                 StorageOp::SetDecidedIndex(count) => self.decided = count,
                 StorageOp::AppendEntries(entries) => self.log.extend(entries),
                 StorageOp::AppendOnPrefix(kept, entries) => {
-                    self.log.truncate(kept);
+                    self.log.truncate(kept - self.trimmed);
                     self.log.extend(entries);
                 }
-                _ => return Err("the tests use neither snapshots nor reconfiguration".into()),
+                StorageOp::Trim(index) => {
+                    self.log.drain(..self.log.len().min(index - self.trimmed));
+                    self.trimmed = index;
+                }
+                StorageOp::SetCompactedIdx(count) => self.compacted = count,
+                StorageOp::SetSnapshot(snapshot) => self.snapshot = snapshot,
+                _ => return Err("the tests use no reconfiguration".into()),
             }
         }
         Ok(())
@@ -91,11 +109,11 @@ impl<T: Entry> Storage<T> for MemoryStorage<T> {
     }
 
     fn get_entries(&self, from: usize, to: usize) -> StorageResult<Vec<T>> {
-        Ok(self.log.get(from..to).unwrap_or_default().to_vec())
+        Ok(self.log.get(from - self.trimmed..to - self.trimmed).unwrap_or_default().to_vec())
     }
 
     fn get_suffix(&self, from: usize) -> StorageResult<Vec<T>> {
-        Ok(self.log.get(from..).unwrap_or_default().to_vec())
+        Ok(self.log.get(from - self.trimmed..).unwrap_or_default().to_vec())
     }
 
     fn get_stopsign(&self) -> StorageResult<Option<StopSign>> {
@@ -103,10 +121,10 @@ impl<T: Entry> Storage<T> for MemoryStorage<T> {
     }
 
     fn get_compacted_idx(&self) -> StorageResult<usize> {
-        Ok(0)
+        Ok(self.compacted)
     }
 
     fn get_snapshot(&self) -> StorageResult<Option<T::Snapshot>> {
-        Ok(None)
+        Ok(self.snapshot.clone())
     }
 }
