@@ -8,6 +8,19 @@ use seaworthy_adapters::{OmniPaxos, RaftRs04, RaftRs07};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::sweep::Source;
 
+/// The scenarios of a folder, each with the seeds to try besides those that it lists. One that lists some may depend on a
+/// draw, such as which writes survive a crash.
+fn scenarios_in(folder: &str) -> Vec<(String, std::ops::Range<u64>)> {
+    let with_seeds = |entry: std::io::Result<std::fs::DirEntry>| {
+        let path = entry.unwrap().path();
+        let lists_seeds = std::fs::read_to_string(&path).unwrap().contains("\"seeds\"");
+        (path.to_str().unwrap().to_owned(), if lists_seeds { 0..0 } else { 0..10 })
+    };
+    let scenarios: Vec<_> = std::fs::read_dir(folder).unwrap().map(with_seeds).collect();
+    assert!(!scenarios.is_empty(), "{folder} is empty");
+    scenarios
+}
+
 /// raft-rs draws its election timeouts from the operating system, unless the adapter sets them.
 #[test]
 fn a_run_is_a_function_of_scenario_and_seed() {

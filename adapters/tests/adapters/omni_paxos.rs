@@ -15,7 +15,9 @@ fn bundled_scenarios_hold() {
 
 #[test]
 fn known_defects_on_ordered_links_are_found() {
-    Sweep::<OmniPaxos>::file("scenarios/omnipaxos").assert_holds();
+    for (file, seeds) in super::scenarios_in("scenarios/omnipaxos") {
+        Sweep::<OmniPaxos>::file(&file).seeds(seeds).assert_holds();
+    }
 }
 
 #[test]

@@ -44,7 +44,9 @@ fn joint_configurations_and_changes_to_a_sole_voter_work() {
 /// A scenario with a defect expects its violation. It also runs without its injected bug, and must then hold.
 #[test]
 fn known_defects_are_found() {
-    Sweep::<RaftRs07>::file("scenarios/raft-rs").assert_holds();
+    for (file, seeds) in super::scenarios_in("scenarios/raft-rs") {
+        Sweep::<RaftRs07>::file(&file).seeds(seeds).assert_holds();
+    }
     Sweep::<RaftRs04>::file("scenarios/raft-rs-0-4").assert_holds();
 }
 
