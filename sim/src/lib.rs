@@ -127,7 +127,7 @@ pub use engine::{cpu, duration_sampler, event, event_queue, node_clock, workload
 #[doc(hidden)]
 pub use frontend::built_in_shortcuts::injected_bug_search;
 #[doc(hidden)]
-pub use frontend::fuzz_target;
+pub use frontend::fuzz::fuzz_target;
 #[cfg(feature = "fuzzing")]
 #[doc(hidden)]
 pub use released::internal_modules::fuzzing;

@@ -1,5 +1,462 @@
-//! The checkers, which judge the facts and the history of a run.
+//! The checkers, one file per property. They run after every step, and their cost depends on what the step changed.
+//!
+//! [`Checkers::observe`] takes the facts of a run in order and stops at the first one that contradicts a
+//! property. The checkers share one record of the cluster, `ObservedCluster`: each node's log in memory and on disk
+//! as a chain of hashes, so that two prefixes are compared by one comparison; the committed log; the leader of each
+//! term; the votes of each node.
+//!
+//! **Order.** The facts of one step arrive one by one: its writes, the entries that it applied, then
+//! [`Fact::Stepped`]. Writes and applied entries are recorded at once, but judged only at [`Fact::Stepped`], when the
+//! node's new role and term are known. They are compared with the state *before* the step; then the step is added to
+//! that state. Disks are judged when a write becomes durable. `on_step` runs the checkers in the order of cause and
+//! effect: two leaders of one term come before the conflicting entries that they create.
+//!
+//! **Memory.** Entries that no disk needs any more, because each has a later snapshot, are forgotten by all checkers.
+//! A fact that still refers to them, such as a late message, is accepted without a check.
+//!
+//! The checkers see facts only, never the inside of a node. So they work for every
+//! [`Replica`](crate::replica::Replica), and for a recorded trace. Facts that only a bug of the simulator could produce
+//! (an unknown node, a step of a node that is down) are asserted, not reported as violations.
 
-pub(crate) mod check;
+mod observed;
+mod general;
+mod raft;
+mod progress;
 pub(crate) mod linearizability;
 pub(crate) mod convergent;
+mod what_checkers_see;
+mod step_checks;
+mod sent_message_checks;
+
+#[cfg(test)]
+mod tests;
+
+pub(crate) use general::application_checker::ApplicationChecker;
+pub(crate) use general::application_mistakes::ApplicationMistakes;
+pub use general::bounded_resources::Limits;
+pub(crate) use general::linearizable::LinearizableStore;
+pub(crate) use general::linearizable_by_search::LinearizableBySearch;
+pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
+pub(crate) use observed::node_and_membership_text::{MembershipText, list_nodes};
+pub(crate) use progress::{ProgressSettings, Reliability};
+pub use raft::availability::Patience;
+pub use what_checkers_see::{VISIBILITIES, Visibility};
+
+use crate::base::capabilities::{Activation, Capabilities, Shows};
+use crate::base::node_role::NodeRoles;
+use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
+use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::time::{Span, Time};
+use general::crash_consistency;
+use general::crash_consistency::{CrashConsistency, DiskState};
+use general::exactly_once::ExactlyOnce;
+use general::liveness::Liveness;
+use general::replicas_agree::ReplicasAgree;
+use general::session_lifetime::SessionLifetime;
+use general::without_raft_state::WithoutRaftState;
+use observed::inflight_messages::InflightMessages;
+use observed::observed_cluster::{BootState, ObservedCluster};
+use observed::open_requests::OpenRequests;
+use progress::ProgressCheckers;
+use raft::appends_in_term::AppendsInTerm;
+use raft::availability::Availability;
+use raft::log_matching::LogMatching;
+use raft::log_size_after_snapshots::LogCompaction;
+use raft::state_machine_safety::StateMachineSafety;
+use raft::{durability, leader_completeness, log_matching, monotonicity, snapshot_matches_log, vote_once};
+use seaworthy_core::kv;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::raft::AppliedEntry;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Token};
+
+/// All checkers of one run.
+#[derive(Debug)]
+pub struct Checkers {
+    visibility: Visibility,
+    unchecked: Unchecked,
+    /// Replaces the checkers of nodes if the system shows no Raft state.
+    without_raft_state: Option<WithoutRaftState>,
+    activation: Activation,
+    limits: Limits,
+    observed: ObservedCluster,
+    requests: OpenRequests,
+    inflight_messages: InflightMessages,
+    snapshot_progress: LogCompaction,
+    log_matching: LogMatching,
+    state_machine_safety: StateMachineSafety,
+    crash_consistency: CrashConsistency,
+    exactly_once: ExactlyOnce,
+    session_lifetime: SessionLifetime,
+    replicas_agree: ReplicasAgree,
+    liveness: Liveness,
+    availability: Availability,
+    /// `None` if progress is not checked, or all faults have ended: then `liveness` sets the deadline.
+    progress: Option<ProgressCheckers>,
+    appends_in_term: AppendsInTerm,
+    /// How long a cluster may still change its leader after a disturbance; `None` if leader stability is not checked.
+    settling: Option<Span>,
+}
+
+/// Old entries are forgotten only when there are at least this many.
+const FORGET_MIN: u64 = 256;
+
+impl Checkers {
+    /// Creates the checkers of a run that starts with this membership. `nodes` must be numbered from 1 without gaps.
+    pub fn new(nodes: &[NodeId], membership: &Membership, limits: Limits) -> Self {
+        let observed = ObservedCluster::new(nodes, membership);
+        let count = observed.nodes().count();
+        Self {
+            visibility: Visibility::All,
+            unchecked: Unchecked::default(),
+            without_raft_state: None,
+            activation: Activation::WhenAppended,
+            limits,
+            requests: OpenRequests::new(count),
+            inflight_messages: InflightMessages::new(count),
+            snapshot_progress: LogCompaction::default(),
+            log_matching: LogMatching::new(),
+            state_machine_safety: StateMachineSafety::new(),
+            crash_consistency: CrashConsistency::new(&observed),
+            exactly_once: ExactlyOnce::new(),
+            session_lifetime: SessionLifetime::new(),
+            replicas_agree: ReplicasAgree::new(),
+            liveness: Liveness::default(),
+            availability: Availability::new(count),
+            progress: None,
+            appends_in_term: AppendsInTerm::new(count),
+            settling: None,
+            observed,
+        }
+    }
+
+    /// Checks only the properties that apply to a system, and are not switched off.
+    pub(crate) fn for_system(
+        mut self,
+        system: &Capabilities,
+        roles: NodeRoles,
+        unchecked: Unchecked,
+    ) -> Self {
+        if !system.shows_raft_state() {
+            self.visibility = Visibility::Clients;
+            self.without_raft_state = Some(WithoutRaftState::new(system.shows, roles));
+        }
+        if system.shows == Shows::Answers {
+            // Such a node may be catching up for any time.
+            self.progress = None;
+        }
+        Self { unchecked, activation: system.activation, ..self }
+    }
+
+    /// Also checks when sessions expire. `limits` are those with which the cluster starts.
+    #[must_use]
+    pub fn with_session_checks(mut self, limits: kv::Limits) -> Self {
+        self.session_lifetime.enable(limits);
+        self
+    }
+
+    /// Also checks availability.
+    #[must_use]
+    pub fn with_availability_checks(mut self, patience: Patience) -> Self {
+        self.availability.enable(patience);
+        self
+    }
+
+    /// Also checks leader stability. `settling` is how long a cluster may still change its leader after a disturbance.
+    #[must_use]
+    pub fn with_leader_stability_checks(self, settling: Span) -> Self {
+        Self { settling: Some(settling), ..self }
+    }
+
+    /// Also checks that single nodes and elections make progress while faults last.
+    pub(crate) fn with_progress_checks(mut self, settings: ProgressSettings) -> Self {
+        self.appends_in_term.allow_send_queues_of(settings.timeout);
+        Self { progress: Some(ProgressCheckers::new(self.observed.nodes().count(), settings)), ..self }
+    }
+
+    /// Tells which hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
+    pub(crate) fn on_reliability(&mut self, at: Time, reliability: Reliability) {
+        self.appends_in_term.on_reliability(at, &reliability);
+        if let Some(progress) = &mut self.progress {
+            progress.on_reliability(reliability);
+        }
+    }
+
+    /// Restricts the facts that the checkers use.
+    #[must_use]
+    pub fn with_visibility(mut self, visibility: Visibility) -> Self {
+        if let Visibility::AllExcept(property) = visibility {
+            self.unchecked.0.push(property);
+        }
+        // A system without Raft's state shows less already.
+        Self { visibility: self.visibility.max(visibility), ..self }
+    }
+
+    /// Checks the next fact and records it.
+    ///
+    /// # Errors
+    /// The property that the fact contradicts. The checkers must not be used after that.
+    pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        if self.visibility == Visibility::Clients {
+            if let Some(checkers) = &mut self.without_raft_state {
+                checkers.observe(fact, &self.limits, &self.unchecked)?;
+                self.observe_service(fact)?;
+            }
+            return self.observe_as_client(fact);
+        }
+        self.observe_service(fact)?;
+        match *fact {
+            Fact::Booted { node, hard_state, snapshot, log, initial } => {
+                self.on_boot(node, hard_state, snapshot, log, initial)
+            }
+            Fact::Recovered { node, unneeded_files } => self.on_recovered(node, unneeded_files),
+            Fact::Crashed { node } => {
+                self.observed.crash(node);
+                self.requests.forget(node);
+                Ok(())
+            }
+            Fact::Wiped { node } | Fact::BackupRestored { node } => {
+                self.on_lost_disk(node, matches!(fact, Fact::Wiped { .. }));
+                Ok(())
+            }
+            Fact::HardStateWritten { node, hard_state } => {
+                self.crash_consistency.on_hard_state_written(&self.observed, node, hard_state);
+                Ok(())
+            }
+            Fact::Appended { node, log } => {
+                self.observed.append(node, log).map_err(|gap| log_matching::gap(node, gap))?;
+                self.crash_consistency.on_appended(&self.observed, node);
+                Ok(())
+            }
+            Fact::SnapshotWritten { node, ref snapshot, compacted } => {
+                self.on_snapshot_written(node, snapshot, compacted)
+            }
+            Fact::DurableHardState { node, hard_state } => self.on_durable_hard_state(node, hard_state),
+            Fact::DurableAppend { node, log } => self.on_durable_append(node, log),
+            Fact::DurableSnapshot { node, snapshot, compacted } => {
+                self.on_durable_snapshot(node, snapshot.last, compacted)
+            }
+            Fact::Released { from, to, term, promise, entries } => {
+                self.on_release(from, to, term, promise)?;
+                if promise == Promise::Lead {
+                    self.on_leader_message(from, to, term, entries)?;
+                }
+                self.on_entries(from, to, term, entries)
+            }
+            Fact::Requested { node, token, asks } => {
+                self.requests.ask(node, token, asks);
+                self.unchecked.filter(self.availability.on_request(&self.observed, node, asks))
+            }
+            Fact::Replied { node, token, granted } => {
+                self.on_reply(node, token, granted);
+                Ok(())
+            }
+            Fact::BackgroundWork { node, count } => {
+                self.snapshot_progress.on_background_work(node, count);
+                Ok(())
+            }
+            Fact::Applied { node, id, request, executed, state_hash } => {
+                self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
+            }
+            Fact::Stepped { at, view } => self.on_step(at, view),
+            Fact::Acknowledged { session, sequence } => self.unchecked.filter(durability::on_acknowledged(
+                &self.observed,
+                &self.exactly_once,
+                session,
+                sequence,
+            )),
+            Fact::EnvironmentChanged { at, environment } => {
+                self.observed.environment.change(at, environment);
+                Ok(())
+            }
+            Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
+            Fact::Ended => self.unchecked.filter(self.liveness.on_end(Some(&self.observed))),
+        }
+    }
+
+    /// Checks that each node serves, which needs no state of Raft.
+    #[inline(always)]
+    fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        let Some(progress) = &mut self.progress else { return Ok(()) };
+        self.unchecked.filter(progress.observe_service(fact))
+    }
+
+    fn on_snapshot_written(
+        &mut self,
+        node: NodeId,
+        snapshot: &SnapshotFact<'_>,
+        compacted: LogIndex,
+    ) -> Result<(), Violation> {
+        let link = snapshot_matches_log::on_written(&self.observed, &self.unchecked, node, snapshot)?;
+        let last = snapshot.last.index;
+        self.unchecked.filter(self.snapshot_progress.on_snapshot(
+            &self.observed,
+            &self.limits,
+            node,
+            last,
+            compacted,
+        ))?;
+        self.observed.write_snapshot(node, snapshot, link);
+        self.crash_consistency.on_snapshot_written(&self.observed, node, snapshot.last);
+        Ok(())
+    }
+
+    /// A node answered a request.
+    fn on_reply(&mut self, node: NodeId, token: Token, granted: bool) {
+        if let Some(asks) = self.requests.reply(node, token, granted).filter(|_| granted) {
+            self.availability.on_answer(&self.observed, asks);
+        }
+    }
+
+    /// The disk of a node is blank, or was replaced by an older copy.
+    fn on_lost_disk(&mut self, node: NodeId, is_blank: bool) {
+        if is_blank {
+            self.crash_consistency.on_wiped(node);
+        } else {
+            self.crash_consistency.on_restored(node);
+        }
+        self.observed.wipe(node);
+    }
+
+    /// Checks the next fact if clients can see it, and ignores it otherwise.
+    fn observe_as_client(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        match *fact {
+            Fact::OperationBegan => self.liveness.on_operation_began(),
+            Fact::OperationEnded => self.liveness.on_operation_ended(),
+            Fact::Healed => {
+                self.progress = None;
+                self.liveness.on_healed();
+            }
+            Fact::Ended => self.unchecked.filter(self.liveness.on_end(None))?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Drops the `verdict` of a checker that looks at disks, unless disks are visible.
+    fn if_disks_are_visible(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        if self.visibility.includes_disks() { self.unchecked.filter(verdict) } else { Ok(()) }
+    }
+
+    /// The nodes as the liveness checker may see them; `None` if only clients are visible.
+    fn visible_cluster(&self) -> Option<&ObservedCluster> {
+        (self.visibility != Visibility::Clients).then_some(&self.observed)
+    }
+
+    /// What the cluster still lacks to have converged, as text for a report: a leader, answers to clients, or a replica
+    /// that has caught up. `None` once [`Checkers::has_converged`], which is cheaper.
+    pub fn missing_for_convergence(&self) -> Option<String> {
+        let missing = self.liveness.missing(self.visible_cluster()).map(|missing| missing.to_string());
+        missing.or_else(|| self.without_raft_state.as_ref()?.missing_for_convergence())
+    }
+
+    /// Whether there is a leader, every operation has ended and all running members are caught up.
+    pub fn has_converged(&self) -> bool {
+        self.liveness.missing(self.visible_cluster()).is_none()
+            && self.without_raft_state.as_ref().is_none_or(|nodes| nodes.missing_for_convergence().is_none())
+    }
+
+    /// The number of items that the checkers keep about the nodes. If every node compacts its log, the length of the
+    /// logs bounds it, not the length of the run.
+    pub fn memory(&self) -> usize {
+        let nodes: usize = self.observed.nodes().map(|node| node.len()).sum();
+        nodes
+            + self.observed.committed_log.len()
+            + self.observed.snapshots.len()
+            + self.observed.leaders.len()
+            + self.requests.len()
+            + self.inflight_messages.len()
+            + self.log_matching.len()
+            + self.state_machine_safety.len()
+            + self.replicas_agree.len()
+            + self.exactly_once.len()
+            + self.session_lifetime.len()
+    }
+
+    fn on_boot(
+        &mut self,
+        node: NodeId,
+        hard_state: HardStateFact,
+        snapshot: Option<SnapshotFact<'_>>,
+        log: &LogFacts,
+        initial: bool,
+    ) -> Result<(), Violation> {
+        let known = DiskState::of(self.observed.node(node));
+        let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
+        self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
+        if let Some(snapshot) = &snapshot {
+            let link = snapshot_matches_log::on_boot(&self.observed, &self.unchecked, node, snapshot)?;
+            self.observed.snapshots.insert(node, snapshot, link);
+        }
+        let booted = self.observed.boot(node, &BootState { hard_state, snapshot, log, base });
+        booted.map_err(|gap| crash_consistency::gap(node, gap))?;
+        if initial {
+            self.observed.record_initial_terms(log);
+            return self.log_matching.on_initial(node, &self.observed.node(node).log);
+        }
+        let consistent = self.crash_consistency.on_boot(&self.observed, node, known);
+        self.if_disks_are_visible(consistent)?;
+        self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
+        self.if_disks_are_visible(durability::on_loss(&self.observed, node))
+    }
+
+    fn on_durable_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) -> Result<(), Violation> {
+        self.if_disks_are_visible(monotonicity::on_durable(&self.observed, node, hard_state))?;
+        self.if_disks_are_visible(vote_once::on_durable(&self.observed, node, hard_state))?;
+        self.observed.persist_hard_state(node, hard_state);
+        let consistent = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistent)
+    }
+
+    fn on_durable_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Violation> {
+        let end = self.observed.node(node).disk_log.end();
+        self.observed.persist_append(node, log).map_err(|gap| crash_consistency::gap(node, gap))?;
+        let consistent = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistent)?;
+        self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
+        if log.first_index() <= end.min(self.observed.committed_log.end()) {
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
+        }
+        Ok(())
+    }
+
+    fn on_durable_snapshot(
+        &mut self,
+        node: NodeId,
+        last: EntryId,
+        compacted: LogIndex,
+    ) -> Result<(), Violation> {
+        self.if_disks_are_visible(monotonicity::on_durable_snapshot(&self.observed, node, last))?;
+        let link = snapshot_matches_log::committed_base(&self.observed, node, last)?;
+        let replaced = self.observed.persist_snapshot(node, last, compacted, link);
+        let consistent = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistent)?;
+        if replaced {
+            self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
+        }
+        self.forget();
+        Ok(())
+    }
+
+    /// Forgets the entries that no log contains any more, once they are more than the rest: so each entry is moved once
+    /// on average.
+    fn forget(&mut self) {
+        let (base, end, floor) =
+            (self.observed.committed_log.base(), self.observed.committed_log.end(), self.observed.floor());
+        if floor.0 < base.0 + FORGET_MIN.max(end.0.saturating_sub(floor.0)) {
+            return;
+        }
+        self.observed.snapshots.forget_before(floor, |index| self.replicas_agree.at(index));
+        self.observed.forget_before(floor);
+        self.log_matching.forget_before(floor);
+        self.state_machine_safety.forget_before(floor);
+        self.replicas_agree.forget_before(floor);
+        self.exactly_once.forget_before(floor);
+        self.session_lifetime.forget_before(floor);
+    }
+}
+
+#[cold]
+fn violation(property: Property, node: NodeId, detail: String) -> Violation {
+    Violation { property, node: Some(node), detail }
+}

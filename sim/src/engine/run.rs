@@ -2,7 +2,7 @@
 
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
-use crate::checking::check::Visibility;
+use crate::checking::Visibility;
 use crate::engine::report::RunReport;
 use crate::engine::specification::Specification;
 use crate::engine::trace::Recording;

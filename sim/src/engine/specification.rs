@@ -4,11 +4,11 @@ use crate::base::capabilities::Shows;
 use crate::base::history::{ClientId, key_text};
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
-use crate::checking::check::{
+use crate::checking::linearizability::ApplicationModel;
+use crate::checking::{
     ApplicationChecker, ApplicationMistakes, LinearizableBySearch, LinearizableInAppliedOrder,
     LinearizableStore,
 };
-use crate::checking::linearizability::ApplicationModel;
 use crate::engine::workload::{
     ApplicationCommands, CommandSource, Generate, StoreCommands, Wanted, mostly_small,
 };

@@ -214,7 +214,7 @@ fn batches(simulator: &Simulator, scenarios: Scenarios, seeds: &Range<u64>) -> R
     let sources = match scenarios {
         Scenarios::Mix => return Ok(Mix::random(system).into_parts(seeds.clone()).map(batch).collect()),
         Scenarios::Corpus(path) => {
-            let mut batches = super::fuzz_target::corpus::batches(&path, system)?;
+            let mut batches = super::fuzz::fuzz_target::corpus::batches(&path, system)?;
             batches.retain(|batch| seed_of_environment().is_none_or(|seed| batch.seeds.at(0) == seed));
             return Ok(batches);
         }

@@ -4,9 +4,7 @@ pub mod system;
 pub(crate) mod built_in_shortcuts;
 pub mod cargo_test;
 mod demanded_marks;
-pub mod fuzz_target;
-#[cfg(feature = "fuzzing")]
-pub(crate) mod fuzzing;
+pub(crate) mod fuzz;
 #[cfg(feature = "system-cli")]
 pub(crate) mod cli;
 pub mod prelude;

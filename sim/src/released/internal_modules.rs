@@ -1,8 +1,8 @@
 //! Hidden modules of the crate root whose items had other names: each has its current items, and the former names.
 
 pub mod check {
-    pub use crate::checking::check::*;
-    pub use crate::checking::check::{VISIBILITIES as SIGHTS, Visibility as Sight};
+    pub use crate::checking::*;
+    pub use crate::checking::{VISIBILITIES as SIGHTS, Visibility as Sight};
 }
 
 pub mod linearizability {
@@ -69,8 +69,8 @@ pub mod trace {
 
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing {
-    pub use crate::frontend::fuzzing::*;
-    pub use crate::frontend::fuzzing::{
+    pub use crate::frontend::fuzz::built_in_targets::*;
+    pub use crate::frontend::fuzz::built_in_targets::{
         kv_command as command, node_inputs as message, parse_history as history_text,
         parse_scenario as scenario_text, restart_equivalence as differential,
     };

@@ -2,7 +2,7 @@
 
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
-use crate::checking::check::Visibility;
+use crate::checking::Visibility;
 use crate::search::injected_bug_search::detection_study::{BugStudy, VisibilityResult};
 use crate::search::injected_bug_search::results::BugResult;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

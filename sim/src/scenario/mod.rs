@@ -11,53 +11,38 @@
 //! Every error names the file, the line and the column,
 //! shows the line with a caret, and says what would be right. A scenario never refers to another file.
 //!
-//! `seaworthy explain` lists the error codes. A new code needs a section in `cli/error_codes.txt`.
+//! `seaworthy explain` lists the error codes. A new code needs a section in `cli/commands/error_codes.txt`.
 
 pub mod evaluate_expectations;
 pub mod model;
 pub mod scalar;
 
 mod bundle;
-mod structure;
-mod diagnostic;
-mod possible_faults;
-mod schema_tree;
+pub(crate) mod diagnostic;
+mod reading;
 mod json_format;
-mod json_path;
-mod expectation_place;
-mod old_names;
-mod short_forms;
-mod normalize;
-mod node_roles;
-mod schema;
 mod validation;
-mod json_syntax;
 mod template;
 mod system_description;
 mod restrictions;
-mod repair;
-mod unused;
 pub(crate) mod json_text;
-pub(crate) mod message_wording;
 
 pub use bundle::{Bundled, bundled, index};
+pub(crate) use diagnostic::message_wording::shown;
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
-pub(crate) use expectation_place::line_of_expectation;
-pub(crate) use message_wording::shown;
 pub use model::Scenario;
-pub use schema::schema;
+pub(crate) use reading::expectation_place::line_of_expectation;
+pub use reading::schema::schema;
+pub(crate) use reading::unused::{Unused, UnusedPart, instead_of};
 pub(crate) use system_description::CommandText;
 pub use system_description::SystemDescription;
 pub use template::{name_for, schema_for, template, template_for_any_system};
-pub(crate) use unused::{Unused, UnusedPart, instead_of};
 pub(crate) use validation::MAX_CLIENT;
 pub use validation::validate;
 
 #[doc(hidden)]
 pub use crate::released::items::scenario::*;
 
-use std::fs::File;
-use std::io::Read;
 use std::path::Path;
 
 /// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages.
@@ -83,92 +68,6 @@ pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnost
 /// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or no text.
 pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
     SystemDescription::default().load(path).map(|(scenario, _)| scenario)
-}
-
-impl SystemDescription {
-    /// As [`parse_with_warnings`], for this system.
-    ///
-    /// # Errors
-    /// As [`parse`].
-    pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        let mut tree = json_syntax::tree(name, text)?;
-        let mut diagnostics = Diagnostics::new(name, text);
-        normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
-        node_roles::replace(&mut tree, schema_tree::scenario(), self.contract.roles, &mut diagnostics);
-        structure::check(&tree, schema_tree::scenario(), &json_path::Path::ROOT, &mut diagnostics);
-        if !diagnostics.problems.is_empty() {
-            repair::validate_rest(&mut tree, self, &mut diagnostics);
-            return Err(diagnostics);
-        }
-        let text = normalize::to_text(&tree);
-        let scenario: Scenario = match serde_json::from_str(&text) {
-            Ok(scenario) => scenario,
-            Err(error) => {
-                let (path, span) = (String::new(), json_path::opening(&tree));
-                let message = error.to_string();
-                let message = message.split(" at line ").next().unwrap_or(&message).into();
-                let help = "this should have been found earlier: please report it with the file".into();
-                diagnostics.add(Problem { code: "E0111", message, path, help }, span);
-                return Err(diagnostics);
-            }
-        };
-        let (problems, omitted) = validation::problems(&scenario, self);
-        if problems.is_empty() {
-            return Ok((scenario, diagnostics));
-        }
-        for problem in problems {
-            let span = json_path::locate(&tree, &problem.path);
-            diagnostics.add(problem, span);
-        }
-        diagnostics.omit(omitted);
-        Err(diagnostics)
-    }
-
-    /// As [`load`], for this system and with warnings.
-    ///
-    /// # Errors
-    /// As [`load`].
-    pub fn load(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
-        let name = path.display().to_string();
-        let unread = |error| unreadable(&name, &error);
-        let file = File::open(path).map_err(unread)?;
-        let metadata = file.metadata().map_err(unread)?;
-        if metadata.is_dir() {
-            let help = "name a file in it";
-            return Err(Diagnostics::unread(&name, "E0002", "this is a directory".into(), help));
-        }
-        if metadata.len() > json_syntax::MAX_BYTES {
-            return Err(json_syntax::too_large(&name, metadata.len()));
-        }
-        self.read(&name, file)
-    }
-
-    /// As [`SystemDescription::load`], from a file or a pipe that is open. `name` is only used in messages.
-    pub(crate) fn read(&self, name: &str, file: impl Read) -> Result<(Scenario, Diagnostics), Diagnostics> {
-        // The length of a device or a pipe is not known in advance.
-        let mut bytes = Vec::new();
-        file.take(json_syntax::MAX_BYTES + 1)
-            .read_to_end(&mut bytes)
-            .map_err(|error| unreadable(name, &error))?;
-        if bytes.len() as u64 > json_syntax::MAX_BYTES {
-            return Err(json_syntax::too_large(name, bytes.len() as u64));
-        }
-        match seaworthy_history::formats::decode_text(&bytes) {
-            Ok(text) if text.contains('\0') => Err(not_text(name, "the file is not a text".into())),
-            Ok(text) => self.parse(name, &text),
-            Err(error) => Err(not_text(name, error.to_string())),
-        }
-    }
-}
-
-fn unreadable(name: &str, error: &std::io::Error) -> Diagnostics {
-    let message = format!("the file cannot be read: {error}");
-    Diagnostics::unread(name, "E0001", message, "check the path and the permissions")
-}
-
-fn not_text(name: &str, message: String) -> Diagnostics {
-    Diagnostics::unread(name, "E0004", message, "save the file as UTF-8; is it compressed?")
 }
 
 impl Scenario {

@@ -3,7 +3,7 @@
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::sorted_map::SortedMap;
-use crate::checking::check::ApplicationChecker;
+use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{LogIndex, SessionId};

@@ -4,7 +4,7 @@ use super::{Stop, World};
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::observation::{Environment, Fact, HostFacts};
 use crate::base::time::Span;
-use crate::checking::check::{Patience, ProgressSettings, Reliability};
+use crate::checking::{Patience, ProgressSettings, Reliability};
 use crate::engine::host::Host;
 use crate::interface::replica::{Replica, Work};
 use crate::scenario::Scenario;

@@ -7,7 +7,7 @@
 use super::{Declaration, Options, World};
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
-use crate::checking::check::Visibility;
+use crate::checking::Visibility;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::specification::Specification;
 use crate::engine::trace::Recording;

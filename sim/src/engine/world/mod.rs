@@ -42,7 +42,7 @@ use crate::base::property::{Unchecked, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::checking::check::Visibility;
+use crate::checking::Visibility;
 use crate::engine::event::Event;
 use crate::engine::event_queue::Queue;
 use crate::engine::host::{Host, position};

@@ -5,7 +5,7 @@ use super::{Options, Stop};
 use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::base::observation::Fact;
 use crate::base::time::Time;
-use crate::checking::check::Checkers;
+use crate::checking::Checkers;
 use crate::engine::network::Owner;
 use crate::engine::specification::{Specification, TextForm};
 use crate::engine::trace::{AppliedAction, Detail, PlacedDetail, Record, Trace};

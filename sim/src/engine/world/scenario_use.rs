@@ -11,7 +11,7 @@ use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::interface::replica::{MessageKind, Replica, WriteFacts};
-use crate::scenario::message_wording::quoted;
+use crate::scenario::diagnostic::message_wording::quoted;
 use crate::scenario::model::Workload;
 use crate::scenario::model::{Action, Predicate, Scenario};
 use crate::scenario::{Unused, UnusedPart, instead_of};

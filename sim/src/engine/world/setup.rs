@@ -7,7 +7,7 @@ use crate::base::observation::{HardStateFact, View};
 use crate::base::property::{Property, Unchecked};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
-use crate::checking::check::{Checkers, Limits};
+use crate::checking::{Checkers, Limits};
 use crate::engine::cpu::Cpu;
 use crate::engine::disk::{Disk, Settings};
 use crate::engine::duration_sampler::Sampler;

@@ -5,7 +5,7 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
-use crate::checking::check::Checkers;
+use crate::checking::Checkers;
 use crate::engine::event::Event;
 use crate::engine::report::{Cutoff, FoundViolation, RunReport, Verdict};
 use crate::engine::trace::Recording;

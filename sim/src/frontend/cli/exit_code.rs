@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 /// How a command ended, in ascending order of severity. If several apply, the most severe one is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Exit {
+pub(crate) enum Exit {
     /// All results are as expected.
     Ok,
     /// There was nothing to run.
@@ -28,7 +28,7 @@ pub(super) enum Exit {
 
 impl Exit {
     /// The code that the process exits with.
-    pub(super) fn code(self) -> u8 {
+    pub(crate) fn code(self) -> u8 {
         match self {
             Self::Ok => 0,
             Self::Failed => 1,
@@ -37,7 +37,7 @@ impl Exit {
             Self::NothingRan => 4,
             Self::NotDeterministic => 5,
             Self::Internal => 70,
-            Self::Interrupted => super::interrupt::exit_code(),
+            Self::Interrupted => super::terminal::interrupt::exit_code(),
         }
     }
 }
@@ -50,7 +50,7 @@ impl From<Exit> for ExitCode {
 
 impl Exit {
     /// The most severe of all that happened.
-    pub(super) fn most_severe<const N: usize>(happened: [(bool, Self); N]) -> Self {
+    pub(crate) fn most_severe<const N: usize>(happened: [(bool, Self); N]) -> Self {
         happened.into_iter().filter_map(|(applies, exit)| applies.then_some(exit)).max().unwrap_or(Self::Ok)
     }
 }

@@ -5,49 +5,13 @@
     reason = "clocks and the environment choose and time runs from outside; no run sees them"
 )]
 
-mod arguments;
-mod argument_values;
-mod bugs;
-mod parallel_bug_searches;
-mod bugs_shrink;
-mod new_system_crate;
-#[cfg(feature = "cli")]
-mod check;
-#[cfg(feature = "cli")]
-mod check_arguments;
-#[cfg(feature = "cli")]
-mod check_output;
-mod sweep_coverage;
-mod completions;
+mod terminal;
 mod exit_code;
-mod explain;
-mod failure;
-mod file_generators;
-mod fuzz_input;
-mod github_output;
-mod human_output;
-mod interrupt;
-mod json_output;
-mod junit_output;
-mod keep;
-mod link;
-mod list;
-mod marks_output;
-mod merge;
-mod output;
-#[cfg(feature = "process")]
-mod process;
-mod progress;
-mod input_files;
-mod replay;
+mod arguments;
+mod formats;
 mod reporter;
-mod run;
-mod saved_failures;
-mod saved_shrink_result;
-mod shrink;
-mod bugs_detection_study;
-mod sweep;
-mod system_changes;
+mod inputs;
+mod commands;
 
 use crate::base::program::{program, set_program};
 use crate::engine::run::Simulator;
@@ -56,19 +20,19 @@ use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::scenario::SystemDescription;
 use crate::search::sweep::{Source, SourceError};
-use arguments::{Arguments, Command};
+use arguments::Arguments;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 use exit_code::Exit;
-use output::Output;
 use std::io;
 use std::num::NonZeroUsize;
 use std::process::ExitCode;
 use std::thread::available_parallelism;
+use terminal::output::{self, Output};
 
 /// Why a command failed.
 #[derive(Debug, thiserror::Error)]
-enum Error {
+pub(crate) enum Error {
     /// The input is wrong. The message says what would be right.
     #[error("{0}")]
     Input(String),
@@ -126,7 +90,7 @@ impl Simulator {
                 #[cfg(feature = "process")]
                 let name = name + &arguments.system.as_options();
                 set_program(name + &arguments.without.as_options());
-                dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
+                commands::dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
             }
             Err(mut error) => {
                 let option = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
@@ -167,37 +131,6 @@ fn for_program(mut command: clap::Command, name: &str, system: &SystemDescriptio
         command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));
     }
     command.mut_subcommands(|command| for_program(command, name, system))
-}
-
-fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
-    output::set_quiet(arguments.quiet);
-    let simulator = simulator.clone();
-    #[cfg(feature = "process")]
-    let simulator = arguments.system.simulator_for(&arguments.command)?.unwrap_or(simulator);
-    let simulator = &arguments.without.apply(simulator)?;
-    output::set_raft(simulator.system().capabilities.shows_raft_state());
-    let mut output = Output::stdout();
-    match arguments.command {
-        Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
-        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
-        Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
-        Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
-        Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
-        Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
-        Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
-        #[cfg(feature = "cli")]
-        Command::Check(arguments) => check::check(&arguments, &mut output),
-        #[cfg(feature = "process")]
-        Command::Process(process) => process::process(&arguments.system, &process, &mut output),
-        Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
-        Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
-        Command::Schema => file_generators::schema(&mut output),
-        Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
-        Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
-        Command::Completions(arguments) => {
-            completions::completions(simulator.system(), arguments.shell, &mut output)
-        }
-    }
 }
 
 /// The scenario that `argument` names. Prints the warnings about its file.

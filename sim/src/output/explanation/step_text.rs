@@ -7,7 +7,7 @@ use super::steps::{Caller, Effect, Fate, Input, Step, TextWrite, match_index};
 use super::summary::{LATE, clock, rounded};
 use crate::base::observation::{RequestKind, View};
 use crate::base::sorted_map::SortedSet;
-use crate::checking::check::{MembershipText, list_nodes};
+use crate::checking::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
 use crate::engine::trace::{Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};

@@ -2,6 +2,7 @@
 //! `claim` has a default; unknown fields are errors.
 
 mod retarget_action;
+mod possible_faults;
 mod expectations;
 mod actions_and_faults;
 mod disk_crash_point;
@@ -223,7 +224,7 @@ pub struct Workload {
     /// The relative frequency of each command: `{"SET": 3, "GET": 5}`. Only for the key-value store.
     pub commands: BTreeMap<CommandName, u32>,
     /// The relative frequency of each read mode: `{"leader": 2, "follower": 1}`.
-    #[schemars(schema_with = "crate::scenario::schema::reads")]
+    #[schemars(schema_with = "crate::scenario::reading::schema::reads")]
     pub reads: BTreeMap<ReadModeName, u32>,
     /// The probability that a client sends a request to a random node instead of the presumed leader.
     pub misdirected: Ppm,

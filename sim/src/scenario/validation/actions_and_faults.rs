@@ -3,8 +3,8 @@
 use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
 use crate::base::fault::FaultProperties;
 use crate::base::time::Span;
-use crate::scenario::json_path::Path;
-use crate::scenario::message_wording::{count, shown};
+use crate::scenario::diagnostic::json_path::Path;
+use crate::scenario::diagnostic::message_wording::{count, shown};
 use crate::scenario::model::{Action, Nemesis, ReadModeName};
 use crate::scenario::scalar::Target;
 

@@ -1,7 +1,7 @@
 //! Checks the nodes, their settings and their initial disks.
 
 use super::Validator;
-use crate::scenario::json_path::Path;
+use crate::scenario::diagnostic::json_path::Path;
 use crate::scenario::model::{Cluster, InitialDisk};
 use crate::scenario::scalar::Ppm;
 use std::collections::BTreeSet;

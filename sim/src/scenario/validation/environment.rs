@@ -2,7 +2,7 @@
 
 use super::{MAX_RULES, Validator};
 use crate::interface::replica::MessageKind;
-use crate::scenario::json_path::Path;
+use crate::scenario::diagnostic::json_path::Path;
 use crate::scenario::model::{Link, Rule};
 use std::collections::BTreeSet;
 

@@ -5,8 +5,8 @@ use crate::base::capabilities::Feature;
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::json_path::Path;
-use crate::scenario::message_wording::{count, quoted};
+use crate::scenario::diagnostic::json_path::Path;
+use crate::scenario::diagnostic::message_wording::{count, quoted};
 use crate::scenario::model::{Action, Expectation, Predicate};
 use std::collections::BTreeSet;
 

@@ -2,8 +2,8 @@
 
 use super::{MAX_RULES, Validator};
 use crate::base::nearest_name::nearest;
-use crate::scenario::json_path::Path;
-use crate::scenario::message_wording::{alternatives, quoted};
+use crate::scenario::diagnostic::json_path::Path;
+use crate::scenario::diagnostic::message_wording::{alternatives, quoted};
 use crate::scenario::scalar::Ppm;
 
 impl Validator<'_> {

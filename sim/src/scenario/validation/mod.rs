@@ -9,9 +9,9 @@ mod environment;
 mod fault_points;
 
 use super::SystemDescription;
+use super::diagnostic::json_path::Path;
+use super::diagnostic::message_wording::{count, quoted};
 use super::diagnostic::{LIMIT, Problem};
-use super::json_path::Path;
-use super::message_wording::{count, quoted};
 use super::model::{Distribution, Scenario};
 use super::restrictions::remove_unsupported;
 use crate::base::capabilities::Feature;

@@ -2,7 +2,7 @@
 
 use super::{Validator, longest};
 use crate::base::time::Span;
-use crate::scenario::json_path::Path;
+use crate::scenario::diagnostic::json_path::Path;
 use crate::scenario::model::{ReadModeName, Workload};
 
 impl Validator<'_> {

@@ -5,7 +5,7 @@ use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
 use super::{BugSearch, SearchEnd, SearchResult};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
-use crate::checking::check::{VISIBILITIES, Visibility};
+use crate::checking::{VISIBILITIES, Visibility};
 use crate::engine::report::{SCHEMA_VERSION, Verdict};
 use crate::engine::run::Simulator;
 use crate::interface::replica::InjectedBug;

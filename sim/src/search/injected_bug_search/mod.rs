@@ -7,7 +7,7 @@ pub mod detection_study;
 use crate::base::interleaving::run_tasks;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
-use crate::checking::check::Visibility;
+use crate::checking::Visibility;
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::run::Simulator;
 use crate::engine::world::Options;

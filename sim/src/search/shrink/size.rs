@@ -6,7 +6,7 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::{AppliedAction, Recording};
 use crate::output::explanation::causal_depth;
 use crate::scenario::Scenario;
-use crate::scenario::message_wording::count;
+use crate::scenario::diagnostic::message_wording::count;
 use crate::scenario::model::Action;
 use std::fmt;
 

@@ -2,7 +2,7 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::serialized_name::serialized_name;
-use crate::scenario::message_wording::count;
+use crate::scenario::diagnostic::message_wording::count;
 use crate::scenario::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
 use crate::scenario::scalar::Ppm;
 use crate::scenario::{Scenario, SystemDescription};

@@ -2,8 +2,9 @@
 
 use super::{EndedRun, Reporter, SingleRun, TracePrinter};
 use crate::engine::report::RunReport;
-use crate::frontend::cli::failure::advise;
-use crate::frontend::cli::{Output, github_output, json_output, junit_output};
+use crate::frontend::cli::Output;
+use crate::frontend::cli::formats::failure::advise;
+use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::search::sweep::{Outcome, Plan, Shard, ShardResult, Summary};
 use std::io;
 use std::time::Duration;

@@ -3,11 +3,12 @@
 use super::{EndedRun, Reporter, SingleRun, TracePrinter};
 use crate::base::short_text::printable;
 use crate::engine::report::RunReport;
-use crate::frontend::cli::failure::{advise, print_explanation};
-use crate::frontend::cli::human_output::counted;
-use crate::frontend::cli::merge::LINE_MAX;
-use crate::frontend::cli::output::{BAD, is_quiet};
-use crate::frontend::cli::{Output, human_output, marks_output, sweep_coverage};
+use crate::frontend::cli::Output;
+use crate::frontend::cli::commands::merge::LINE_MAX;
+use crate::frontend::cli::formats::failure::{advise, print_explanation};
+use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::formats::{human_output, marks_output, sweep_coverage};
+use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, Outcome, Plan, Source, Summary};
 use std::io;
 use std::time::Duration;

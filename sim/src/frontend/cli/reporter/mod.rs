@@ -5,7 +5,7 @@ mod for_programs;
 
 use super::Output;
 use super::arguments::Format;
-use super::failure::ProcessedOutcome;
+use super::formats::failure::ProcessedOutcome;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::TraceLine;

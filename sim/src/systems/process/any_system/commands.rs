@@ -1,7 +1,7 @@
 //! Commands and answers as JSON: how they are drawn, and what they mean to a linearizable system.
 
 use super::Promises;
-use crate::checking::check::LinearizableBySearch;
+use crate::checking::LinearizableBySearch;
 use crate::engine::specification::{Specification, TextForm, commands_from};
 use crate::interface::replica::guarantees::{ClientCommand, WithoutModel};
 use crate::scenario::json_text;

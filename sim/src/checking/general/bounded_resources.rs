@@ -1,0 +1,253 @@
+//! Bounded resources: what a node keeps in memory stays within its configured limits, whatever clients and followers
+//! do. The limits are those of [`Config`]. After each step of a node:
+//!
+//! - A leader accepts no entry that exceeds the limit of uncommitted bytes. Exceptions: the only uncommitted entry may
+//!   be larger, configurations are always accepted, and so are the entries that were in its log when it was elected.
+//! - The messages in flight to a follower and the pending reads are at most as many as configured.
+//! - A snapshot is taken when one is due, unless the one before is still being written, or the node does work beside its
+//!   steps: it encodes the state there.
+//! - The log keeps no more trailing entries before the snapshot than configured, by number and by bytes. More stay only
+//!   while a follower receives an earlier snapshot, within another limit.
+//! - A message carries no more bytes of entries than configured, unless it carries a single entry.
+//!
+//! Most of this is judged by the usage that a node reports about itself. So the report is checked too: it must not be
+//! less than what the facts show, from the node's writes, its messages and the requests that it has not answered.
+
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::inflight_messages::InflightMessages;
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::checking::observed::open_requests::OpenRequests;
+use crate::checking::violation;
+use seaworthy_core::config::Config;
+use seaworthy_core::message::Payload;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::num::NonZeroU64;
+
+/// The limits that each node must keep; the same for all nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Limits {
+    /// Bytes of the entries that a leader has appended and not committed.
+    pub uncommitted_bytes: usize,
+    /// Bytes of a single entry.
+    pub entry_bytes: usize,
+    /// Bytes of the entries in one message.
+    pub batch_bytes: u64,
+    /// Messages with entries in flight to one follower.
+    pub inflight_messages: usize,
+    /// Reads that wait for their answer.
+    pub pending_reads: usize,
+    /// Entries applied between one snapshot and the next; `None` if nodes need not take snapshots.
+    pub snapshot_interval: Option<NonZeroU64>,
+    /// Entries that stay in the log although the snapshot covers them.
+    pub trailing_entries: u64,
+    /// Bytes of entries applied between one snapshot and the next, and bytes of entries that stay in the log although
+    /// the snapshot covers them; `None` for no limit.
+    pub snapshot_bytes: Option<NonZeroU64>,
+    /// Bytes of entries that stay in a leader's log while a follower receives the snapshot before them.
+    pub transfer_log_bytes: u64,
+}
+
+impl Limits {
+    /// The limits of nodes with this configuration.
+    pub fn of(config: &Config) -> Self {
+        Self {
+            uncommitted_bytes: config.max_uncommitted_bytes,
+            entry_bytes: Payload::Noop.size() + config.max_entry_bytes,
+            batch_bytes: config.max_batch_bytes as u64,
+            inflight_messages: config.max_inflight_messages,
+            pending_reads: config.max_pending_reads,
+            snapshot_interval: config.snapshot_interval,
+            trailing_entries: config.trailing_entries,
+            snapshot_bytes: config.snapshot_bytes,
+            transfer_log_bytes: config.max_transfer_log_bytes,
+        }
+    }
+}
+
+/// A node sends the entries after `previous` up to `last`.
+pub(crate) fn on_send(
+    observed: &ObservedCluster,
+    limits: &Limits,
+    (from, term): (NodeId, Term),
+    previous: LogIndex,
+    last: LogIndex,
+) -> Result<(), Violation> {
+    let node = observed.node(from);
+    // The entries sent are those of its current log only while it is still leader.
+    let sends = node.leads() && node.last_view.term == term && previous.next() < last;
+    let bytes = if sends { node.log.bytes(previous, last).unwrap_or(0) } else { 0 };
+    if bytes <= limits.batch_bytes {
+        return Ok(());
+    }
+    let (me, limit) = (NodeAtTerm(from, term), limits.batch_bytes);
+    let count = last.0 - previous.0;
+    let detail = format!(
+        "{me} sent {count} entries after index {previous} in one message: {bytes} bytes, but the limit is {limit}"
+    );
+    Err(violation(Property::BoundedResources, from, detail))
+}
+
+/// What the facts show of a node besides its log and its state.
+pub(crate) struct Outside<'a> {
+    pub(crate) requests: &'a OpenRequests,
+    pub(crate) inflight: &'a InflightMessages,
+    /// Whether the node does work beside its steps.
+    pub(crate) works: bool,
+    /// The last entry that its snapshot has removed from its log, if it left more than usual for a follower.
+    pub(crate) long_log_base: Option<LogIndex>,
+}
+
+/// A node has taken a step.
+pub(crate) fn on_step(
+    observed: &ObservedCluster,
+    limits: &Limits,
+    outside: &Outside<'_>,
+    view: &View,
+) -> Result<(), Violation> {
+    let node = observed.node(view.node);
+    let usage = &view.usage;
+    let failure = |detail: String| {
+        let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term));
+        Err(violation(Property::BoundedResources, view.node, detail))
+    };
+    if let Some(detail) = too_many_waiting(limits, view) {
+        return failure(detail);
+    }
+    if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
+        let detail = format!("reports {reported} {what}, but has at least {held}");
+        return failure(match node.last_view.snapshot.zip(view.snapshot) {
+            Some((newer, older)) if older.index < newer.index => {
+                format!("replaced its snapshot up to {newer} by an older one, up to {older}, and so {detail}")
+            }
+            _ => detail,
+        });
+    }
+    let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
+    let limit = match before {
+        0 => limits.uncommitted_bytes.max(limits.entry_bytes),
+        _ => limits.uncommitted_bytes,
+    };
+    let changes = node.appended_from.is_some_and(|first| first <= node.configurations.latest().0);
+    if before < now && limit < now && !changes && !observed.becomes_leader(view) {
+        return failure(format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}"));
+    }
+    match view.snapshot.and_then(|snapshot| excess(node, limits, outside, view, snapshot)) {
+        Some(detail) => failure(detail),
+        None => Ok(()),
+    }
+}
+
+/// A node that shows no log has taken a step. Only its own figures can be checked.
+pub(crate) fn check_reported(limits: &Limits, view: &View) -> Result<(), Violation> {
+    let bytes = limits.uncommitted_bytes.max(limits.entry_bytes);
+    // The next snapshot may be due before the last one is durable.
+    let entries = limits.snapshot_interval.map_or(u64::MAX, |interval| {
+        let unapplied = view.last.index.0.saturating_sub(view.applied.0);
+        [interval.get(), interval.get(), limits.trailing_entries]
+            .into_iter()
+            .fold(unapplied, u64::saturating_add)
+    });
+    let detail = too_many_waiting(limits, view)
+        .or_else(|| above(view.usage.uncommitted_bytes, bytes, "uncommitted bytes"))
+        .or_else(|| above(view.usage.log_entries, entries.try_into().unwrap_or(usize::MAX), "log entries"));
+    detail.map_or(Ok(()), |detail| {
+        Err(violation(Property::BoundedResources, view.node, format!("{} {detail}", view.node)))
+    })
+}
+
+#[inline]
+fn too_many_waiting(limits: &Limits, view: &View) -> Option<String> {
+    above(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
+        .or_else(|| above(view.usage.pending_reads, limits.pending_reads, "pending reads"))
+}
+
+#[inline]
+fn above(held: Option<usize>, limit: usize, what: &str) -> Option<String> {
+    held.filter(|held| limit < *held).map(|held| format!("has {held} {what}, but the limit is {limit}"))
+}
+
+/// The first figure in a node's reported usage that is less than what the facts show: the reported number, the least
+/// possible number, and its name. A report may be higher than the facts: they do not show everything.
+fn underreported_usage(
+    observed: &ObservedCluster,
+    limits: &Limits,
+    Outside { requests, inflight, .. }: &Outside<'_>,
+    view: &View,
+) -> Option<(u64, u64, &'static str)> {
+    let (node, usage) = (observed.node(view.node), &view.usage);
+    let less = |reported: Option<usize>, held: u64, what| {
+        let reported = reported? as u64;
+        (reported < held).then_some((reported, held, what))
+    };
+    let entries = view.last.index.0.saturating_sub(view.snapshot?.index.0);
+    let wrong = less(usage.log_entries, entries, "log entries");
+    if wrong.is_some() || view.role != Role::Leader {
+        return wrong;
+    }
+    // A write that is neither answered nor in the log waits in memory, and has at least one byte.
+    let held_back = requests.writes_beyond(view.node, view.last.index.0 - view.applied.0);
+    let uncommitted = node.log.bytes(view.commit, view.last.index).unwrap_or(0) + held_back;
+    // A leader that has applied all committed entries, one of its own term among them, answers a read as soon as its
+    // leadership is confirmed. So a read without an answer is still pending.
+    let up_to_date =
+        view.applied == view.commit && node.log.get(view.commit).is_some_and(|entry| entry.term == view.term);
+    let reads = if up_to_date { requests.reads(view.node) } else { 0 };
+    // When the window is full, a leader may count one message as lost, so that replication continues.
+    let window = limits.inflight_messages.saturating_sub(1);
+    let reported = usage.inflight_messages.unwrap_or(usize::MAX);
+    let more = || inflight.count_if_more_than(reported, view, |node| !observed.node(node).has_lost_disk());
+    let sent = if reported < window { more().unwrap_or(0).min(window) } else { 0 };
+    less(usage.uncommitted_bytes, uncommitted, "uncommitted bytes")
+        .or_else(|| less(usage.pending_reads, reads as u64, "pending reads"))
+        .or_else(|| less(usage.inflight_messages, sent as u64, "messages in flight"))
+}
+
+/// Describes a snapshot that is overdue, or a log that keeps too much of what the snapshot covers; `None` if neither.
+fn excess(
+    node: &ObservedNode,
+    limits: &Limits,
+    outside: &Outside<'_>,
+    view: &View,
+    snapshot: EntryId,
+) -> Option<String> {
+    let (covered, applied) = (snapshot.index, view.applied);
+    let under_way = outside.works || node.snapshot != Some(snapshot);
+    if let Some(interval) = limits.snapshot_interval
+        && !under_way
+        && covered.0 + interval.get() <= applied.0
+    {
+        return Some(format!(
+            "has applied up to index {applied}, but its last snapshot ends at {snapshot}, \
+             and one is due every {interval} entries"
+        ));
+    }
+    let held = view.usage.log_entries.map_or(view.last.index.0 - covered.0, |held| held as u64);
+    let long_log = outside.long_log_base.map_or(0, |base| view.last.index.0 - base.0);
+    let kept = (view.last.index.0 - covered.0 + limits.trailing_entries).max(long_log);
+    if held > kept {
+        return Some(format!(
+            "keeps {held} log entries, but the limit is {kept}: those after its snapshot up to {snapshot}, \
+             and {} before",
+            limits.trailing_entries
+        ));
+    }
+    let limit = limits.snapshot_bytes?.get();
+    let since = node.log.bytes(covered, applied).filter(|bytes| !under_way && limit <= *bytes);
+    if let Some(since) = since {
+        return Some(format!(
+            "has applied {since} bytes since its last snapshot, which ends at {snapshot}, \
+             but one is due every {limit} bytes"
+        ));
+    }
+    if outside.long_log_base.is_some() {
+        return None;
+    }
+    let base = LogIndex(view.last.index.0.saturating_sub(held));
+    let trailing = node.log.bytes(base, covered).filter(|bytes| limit < *bytes)?;
+    Some(format!(
+        "keeps {trailing} bytes of entries that its snapshot up to {snapshot} covers, but the limit is {limit}"
+    ))
+}

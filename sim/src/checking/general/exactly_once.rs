@@ -1,0 +1,110 @@
+//! Exactly once (thesis §6.3): the command of a client's request runs at one index of the log only, on every node and
+//! after every restart, even if the client sends the request several times.
+//!
+//! Requests of one session must run in the order of their numbers. So the index of the latest request of each session
+//! is enough to find a repetition: any lower number that runs later has run before, or was given up by its client.
+
+use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::SortedMap;
+use crate::checking::observed::node_and_membership_text::entry_text;
+use crate::checking::observed::per_index::PerIndex;
+use crate::checking::violation;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
+
+/// The log index at which each request ran.
+#[derive(Clone, Debug)]
+pub(crate) struct ExactlyOnce {
+    /// The request that ran at each index. Makes the check one comparison when the other nodes apply the same entry.
+    ran: PerIndex<Option<(SessionId, u64)>>,
+    /// The requests of each session as sequence number and index, ascending in both. Contains at least the latest
+    /// request, and all that are in `ran`.
+    sessions: SortedMap<SessionId, Vec<(u64, LogIndex)>>,
+}
+
+/// Whether and where a request ran.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Execution {
+    /// It ran at this index.
+    AtIndex(LogIndex),
+    /// It may have run at an index that is forgotten.
+    Forgotten,
+    /// It has not run.
+    Never,
+}
+
+/// The number of sessions kept whose requests are all older than the logs.
+const IDLE_SESSIONS: usize = 10_000;
+
+impl ExactlyOnce {
+    pub(crate) fn new() -> Self {
+        Self { ran: PerIndex::new(LogIndex(1)), sessions: SortedMap::new() }
+    }
+
+    /// A node ran the command of a request. Requests without a session are ignored: they cannot be told apart.
+    pub(crate) fn on_executed(
+        &mut self,
+        node: NodeId,
+        id: EntryId,
+        request: (SessionId, u64),
+    ) -> Result<(), Violation> {
+        let (session, sequence) = request;
+        if session == SessionId::ZERO || self.ran.get(id.index) == Some(&Some(request)) {
+            return Ok(());
+        }
+        let Some(ran) = self.ran.reach(id.index) else { return Ok(()) };
+        let requests = self.sessions.get_or_default(session);
+        let position = requests.partition_point(|(other, _)| *other < sequence);
+        let before = position.checked_sub(1).map(|before| requests[before]);
+        let failure = |what: String| {
+            let detail = format!(
+                "{node} ran request {sequence} of session {session} at {}, but {what}",
+                entry_text(id)
+            );
+            Err(violation(Property::ExactlyOnce, node, detail))
+        };
+        match requests.get(position) {
+            Some((other, first)) if *other == sequence && *first != id.index => {
+                return failure(format!("it had already run at index {first}"));
+            }
+            Some((other, first)) if *other != sequence && *first < id.index => {
+                return failure(format!("the later request {other} had already run at index {first}"));
+            }
+            _ => {}
+        }
+        if let Some((other, later)) = before.filter(|(_, index)| id.index < *index) {
+            return failure(format!("the earlier request {other} ran at index {later}"));
+        }
+        if requests.get(position).is_none_or(|(other, _)| *other != sequence) {
+            requests.insert(position, (sequence, id.index));
+        }
+        *ran = Some(request);
+        Ok(())
+    }
+
+    /// Whether and where a request ran.
+    pub(crate) fn find(&self, session: SessionId, sequence: u64) -> Execution {
+        let Some(requests) = self.sessions.get(&session) else { return Execution::Never };
+        match requests.binary_search_by_key(&sequence, |request| request.0) {
+            Ok(position) => Execution::AtIndex(requests[position].1),
+            Err(0) if LogIndex(1) < self.ran.base() => Execution::Forgotten,
+            Err(_) => Execution::Never,
+        }
+    }
+
+    /// Forgets the requests before `floor`, except the latest of each session, which its client may still repeat.
+    pub(crate) fn forget_before(&mut self, floor: LogIndex) {
+        self.ran.forget_before(floor);
+        let latest = |requests: &Vec<(u64, LogIndex)>| requests.last().expect("a session ran something").1;
+        let idle = self.sessions.values().filter(|requests| latest(requests) < floor).count();
+        self.sessions.retain(|_, requests| {
+            let gone = requests.partition_point(|(_, index)| *index < floor).min(requests.len() - 1);
+            requests.drain(..gone);
+            idle <= IDLE_SESSIONS || floor <= latest(requests)
+        });
+    }
+
+    /// The number of items kept.
+    pub(crate) fn len(&self) -> usize {
+        self.ran.len() + self.sessions.values().map(Vec::len).sum::<usize>()
+    }
+}

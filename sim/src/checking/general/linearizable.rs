@@ -1,0 +1,50 @@
+//! Linearizability (Herlihy & Wing 1990) of the key-value store: the answers that clients got agree with some order of
+//! all operations, in which an operation that ended before another one began comes first.
+//!
+//! The events of this run are given to the [checker of histories](crate::linearizability) as they happen. It reports
+//! the first answer that no order of the operations gives.
+
+use super::stale_read_mode::StaleReads;
+use crate::base::history::HistoryEvent;
+use crate::base::property::{Property, Violation};
+use crate::checking::ApplicationChecker;
+use crate::checking::linearizability::{Checker, Contradiction};
+use seaworthy_core::kv::Store;
+use seaworthy_core::types::Bytes;
+
+/// The checker of this run's history.
+#[derive(Debug)]
+pub(crate) struct LinearizableStore {
+    checker: Checker,
+    stale_reads: StaleReads,
+}
+
+impl LinearizableStore {
+    /// Stale reads cost memory: the past states of all keys are kept.
+    pub(crate) fn new(has_stale_reads: bool) -> Self {
+        let checker =
+            if has_stale_reads { Checker::default().with_past_states() } else { Checker::default() };
+        Self { checker, stale_reads: StaleReads::default() }
+    }
+}
+
+impl ApplicationChecker<Store> for LinearizableStore {
+    fn on_client(&mut self, event: &HistoryEvent) -> Result<(), Violation> {
+        self.checker
+            .observe(event)
+            .map_err(|found| Violation::new(Property::Linearizability, found.explanation))?;
+        self.stale_reads.on_client(&mut self.checker, event)
+    }
+
+    fn on_retired(&mut self, key: &Bytes) {
+        self.checker.retire(key);
+    }
+
+    fn contradiction(&self) -> Option<&Contradiction> {
+        self.checker.contradiction.as_ref()
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.checker.is_undecided()
+    }
+}

@@ -1,0 +1,185 @@
+//! Linearizability of any application, in the order in which the nodes have applied the writes.
+//!
+//! A search for an order would be hopeless here: a state without keys makes thousands of operations one problem, and
+//! each write with an unknown outcome doubles it. But the nodes show their order, so the model only runs it once:
+//!
+//! - A write must have been applied before it is answered, and must get the answer of the model.
+//! - A write that was refused must never be applied.
+//! - A read must get the answer of a state between its start and its end. That state must not be older than the state
+//!   of any operation that ended before it began. Of several such states it takes the oldest, which leaves the most
+//!   room to later reads.
+//!
+//! If all of this holds, the history is linearizable.
+
+use crate::base::history::{Completion, HistoryEvent, OperationId};
+use crate::base::property::{Property, Violation};
+use crate::base::short_text::short_debug;
+use crate::base::sorted_map::SortedMap;
+use crate::checking::ApplicationChecker;
+use seaworthy_core::Application;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::types::LogIndex;
+use seaworthy_history::Model;
+use std::collections::{BTreeMap, VecDeque};
+use std::hash::{Hash, Hasher};
+use xxhash_rust::xxh3::Xxh3Default;
+
+/// The number of old states that are kept for stale reads. Beyond them, every answer to such a read is accepted.
+const KEPT_FOR_STALE_READS: usize = 10_000;
+
+/// The states of a model, and the operations that have not ended.
+pub(crate) struct LinearizableInAppliedOrder<M: Model> {
+    model: M,
+    /// For each [part](Model::key), by the hash of its key: its recent states, each with the index of its write.
+    parts: BTreeMap<u64, VecDeque<(LogIndex, M::State)>>,
+    /// The number of states that a part keeps although no linearizable read needs them.
+    kept: usize,
+    open: SortedMap<OperationId, OpenOperation<M>>,
+    /// The writes that ended as having no effect.
+    refused: Vec<OperationId>,
+    /// The newest state that a client has seen.
+    seen: Seen,
+}
+
+struct OpenOperation<M: Model> {
+    command: M::Command,
+    /// `None` for a write.
+    mode: Option<ReadMode>,
+    /// The newest state that a client had seen when it began.
+    seen: Seen,
+    /// Where a write was applied, and the answer of the model.
+    executed: Option<(LogIndex, M::Answer)>,
+}
+
+/// The state at an index, and the first operation whose answer showed it.
+#[derive(Clone, Copy)]
+struct Seen {
+    index: LogIndex,
+    by: OperationId,
+}
+
+impl<M: Model> LinearizableInAppliedOrder<M> {
+    pub(crate) fn new(model: M, has_stale_reads: bool) -> Self {
+        Self {
+            model,
+            parts: BTreeMap::new(),
+            kept: if has_stale_reads { KEPT_FOR_STALE_READS } else { 1 },
+            open: SortedMap::new(),
+            refused: Vec::new(),
+            seen: Seen { index: LogIndex::ZERO, by: OperationId(0) },
+        }
+    }
+
+    /// The model, and the states of the part that a command uses. There is at least one.
+    fn part(&mut self, command: &M::Command) -> (&M, &mut VecDeque<(LogIndex, M::State)>) {
+        let mut key = Xxh3Default::new();
+        self.model.key(command).hash(&mut key);
+        let initial = || VecDeque::from([(LogIndex::ZERO, self.model.initial())]);
+        (&self.model, self.parts.entry(key.finish()).or_insert_with(initial))
+    }
+
+    /// The index of the state that an answer shows, or why the answer is wrong.
+    fn place(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, String> {
+        let (model, states) = self.part(&open.command);
+        let Some(mode) = open.mode else {
+            return match &open.executed {
+                Some((index, right)) if model.fits(answer, right) => Ok(*index),
+                Some((index, right)) => {
+                    Err(format!("it ran at index {index}, where the right answer is {}", short_debug(right)))
+                }
+                None => Err("no node has applied it".into()),
+            };
+        };
+        let fits =
+            |(_, state): &&(LogIndex, M::State)| model.fits(answer, &model.step(state, &open.command).0);
+        if mode == ReadMode::Stale {
+            let is_possible = LogIndex::ZERO < states[0].0 || states.iter().rev().any(|state| fits(&state));
+            return is_possible
+                .then_some(LogIndex::ZERO)
+                .ok_or_else(|| "no state so far gives this answer".into());
+        }
+        let Seen { index, by } = open.seen;
+        let oldest = states.partition_point(|(written, _)| *written <= index) - 1;
+        states.range(oldest..).find(fits).map(|(index, _)| *index).ok_or_else(|| {
+            let right = short_debug(&model.step(&states[oldest].1, &open.command).0);
+            let state = match index {
+                LogIndex::ZERO => "the initial state".to_owned(),
+                _ => format!(
+                    "operation {} had seen the state at index {index} before it began; that state",
+                    by.0
+                ),
+            };
+            format!("{state} gives {right}, and no later one gives this answer")
+        })
+    }
+}
+
+impl<A: Application, M> ApplicationChecker<A> for LinearizableInAppliedOrder<M>
+where
+    M: Model<Command: From<A::Command>, Answer: From<A::Answer>>,
+{
+    fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation> {
+        let (operation, client, completion) = match event {
+            HistoryEvent::Invoked { operation, command, mode, .. } => {
+                let (mode, command) = (A::is_read(command).then_some(*mode), command.clone().into());
+                self.open
+                    .insert(*operation, OpenOperation { command, mode, seen: self.seen, executed: None });
+                return Ok(());
+            }
+            HistoryEvent::Completed { operation, client, completion, .. } => {
+                (*operation, client.0, completion)
+            }
+        };
+        let open = self.open.remove(&operation).expect("an operation ends once, after it has begun");
+        let finding = match (completion, &open.executed) {
+            (Completion::Ok(answer), _) => match self.place(&open, &answer.clone().into()) {
+                Ok(index) => {
+                    if self.seen.index < index {
+                        self.seen = Seen { index, by: operation };
+                    }
+                    return Ok(());
+                }
+                Err(why) => format!("answered {}, but {why}", short_debug(answer)),
+            },
+            (Completion::Failed, Some((index, _))) => format!("was refused, but ran at index {index}"),
+            (Completion::Failed, None) if open.mode.is_none() => {
+                self.refused.push(operation);
+                return Ok(());
+            }
+            (Completion::Failed | Completion::Unknown, _) => return Ok(()),
+        };
+        let property =
+            if open.mode == Some(ReadMode::Stale) { Property::StaleReads } else { Property::Linearizability };
+        let (number, command) = (operation.0, short_debug(&open.command));
+        Err(Violation::new(property, format!("operation {number} of client {client}: {command} {finding}")))
+    }
+
+    fn on_executed(
+        &mut self,
+        index: LogIndex,
+        operation: OperationId,
+        command: &A::Command,
+    ) -> Result<(), Violation> {
+        let command = M::Command::from(command.clone());
+        let needed = self.open.values().map(|open| open.seen.index).fold(self.seen.index, Ord::min);
+        let kept = self.kept;
+        let (model, states) = self.part(&command);
+        let (answer, next) = model.step(&states.back().expect("a part has a state").1, &command);
+        states.extend(next.map(|state| (index, state)));
+        while kept < states.len() && states[1].0 <= needed {
+            states.pop_front();
+        }
+        if let Some(open) = self.open.get_mut(&operation) {
+            open.executed = Some((index, answer));
+        } else if self.refused.contains(&operation) {
+            let (number, command) = (operation.0, short_debug(&command));
+            let detail = format!("operation {number}: {command} was refused, but ran at index {index}");
+            return Err(Violation::new(Property::Linearizability, detail));
+        }
+        Ok(())
+    }
+
+    fn needs_executions(&self) -> bool {
+        true
+    }
+}

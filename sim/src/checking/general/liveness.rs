@@ -1,0 +1,116 @@
+//! Liveness: after the last fault the cluster converges. That means there is a leader, every operation has ended, and
+//! all replicas have caught up with the leader. (Raft §5.6 promises this only for a network that is fast enough, hence
+//! after the last fault.)
+//!
+//! This checker lists what is still missing. The caller sets the deadline; here it is only a violation if something is
+//! missing when the run ends.
+//!
+//! Only running members of the latest committed configuration must converge. Nodes that are down after the last fault
+//! stay down. Nodes that were removed, were never added, or lost their disk as voters are ignored.
+
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::checking::observed::obsolete_leader;
+use seaworthy_core::types::{EntryId, LogIndex, Term};
+use std::fmt;
+
+/// The state of the run that decides whether the cluster has converged.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Liveness {
+    /// Whether the last fault is over.
+    healed: bool,
+    /// The number of operations that have begun and not ended.
+    open: u64,
+}
+
+/// The first condition for convergence that does not hold.
+pub(crate) enum Missing<'a> {
+    /// No running member is leader in `highest`, the highest term among them.
+    Leader { highest: Term, observed: &'a ObservedCluster },
+    /// `open` operations have not ended.
+    Answers { open: u64 },
+    /// The log of `node` differs from that of the leader, which ends at `last`, or is not fully committed and applied.
+    CaughtUpReplica { node: &'a ObservedNode, last: EntryId },
+}
+
+impl Liveness {
+    pub(crate) fn on_operation_began(&mut self) {
+        self.open += 1;
+    }
+
+    pub(crate) fn on_operation_ended(&mut self) {
+        self.open = self.open.checked_sub(1).expect("an operation ends once, after it has begun");
+    }
+
+    pub(crate) fn on_healed(&mut self) {
+        self.healed = true;
+    }
+
+    /// The run is over.
+    pub(crate) fn on_end(&self, observed: Option<&ObservedCluster>) -> Result<(), Violation> {
+        match self.missing(observed) {
+            Some(missing) if self.healed => {
+                let detail = format!("all faults were over, but at the end of the run {missing}");
+                Err(Violation { property: Property::Liveness, node: missing.node(), detail })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The first condition that does not hold now. Without `observed`, only the answers are checked.
+    pub(crate) fn missing<'a>(&self, observed: Option<&'a ObservedCluster>) -> Option<Missing<'a>> {
+        let answers = (self.open > 0).then_some(Missing::Answers { open: self.open });
+        let Some(observed) = observed else { return answers };
+        let (_, members) = observed.committed_log.configurations.latest();
+        let running = || {
+            observed.nodes().filter(|node| node.up && !node.lost_disk_as_voter && members.contains(node.id))
+        };
+        let highest = running().map(|node| node.last_view.term).max().unwrap_or(Term::ZERO);
+        let Some(leader) = running().find(|node| node.leads() && node.last_view.term == highest) else {
+            return Some(Missing::Leader { highest, observed });
+        };
+        if answers.is_some() {
+            return answers;
+        }
+        let last = leader.last_view.last;
+        let caught_up = |node: &&ObservedNode| {
+            let seen = &node.last_view;
+            seen.last == last && seen.commit == last.index && seen.applied == last.index
+        };
+        running().find(|node| !caught_up(node)).map(|node| Missing::CaughtUpReplica { node, last })
+    }
+}
+
+impl Missing<'_> {
+    fn node(&self) -> Option<seaworthy_core::types::NodeId> {
+        match self {
+            Self::CaughtUpReplica { node, .. } => Some(node.id),
+            Self::Leader { .. } | Self::Answers { .. } => None,
+        }
+    }
+}
+
+impl fmt::Display for Missing<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Leader { highest, observed } => {
+                let remark = obsolete_leader::remark(observed);
+                write!(f, "no running member is leader in term {highest}, the highest{remark}")
+            }
+            Self::Answers { open: 1 } => f.write_str("1 operation has no answer"),
+            Self::Answers { open } => write!(f, "{open} operations have no answer"),
+            Self::CaughtUpReplica { node, last } => {
+                let seen = &node.last_view;
+                let (commit, applied): (LogIndex, LogIndex) = (seen.commit, seen.applied);
+                let me = NodeAtTerm(node.id, seen.term);
+                write!(
+                    f,
+                    "the log of {me} ends at {}, is committed up to {commit} and applied up to {applied}, \
+                     but the leader's log ends at {last}",
+                    seen.last
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! Sessions (thesis §6.3): a session is open from the entry that opens it until the limits end it, on every node. While
+//! it is open each new request in it runs, and afterwards none does.
+//!
+//! The checker has a session table of its own. It decides about an entry when the first node applies it, and compares all
+//! nodes with that decision. Entries are decided in the order of the log: a node that skips some starts from the snapshot
+//! of another node, which has applied them.
+
+use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::checking::observed::per_index::PerIndex;
+use crate::checking::violation;
+use seaworthy_core::kv::Limits;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
+
+/// The open sessions, and the decision about each applied request.
+///
+/// Invariant: `by_last_use` holds each session of `open` with its last use, and nothing else.
+#[derive(Clone, Debug)]
+pub(crate) struct SessionLifetime {
+    /// `None` if sessions are not checked.
+    limits: Option<Limits>,
+    open: SortedMap<SessionId, Session>,
+    by_last_use: SortedSet<(LogIndex, SessionId)>,
+    decisions: PerIndex<Option<Decision>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Session {
+    last_use: LogIndex,
+    /// The number of the latest request that ran; `None` if none did.
+    latest: Option<u64>,
+}
+
+/// What must happen to the request of an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Decision {
+    /// It opens a session, and runs no command.
+    Opens,
+    /// It is new, and runs.
+    Runs,
+    /// It does not run, because it or a later one of its session has run.
+    Repeats,
+    /// It does not run, because its session is not open.
+    IsRefused,
+}
+
+impl SessionLifetime {
+    /// A checker that accepts everything until it is enabled.
+    pub(crate) fn new() -> Self {
+        Self {
+            limits: None,
+            open: SortedMap::new(),
+            by_last_use: SortedSet::new(),
+            decisions: PerIndex::new(LogIndex(1)),
+        }
+    }
+
+    /// Begins to check the sessions of a cluster with these limits, which has applied no request yet.
+    pub(crate) fn enable(&mut self, limits: Limits) {
+        self.limits = Some(limits);
+    }
+
+    /// A node has applied the entry `id`, which holds `request`. `executed` says whether its command ran.
+    pub(crate) fn on_applied(
+        &mut self,
+        node: NodeId,
+        id: EntryId,
+        request: (SessionId, u64),
+        executed: bool,
+    ) -> Result<(), Violation> {
+        let Some(limits) = self.limits else { return Ok(()) };
+        let Some(known) = self.decisions.reach(id.index) else { return Ok(()) };
+        let decision = match *known {
+            Some(decision) => decision,
+            None => {
+                let decision = self.decide(limits, id.index, request);
+                *self.decisions.reach(id.index).expect("it was reached before") = Some(decision);
+                decision
+            }
+        };
+        if executed == (decision == Decision::Runs) {
+            return Ok(());
+        }
+        let (session, sequence) = request;
+        let did = if executed { "ran" } else { "did not run" };
+        let why = match decision {
+            Decision::Opens => "but it opens a session",
+            Decision::Runs => "although it is new and its session is open",
+            Decision::Repeats => "although it or a later request of the session had run",
+            Decision::IsRefused => "although the session is not open: it has expired, or never existed",
+        };
+        let detail = format!("{node} {did} request {sequence} of session {session} at {id}, {why}");
+        Err(violation(Property::SessionLifetime, node, detail))
+    }
+
+    /// Decides about the request in the entry `now`, which is the next one that holds a request.
+    fn decide(&mut self, limits: Limits, now: LogIndex, (id, sequence): (SessionId, u64)) -> Decision {
+        let lifetime = limits.session_lifetime.get();
+        while let Some((last_use, _)) = self.by_last_use.first()
+            && last_use.0.saturating_add(lifetime) < now.0
+        {
+            self.close_least_recently_used();
+        }
+        // Without a session, clients send nothing through the log but the request for one.
+        if id == SessionId::ZERO {
+            if limits.max_sessions.get() as usize <= self.open.len() {
+                self.close_least_recently_used();
+            }
+            self.open.insert(SessionId(now.0), Session { last_use: now, latest: None });
+            self.by_last_use.insert((now, SessionId(now.0)));
+            return Decision::Opens;
+        }
+        let Some(session) = self.open.get_mut(&id) else { return Decision::IsRefused };
+        self.by_last_use.remove(&(session.last_use, id));
+        self.by_last_use.insert((now, id));
+        session.last_use = now;
+        if session.latest.is_some_and(|latest| sequence <= latest) {
+            return Decision::Repeats;
+        }
+        session.latest = Some(sequence);
+        Decision::Runs
+    }
+
+    fn close_least_recently_used(&mut self) {
+        if let Some((_, id)) = self.by_last_use.pop_first() {
+            self.open.remove(&id);
+        }
+    }
+
+    /// Forgets the decisions before `floor`.
+    pub(crate) fn forget_before(&mut self, floor: LogIndex) {
+        self.decisions.forget_before(floor);
+    }
+
+    /// The number of items kept.
+    pub(crate) fn len(&self) -> usize {
+        self.decisions.len() + self.open.len()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::num::{NonZeroU32, NonZeroU64};
+
+    /// A checker that has decided about these requests, each with its index, and what it decided.
+    fn decisions(max_sessions: u32, lifetime: u64, requests: &[(u64, u64, u64)]) -> Vec<Decision> {
+        let limits = Limits {
+            max_sessions: NonZeroU32::new(max_sessions).expect("not zero"),
+            session_lifetime: NonZeroU64::new(lifetime).expect("not zero"),
+            max_sessions_per_origin: None,
+        };
+        let mut checker = SessionLifetime::new();
+        let decide = |(index, session, sequence): &(u64, u64, u64)| {
+            checker.decide(limits, LogIndex(*index), (SessionId(*session), *sequence))
+        };
+        requests.iter().map(decide).collect()
+    }
+
+    #[test]
+    fn a_session_expires_one_entry_after_its_lifetime_and_each_use_extends_it() {
+        use Decision::*;
+        let requests = [(2, 0, 9), (5, 2, 1), (8, 2, 2), (12, 2, 3), (13, 2, 3)];
+        assert_eq!(decisions(9, 3, &requests), [Opens, Runs, Runs, IsRefused, IsRefused]);
+        assert_eq!(decisions(9, 4, &requests), [Opens, Runs, Runs, Runs, Repeats]);
+    }
+
+    #[test]
+    fn the_least_recently_used_session_makes_room_for_a_new_one() {
+        use Decision::*;
+        let requests = [(1, 0, 1), (2, 0, 2), (3, 1, 1), (4, 0, 3), (5, 1, 2), (6, 2, 1), (7, 4, 1)];
+        assert_eq!(decisions(2, 99, &requests), [Opens, Opens, Runs, Opens, Runs, IsRefused, Runs]);
+    }
+
+    #[test]
+    fn every_node_must_follow_the_decision_and_forgotten_entries_are_accepted() {
+        let mut checker = SessionLifetime::new();
+        checker.enable(Limits::default());
+        let mut applied = |node, index, session, executed| {
+            let request = (SessionId(session), 1);
+            checker.on_applied(NodeId::new(node), EntryId::new(1, index), request, executed)
+        };
+        assert_eq!(applied(1, 1, 0, false), Ok(()));
+        assert_eq!(applied(1, 2, 1, true), Ok(()));
+        assert_eq!(applied(2, 1, 0, false), Ok(()));
+        let violation = applied(2, 2, 1, false).expect_err("the request did not run on n2");
+        assert!(
+            violation.detail.starts_with("n2 did not run request 1 of session 1 at 2@1, although it is new")
+        );
+        let violation = applied(1, 3, 7, true).expect_err("there is no session 7");
+        assert!(violation.detail.contains("not open"), "{}", violation.detail);
+        checker.forget_before(LogIndex(3));
+        assert_eq!(checker.on_applied(NodeId::new(3), EntryId::new(1, 2), (SessionId(1), 1), false), Ok(()));
+    }
+}

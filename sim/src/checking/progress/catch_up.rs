@@ -1,0 +1,195 @@
+//! Catch-up (thesis §4.2.1, §5.1): a member gets the leader's log while clients keep writing. One that catches up only when
+//! the writes end never counts for a quorum, and never becomes a voter.
+//!
+//! A member is **watched** while one leader commits entries, both hosts and the links between them are reliable, and the
+//! member has never lost its disk. It may lag for any time, because its window may be too narrow for the load. It is
+//! accused in two cases:
+//!
+//! - **It stands still**: it lacks a committed entry, and its log does not change. That is no evidence while the leader
+//!   searches for the place where the logs agree, or may be sending a snapshot in many chunks. After a fault the leader may
+//!   wait for twice as long as the fault has lasted, as with an exponential backoff.
+//! - **It needs one snapshot after another**, with no entry in between, and each takes longer than an election timeout. The
+//!   leader must keep the entries behind a snapshot that takes so long. With faster snapshots the member counts as caught
+//!   up, by the rule of the thesis.
+
+use super::{ProgressSettings, Reliability};
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::base::time::Time;
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
+use crate::checking::violation;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{LogIndex, NodeId, Term};
+
+/// For how many election timeouts a member may stand still.
+const TIMEOUTS: u64 = 10;
+
+/// The number of slow snapshots in a row that is a violation. A leader may compact once before it knows of the member's
+/// need, and once more for a snapshot that it had begun by then.
+const SNAPSHOTS: u32 = 4;
+
+/// The progress of all members.
+#[derive(Clone, Debug)]
+pub(super) struct CatchUp {
+    settings: ProgressSettings,
+    /// Node n is at position n - 1.
+    nodes: Vec<Member>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Member {
+    /// When its log last changed while it was watched.
+    moved_at: Time,
+    watch: Option<Watch>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Watch {
+    leader: NodeId,
+    term: Term,
+    standstill: Option<Standstill>,
+    /// The snapshots that the member has installed since it last appended entries.
+    snapshots: Option<Snapshots>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Standstill {
+    since: Time,
+    /// The committed index that the member lacked then.
+    lacks: LogIndex,
+    /// `None` after the leader has gone further back, until its next commit.
+    deadline: Option<Time>,
+    /// The lowest index after which the leader has offered entries since.
+    offered_after: LogIndex,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Snapshots {
+    count: u32,
+    first_at: Time,
+    latest_at: Time,
+}
+
+impl CatchUp {
+    pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
+        Self { settings, nodes: vec![Member::default(); nodes] }
+    }
+
+    pub(super) fn on_reliability(&mut self, reliability: &Reliability) {
+        for (number, member) in (1..).zip(&mut self.nodes) {
+            member.watch.take_if(|watch| !reliability.connects(watch.leader, NodeId::new(number)));
+        }
+    }
+
+    /// A leader sends a message about the entries after `previous`, which is 0 if the message names no place in the log.
+    pub(super) fn on_leader_message(&mut self, from: NodeId, to: NodeId, previous: LogIndex) {
+        if let Some(Watch { leader, standstill: Some(standstill), .. }) = &mut self.nodes[position(to)].watch
+            && *leader == from
+            && LogIndex::ZERO < previous
+            && previous < standstill.offered_after
+        {
+            (standstill.offered_after, standstill.deadline) = (previous, None);
+        }
+    }
+
+    #[inline]
+    pub(super) fn on_step(
+        &mut self,
+        observed: &ObservedCluster,
+        reliability: &Reliability,
+        view: &View,
+        at: Time,
+    ) -> Result<(), Violation> {
+        let node = observed.node(view.node);
+        if view.role != Role::Leader {
+            let moves = view.last != node.last_view.last || node.last_view.commit < view.commit;
+            return if moves { self.on_progress(node, view, at) } else { Ok(()) };
+        }
+        if view.commit <= observed.committed_log.end() {
+            return Ok(());
+        }
+        for member in observed.nodes() {
+            let is_watched = member.id != view.node
+                && !member.has_ever_lost_disk
+                && reliability.connects(view.node, member.id)
+                && view.membership.contains(member.id);
+            let watch = &mut self.nodes[position(member.id)].watch;
+            watch.take_if(|watch| !is_watched || watch.term != view.term);
+            if is_watched {
+                watch.get_or_insert(Watch {
+                    leader: view.node,
+                    term: view.term,
+                    standstill: None,
+                    snapshots: None,
+                });
+                self.on_commit(node, view, member, at)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The log or the commit index of a member has changed in the step that led to `view`.
+    fn on_progress(&mut self, node: &ObservedNode, view: &View, at: Time) -> Result<(), Violation> {
+        let member = &mut self.nodes[position(node.id)];
+        member.watch.take_if(|watch| watch.term != view.term);
+        let Some(watch) = &mut member.watch else { return Ok(()) };
+        (member.moved_at, watch.standstill) = (at, None);
+        if node.appended_from.is_some() {
+            watch.snapshots = None;
+        } else if node.log_was_replaced {
+            let earlier = watch.snapshots.filter(|earlier| earlier.latest_at + self.settings.timeout < at);
+            let (count, first_at) = earlier.map_or((1, at), |earlier| (earlier.count + 1, earlier.first_at));
+            watch.snapshots = Some(Snapshots { count, first_at, latest_at: at });
+            if SNAPSHOTS <= count {
+                let detail = format!(
+                    "{} does not catch up: it has installed {count} snapshots in {} and no entry in between, the last \
+                     up to {}; {} compacts the entries behind each one before it has arrived",
+                    node.id,
+                    at - first_at,
+                    view.last,
+                    NodeAtTerm(watch.leader, watch.term),
+                );
+                return Err(violation(Property::CATCH_UP, node.id, detail));
+            }
+        }
+        Ok(())
+    }
+
+    /// The `leader` of the watched member `node` has committed entries in the step that led to `view`.
+    fn on_commit(
+        &mut self,
+        leader: &ObservedNode,
+        view: &View,
+        node: &ObservedNode,
+        at: Time,
+    ) -> Result<(), Violation> {
+        let Member { moved_at, watch: Some(watch) } = &mut self.nodes[position(node.id)] else {
+            return Ok(());
+        };
+        if watch.standstill.is_none() && node.log.id(view.commit) == leader.log.id(view.commit) {
+            return Ok(());
+        }
+        let new =
+            Standstill { since: at, lacks: view.commit, deadline: None, offered_after: LogIndex(u64::MAX) };
+        let Standstill { since, lacks, deadline, .. } = watch.standstill.get_or_insert(new);
+        let backoff = *since - *moved_at;
+        let deadline = *deadline.get_or_insert(at + self.settings.timeouts(TIMEOUTS) + backoff + backoff);
+        let may_get_snapshot = || {
+            node.is_blank() || leader.snapshot.is_some_and(|snapshot| node.last_view.commit < snapshot.index)
+        };
+        if at <= deadline || !self.settings.snapshots_are_quick && may_get_snapshot() {
+            return Ok(());
+        }
+        let detail = format!(
+            "{} does not catch up: it has lacked the committed index {lacks} for {}, and its log still ends at {}; but \
+             {} has committed up to index {} since, and no message between them is lost or late",
+            node.id,
+            at - *since,
+            node.last_view.last,
+            NodeAtTerm(view.node, view.term),
+            view.commit,
+        );
+        Err(violation(Property::CATCH_UP, node.id, detail))
+    }
+}

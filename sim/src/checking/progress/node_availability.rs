@@ -1,0 +1,159 @@
+//! Node availability: in a system with reads at followers, each healthy member answers them (thesis §6.4). Clients that
+//! get no answer move on to another node, which hides a node that never serves.
+//!
+//! A node is accused if it has answered no such read in several **trials**: reads that arrive at least an election timeout
+//! after each other. From the first trial to the last, all of this was true:
+//!
+//! - No fault began or ended, no operator sent an instruction, and the node's term, leader and configuration stayed.
+//! - All nodes that respond are reliable, and so are all links between them.
+//! - The node is a member in the configurations of all other members, and has never lost its disk.
+//! - The node keeps up: at each trial it has applied all that the cluster had at the one before.
+//! - The cluster works: since the trial before, another node has answered a request that needs a quorum, or the node
+//!   follows a leader that has a quorum.
+//!
+//! This needs the applied entries, but no state of Raft.
+
+use super::Reliability;
+use crate::base::observation::{Fact, RequestKind, View};
+use crate::base::property::{Property, Violation};
+use crate::base::time::{Span, Time};
+use crate::checking::observed::node_sets::{Nodes, is_quorum, members, only, those_of};
+use crate::checking::observed::observed_cluster::position;
+use crate::checking::violation;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{LogIndex, NodeId, Term, Token};
+use std::sync::Arc;
+
+/// The number of trials without an answer after which the next one is a violation.
+const TRIALS: u32 = 5;
+
+/// What each node was asked, and has answered.
+#[derive(Clone, Debug)]
+pub(super) struct NodeAvailability {
+    /// The least time between two trials.
+    interval: Span,
+    /// Node n is at position n - 1.
+    nodes: Vec<ServingNode>,
+    /// The nodes that have lost their disk at any time.
+    lost_disks: Nodes,
+    /// The number of answers so far that needed a quorum.
+    answers: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+struct ServingNode {
+    term: Term,
+    leader: Option<NodeId>,
+    leads: bool,
+    applied: LogIndex,
+    last: LogIndex,
+    membership: Arc<Membership>,
+    /// Whether a read that any node may answer has arrived in the current step.
+    is_asked: bool,
+    /// The latest stale read. Every node answers it at once, so that its answer shows nothing.
+    stale_read: Option<Token>,
+    trials: Option<Trials>,
+}
+
+/// A series of trials without an answer.
+#[derive(Clone, Copy, Debug)]
+struct Trials {
+    count: u32,
+    first_at: Time,
+    latest_at: Time,
+    /// The last index of the cluster at the latest one.
+    last: LogIndex,
+    /// The number of answers of all nodes at the latest one.
+    answers: u64,
+}
+
+impl NodeAvailability {
+    pub(super) fn new(nodes: usize, interval: Span) -> Self {
+        Self { interval, nodes: vec![ServingNode::default(); nodes], lost_disks: 0, answers: 0 }
+    }
+
+    #[inline]
+    pub(super) fn observe(&mut self, fact: &Fact<'_>, reliability: &Reliability) -> Result<(), Violation> {
+        match *fact {
+            Fact::Stepped { at, view } => return self.on_step(view, at, reliability),
+            Fact::Requested { node, token, asks: RequestKind::Read(mode) } => {
+                let node = &mut self.nodes[position(node)];
+                node.is_asked = mode == ReadMode::Follower;
+                node.stale_read = (mode == ReadMode::Stale).then_some(token).or(node.stale_read);
+            }
+            Fact::Replied { node, token, granted: true } => {
+                let node = &mut self.nodes[position(node)];
+                if node.stale_read != Some(token) {
+                    (node.trials, node.is_asked) = (None, false);
+                    self.answers += 1;
+                }
+            }
+            Fact::Wiped { node } | Fact::BackupRestored { node } => self.lost_disks |= only(node),
+            Fact::EnvironmentChanged { .. } => self.nodes.iter_mut().for_each(|node| node.trials = None),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn on_step(&mut self, view: &View, at: Time, reliability: &Reliability) -> Result<(), Violation> {
+        let node = &mut self.nodes[position(view.node)];
+        if !Arc::ptr_eq(&node.membership, &view.membership) {
+            node.trials = node.trials.filter(|_| node.membership == view.membership);
+            node.membership = Arc::clone(&view.membership);
+        }
+        if (node.term, node.leader) != (view.term, view.leader) {
+            (node.term, node.leader, node.trials) = (view.term, view.leader, None);
+        }
+        (node.leads, node.applied, node.last) = (view.role == Role::Leader, view.applied, view.last.index);
+        let is_trial = std::mem::take(&mut node.is_asked)
+            && node.trials.is_none_or(|trials| trials.latest_at + self.interval <= at);
+        if is_trial { self.on_trial(view.node, at, reliability) } else { Ok(()) }
+    }
+
+    fn on_trial(&mut self, id: NodeId, at: Time, reliability: &Reliability) -> Result<(), Violation> {
+        let node = &self.nodes[position(id)];
+        let leader = self.leader_with_quorum(node, reliability);
+        let applied = || self.nodes.iter().map(|node| node.applied).max().unwrap_or_default();
+        let last = leader.map_or_else(applied, |leader| self.nodes[position(leader)].last);
+        let earlier = node.trials.filter(|trials| {
+            trials.last <= node.applied && (leader.is_some() || trials.answers < self.answers)
+        });
+        let (count, first_at) = earlier.map_or((0, at), |trials| (trials.count, trials.first_at));
+        let trials = Trials { count: count + 1, first_at, latest_at: at, last, answers: self.answers };
+        let is_healthy = self.is_healthy_member(id, reliability);
+        self.nodes[position(id)].trials = is_healthy.then_some(trials);
+        if !is_healthy || count < TRIALS {
+            return Ok(());
+        }
+        let cluster = leader.map_or("other nodes answer".into(), |leader| format!("it follows {leader}"));
+        let detail = format!(
+            "{id} has been asked for reads for {}, and has answered none; but it is a member, it has applied the log, \
+             {cluster}, and no message is lost or late",
+            at - first_at
+        );
+        Err(violation(Property::NODE_AVAILABILITY, id, detail))
+    }
+
+    /// The leader that `node` follows, if that leads in the same term, and a quorum follows it.
+    fn leader_with_quorum(&self, node: &ServingNode, reliability: &Reliability) -> Option<NodeId> {
+        let id = node.leader.filter(|id| reliability.responding & only(*id) != 0)?;
+        let leader = &self.nodes[position(id)];
+        let followers = those_of(reliability.responding & !self.lost_disks, |other| {
+            let other = &self.nodes[position(other)];
+            (other.term, other.leader) == (leader.term, Some(id))
+        });
+        (leader.leads && leader.term == node.term && is_quorum(&leader.membership, followers)).then_some(id)
+    }
+
+    fn is_healthy_member(&self, id: NodeId, reliability: &Reliability) -> bool {
+        let own = &self.nodes[position(id)].membership;
+        let mut peers = members(reliability.responding).filter(|other| own.contains(*other));
+        reliability.covers(reliability.responding)
+            && self.lost_disks & only(id) == 0
+            && own.contains(id)
+            && self.nodes[position(id)].leader.is_none_or(|leader| own.contains(leader))
+            && peers.all(|peer| self.nodes[position(peer)].membership.contains(id))
+    }
+}

@@ -1,0 +1,202 @@
+//! Availability (Raft §2): requests are answered as long as a majority of the voters works and its members reach each
+//! other, whatever is wrong with all other nodes and links, and however long it lasts. The liveness checker judges the
+//! cluster only after all faults have ended, so it misses a cluster that stands still exactly as long as a fault lasts.
+//!
+//! A cluster is accused only if all of this is true:
+//!
+//! - For a while no fault has begun or ended, no operator has sent an instruction, no node has appended a configuration,
+//!   and no request of this kind has been answered. There are two kinds: writes, and reads that need a leader.
+//! - After that, each voter that responds has got a request, and has had time to answer it.
+//! - A quorum of the committed configuration, and of every one in use, **works**: its nodes run, their disks are fast
+//!   enough, each lacks at most a few committed entries, and every message between two of them arrives in time. So the
+//!   one with the newest log can be elected, and can commit. This was also true when the requests arrived: a node may
+//!   still have been catching up.
+//! - Each node that hears a quorum also reaches a quorum with disks that work. Otherwise a leader may stay that commits
+//!   nothing: those who answer it protect it (thesis §6.2), although their disks hang.
+//! - A leader that hears a quorum also hears one in time. CheckQuorum counts late answers too, so that such a leader
+//!   stays, and each request takes as long as these answers.
+//!
+//! The last three are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
+
+use crate::base::observation::{HostFacts, RequestKind};
+use crate::base::property::{Property, Violation};
+use crate::base::time::{Span, Time};
+use crate::checking::observed::node_sets::{Nodes, is_quorum};
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
+use crate::checking::observed::obsolete_leader;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::types::{LogIndex, NodeId};
+
+/// The requests that the cluster has answered, and those that it has not.
+#[derive(Clone, Debug)]
+pub(crate) struct Availability {
+    /// `None`: this property is not checked.
+    patience: Option<Patience>,
+    reads: Progress,
+    writes: Progress,
+}
+
+/// How long a cluster may take if nothing disturbs it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Patience {
+    /// To elect a leader, also after several split votes.
+    pub election: Span,
+    /// To answer a request once there is a leader.
+    pub answer: Span,
+}
+
+/// The progress with one kind of request.
+#[derive(Clone, Debug)]
+struct Progress {
+    /// When a node answered one for the last time.
+    answered_at: Time,
+    /// For each node, when it got the first one after the time that an election may take.
+    asked_at: Vec<Time>,
+    /// When such a first one arrived for the last time while no quorum worked.
+    asked_without_quorum_at: Option<Time>,
+}
+
+impl Availability {
+    pub(crate) fn new(nodes: usize) -> Self {
+        let progress = Progress {
+            answered_at: Time::ZERO,
+            asked_at: vec![Time::ZERO; nodes],
+            asked_without_quorum_at: None,
+        };
+        Self { patience: None, reads: progress.clone(), writes: progress }
+    }
+
+    /// Checks this property from now on.
+    pub(crate) fn enable(&mut self, patience: Patience) {
+        self.patience = Some(patience);
+    }
+
+    fn progress(&mut self, asks: RequestKind) -> Option<&mut Progress> {
+        match asks {
+            // Every node answers these, also without a leader.
+            RequestKind::Read(ReadMode::Stale) => None,
+            RequestKind::Read(_) => Some(&mut self.reads),
+            RequestKind::Write { .. } => Some(&mut self.writes),
+        }
+    }
+
+    /// A node has carried out a request.
+    pub(crate) fn on_answer(&mut self, observed: &ObservedCluster, asks: RequestKind) {
+        if let Some(progress) = self.progress(asks) {
+            progress.answered_at = observed.environment.now;
+        }
+    }
+
+    /// A request has arrived at a node.
+    pub(crate) fn on_request(
+        &mut self,
+        observed: &ObservedCluster,
+        node: NodeId,
+        asks: RequestKind,
+    ) -> Result<(), Violation> {
+        let now = observed.environment.now;
+        let Some(patience) = self.patience else { return Ok(()) };
+        let Some(progress) = self.progress(asks) else { return Ok(()) };
+        let unchanged_since = observed.environment.unchanged_since.max(observed.environment.reconfigured_at);
+        let led_from = unchanged_since.max(progress.answered_at) + patience.election;
+        if now < led_from {
+            return Ok(());
+        }
+        let asked_at = &mut progress.asked_at[position(node)];
+        if *asked_at < led_from {
+            *asked_at = now;
+            if working_quorum(observed).is_none() {
+                progress.asked_without_quorum_at = Some(now);
+            }
+        }
+        let has_had_time = |node: &ObservedNode| {
+            let asked_at = progress.asked_at[position(node.id)];
+            led_from <= asked_at && asked_at + patience.answer <= now
+        };
+        if !responding_voters(observed).all(has_had_time) {
+            return Ok(());
+        }
+        let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < led_from);
+        let Some(working) = working_quorum(observed).filter(|_| has_worked_since_asked) else {
+            // To ask again at each request would cost time, and the answer changes only with the logs.
+            progress.answered_at = now;
+            return Ok(());
+        };
+        let working: Vec<String> = working.iter().map(NodeId::to_string).collect();
+        let kind = if matches!(asks, RequestKind::Read(_)) { "read" } else { "write" };
+        let detail = format!(
+            "{} work and reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
+             for {}{}",
+            working.join(", "),
+            now - unchanged_since,
+            now - progress.answered_at,
+            obsolete_leader::remark(observed),
+        );
+        Err(Violation { property: Property::Availability, node: None, detail })
+    }
+}
+
+/// The nodes that respond and may be leader by the configuration that they use.
+fn responding_voters(observed: &ObservedCluster) -> impl Iterator<Item = &ObservedNode> {
+    let hosts = &observed.environment.latest.hosts;
+    observed
+        .nodes()
+        .zip(hosts)
+        .filter(|(node, host)| host.responds && !node.is_blank())
+        .filter_map(|(node, _)| node.membership.voters.contains(node.id).then_some(node))
+}
+
+/// Nodes that work, reach each other, and are a quorum of every configuration in use. `None` if there are none, or if
+/// a leader may stay that cannot commit in time.
+fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
+    let hosts = &observed.environment.latest.hosts;
+    let committed = observed.committed_log.end();
+    let members = |set: Nodes| (0..hosts.len()).filter(move |place| set >> place & 1 == 1);
+    let nodes_where = |which: &dyn Fn(usize) -> bool| -> Nodes {
+        (0..hosts.len()).filter(|place| which(*place)).map(|place| 1 << place).sum()
+    };
+    let responding = nodes_where(&|place| hosts[place].responds);
+    let connected_to = |one: usize, hears: fn(&HostFacts) -> Nodes| {
+        let both_ways = |other: usize| hears(&hosts[one]) >> other & hears(&hosts[other]) >> one & 1 == 1;
+        responding & nodes_where(&|other| one == other || both_ways(other))
+    };
+    let connected: Vec<Nodes> = (0..hosts.len()).map(|one| connected_to(one, |host| host.hears)).collect();
+    let nodes: Vec<&ObservedNode> = observed.nodes().collect();
+    let persists = nodes_where(&|place| hosts[place].disk_works && !nodes[place].lost_disk_as_voter);
+    for leader in responding_voters(observed) {
+        let reached = connected[position(leader.id)];
+        let heard = if leader.leads() {
+            connected_to(position(leader.id), |host| host.hears_eventually)
+        } else {
+            reached
+        };
+        if is_quorum(&leader.membership, heard) && !is_quorum(&leader.membership, reached & persists) {
+            return None;
+        }
+    }
+    let works = responding & persists;
+    let catches_up_soon = |one: usize, set: Nodes| {
+        members(set).all(|other| catches_up_soon(nodes[one], nodes[other], committed))
+    };
+    let in_use = responding_voters(observed).map(|node| &*node.membership);
+    // No voter may respond at all, and a blank node has no configuration.
+    let configurations: Vec<&Membership> =
+        in_use.chain([observed.committed_log.configurations.latest().1]).collect();
+    let quorum = (1..=works).filter(|set| set & !works == 0).find(|set| {
+        members(*set).all(|member| set & !connected[member] == 0 && catches_up_soon(member, *set))
+            && configurations.iter().all(|membership| is_quorum(membership, *set))
+            // A leader that has appended its own removal is no voter by it, but its log may be the newest.
+            && members(*set).all(|member| is_quorum(&nodes[member].membership, *set))
+    })?;
+    Some(members(quorum).map(|place| nodes[place].id).collect())
+}
+
+/// Whether a leader with the log of `leader` can soon bring `node` up to the index `committed`: few entries are
+/// missing, and `leader` still has them, so that no snapshot is needed.
+fn catches_up_soon(node: &ObservedNode, leader: &ObservedNode, committed: LogIndex) -> bool {
+    /// Each entry may take a message of its own, and a message up to a quarter of an election timeout.
+    const ENTRIES: u64 = 8;
+    let last = node.last_view.last.index;
+    committed.0 <= last.0 + ENTRIES && (committed <= last || leader.disk_base <= last)
+}

@@ -1,0 +1,57 @@
+//! Commit rule (Raft §5.4.2): a leader commits an entry only if the entry is of its own term and on the disks of a
+//! quorum. Entries of earlier terms are committed together with it, never by counting their replicas: a later leader
+//! may still replace them (Raft Figure 8).
+//!
+//! Every entry is committed first by some leader, so it is enough to check the steps that extend the committed log.
+//! Followers that commit later are compared with that log in `state_machine_safety`.
+
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::quorum::VoteResult;
+use seaworthy_core::types::Term;
+
+/// The step to `view` commits new entries, as leader of `term`.
+pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> Result<(), Violation> {
+    let me = NodeAtTerm(view.node, term);
+    let node = observed.node(view.node);
+    let link = node.log.get(view.commit).expect("a commit index lies within the log");
+    let entry = node.log.id(view.commit).expect("a commit index lies within the log");
+    let failure = |detail| Err(violation(Property::CommitJustified, view.node, detail));
+    if link.term != term {
+        return failure(format!(
+            "{me} committed {entry}, an entry of an earlier term, by counting its replicas"
+        ));
+    }
+    if let Some(range) = observed.committed_log.last_range()
+        && range.term > term
+    {
+        let (later, last) = (NodeAtTerm(range.leader, range.term), observed.committed_log.last());
+        return failure(format!(
+            "{me} committed {entry}, but {later} of a later term had already committed {last}"
+        ));
+    }
+    Ok(())
+}
+
+/// Checks in the same step that a quorum of disks holds the new entries. The configuration from before the step counts,
+/// because the next one may be appended in the same step. Crashed nodes count with their disks, and nodes that lost
+/// their disk with its former contents, which they may have acknowledged before.
+pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) -> Result<(), Violation> {
+    let me = NodeAtTerm(view.node, term);
+    let node = observed.node(view.node);
+    let link = node.log.get(view.commit).expect("a commit index lies within the log");
+    let entry = node.log.id(view.commit).expect("a commit index lies within the log");
+    let voters = &node.membership.voters;
+    let holds = |voter| observed.node(voter).has_held(view.commit, link.hash);
+    if voters.vote(|voter| holds(voter).then_some(true)) == VoteResult::Won {
+        return Ok(());
+    }
+    let (holders, all) = (list_voters(observed, voters, holds), Voters(voters));
+    let detail = format!(
+        "{me} committed {entry}, but the nodes that have it on disk ({holders}) are no quorum of {all}"
+    );
+    Err(violation(Property::CommitJustified, view.node, detail))
+}

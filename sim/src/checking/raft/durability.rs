@@ -1,0 +1,77 @@
+//! Durability: a committed entry is never lost (Raft §5.4). Three rules make sure of it:
+//!
+//! - At all times the disks of a quorum hold the whole committed log. `commit_justified` checks this when an entry is
+//!   committed, so it is checked again here only when a disk loses or replaces entries. The configuration whose quorums
+//!   committed the last entry counts.
+//! - A client is told that its request took effect only after the entry was committed.
+//! - A node that lost its whole disk no longer votes and acknowledges as a voter, because it does not know its earlier
+//!   votes and acknowledgements. To take part again it must first be a member without a vote. Until then its lost
+//!   entries still count towards the quorum in the first rule: it cannot help to replace them.
+
+use crate::base::property::{Property, Violation};
+use crate::checking::general::exactly_once::{ExactlyOnce, Execution};
+use crate::checking::observed::node_and_membership_text::{NodeAtTerm, list_voters};
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::quorum::VoteResult;
+use seaworthy_core::types::{NodeId, SessionId, Term};
+
+/// The log on a node's disk has lost or replaced entries.
+pub(crate) fn on_loss(observed: &ObservedCluster, node: NodeId) -> Result<(), Violation> {
+    let end = observed.committed_log.end();
+    let hash = observed.committed_log.get(end).expect("the end of the committed log is never forgotten").hash;
+    let voters = &observed.committed_log.committed_by.voters;
+    let holds = |voter| observed.node(voter).has_held(end, hash);
+    if voters.vote(|voter| holds(voter).then_some(true)) == VoteResult::Won {
+        return Ok(());
+    }
+    let lost = observed
+        .committed_log
+        .first_missing(&observed.node(node).disk_log, end)
+        .unwrap_or(observed.committed_log.last());
+    let holders = list_voters(observed, voters, holds);
+    let detail = format!(
+        "the disk of {node} lost {lost}, which was committed, \
+         and the nodes that still have it on disk ({holders}) are no quorum"
+    );
+    Err(violation(Property::Durability, node, detail))
+}
+
+/// `from` sends a vote or an acknowledgement to `to`, or votes for itself in a campaign.
+pub(crate) fn on_vote_or_acknowledge(
+    observed: &ObservedCluster,
+    from: NodeId,
+    to: NodeId,
+    term: Term,
+) -> Result<(), Violation> {
+    if !observed.node(from).lost_disk_as_voter || !observed.node(to).membership.voters.contains(from) {
+        return Ok(());
+    }
+    let detail = format!(
+        "{} lost its disk and so its earlier votes and acknowledgements, \
+         but still takes part as a voter of the configuration of {to}",
+        NodeAtTerm(from, term)
+    );
+    Err(violation(Property::Durability, from, detail))
+}
+
+/// A client was told that its request took effect.
+pub(crate) fn on_acknowledged(
+    observed: &ObservedCluster,
+    applied: &ExactlyOnce,
+    session: SessionId,
+    sequence: u64,
+) -> Result<(), Violation> {
+    let end = observed.committed_log.end();
+    let state = match applied.find(session, sequence) {
+        Execution::AtIndex(index) if index <= end => return Ok(()),
+        Execution::AtIndex(index) => {
+            format!("it is at index {index}, and the log is committed only up to index {end}")
+        }
+        Execution::Forgotten => return Ok(()),
+        Execution::Never => "no node had applied it".into(),
+    };
+    let detail =
+        format!("request {sequence} of session {session} was acknowledged to its client, but {state}");
+    Err(Violation { property: Property::Durability, node: None, detail })
+}

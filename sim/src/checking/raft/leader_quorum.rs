@@ -1,0 +1,45 @@
+//! Votes of a quorum (Raft §5.2): a candidate becomes leader only with the votes of a quorum, and only an elected
+//! leader sends messages as leader.
+//!
+//! The votes are counted from the messages that left the voters, not from the leader's own count. Votes in flight count
+//! too: the checker cannot know which have arrived, so it never reports a correct leader.
+
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::quorum::VoteResult;
+use seaworthy_core::types::{NodeId, Term};
+
+/// A node has become a leader. The configuration from before the step counts.
+pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+    let voters = &observed.node(view.node).membership.voters;
+    let granted = |voter| has_granted(observed, voter, view.node, view.term);
+    if voters.vote(|voter| granted(voter).then_some(true)) == VoteResult::Won {
+        return Ok(());
+    }
+    let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
+    let me = NodeAtTerm(view.node, view.term);
+    let detail =
+        format!("{me} became leader, but the nodes that voted for it ({granted}) are no quorum of {all}");
+    Err(violation(Property::LeaderQuorum, view.node, detail))
+}
+
+/// A message that only a leader may send has left its sender.
+pub(crate) fn on_lead(observed: &ObservedCluster, sender: NodeId, term: Term) -> Result<(), Violation> {
+    if observed.leaders.of(term) == Some(sender) {
+        return Ok(());
+    }
+    let detail =
+        format!("{} sent a message as leader, but was not elected in that term", NodeAtTerm(sender, term));
+    Err(violation(Property::LeaderQuorum, sender, detail))
+}
+
+/// A candidate's own vote counts as soon as it is durable: a single voter sends no message that carries it.
+fn has_granted(observed: &ObservedCluster, voter: NodeId, candidate: NodeId, term: Term) -> bool {
+    let voter = observed.node(voter);
+    let durable = voter.disk_hard_state;
+    voter.vote_in(term) == Some(candidate)
+        || voter.id == candidate && durable.term == term && durable.vote == Some(candidate)
+}

@@ -1,0 +1,55 @@
+//! Leader stability: in a cluster that nothing disturbs, a leader keeps its leadership. Every change of leader interrupts
+//! all clients, and a cluster that changes leaders again and again under load is as good as down.
+//!
+//! Slow disks and many requests are no reason for a change: neither a leader nor its followers need a disk to hear each
+//! other. [`Environment::undisturbed_since`](crate::observation::Environment::undisturbed_since) says what is one. A
+//! change of the membership is another: the leader may remove itself, and a server that does not know of its removal may
+//! campaign endlessly (thesis §4.2.3).
+
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::base::time::{Span, Time};
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::role::Role;
+
+/// A node has taken a step. `settling` is how long a cluster may still change its leader after a disturbance.
+pub(crate) fn on_step(
+    observed: &ObservedCluster,
+    view: &View,
+    at: Time,
+    settling: Span,
+) -> Result<(), Violation> {
+    let before = &observed.node(view.node).last_view;
+    let stepped_down = before.role == Role::Leader && (view.role, view.term) != (Role::Leader, before.term);
+    if !stepped_down && !observed.becomes_leader(view) {
+        return Ok(());
+    }
+    let Some((term, leader)) = observed.leaders.latest() else { return Ok(()) };
+    let former = observed.node(leader);
+    // A leader that has been replaced before has nothing to lose.
+    if !former.leads() || former.last_view.term != term || stepped_down && leader != view.node {
+        return Ok(());
+    }
+    let Some(since) = observed.environment.latest.undisturbed_since else { return Ok(()) };
+    let calm_for = at - since.max(observed.environment.reconfigured_at);
+    let (_, members) = observed.committed_log.configurations.latest();
+    let removed_node_runs =
+        observed.nodes().any(|node| node.up && !node.is_blank() && !members.contains(node.id));
+    // It steps down when its removal is committed, which slow disks can delay for any time.
+    let leader_is_removed = !former.membership.voters.contains(leader);
+    if calm_for <= settling || removed_node_runs || leader_is_removed {
+        return Ok(());
+    }
+    let (me, former) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
+    let what = if stepped_down {
+        format!("{former} lost its leadership")
+    } else {
+        format!("{me} replaced {former}")
+    };
+    let detail = format!(
+        "{what}, although no fault, no operator and no change of the membership has disturbed any node for {calm_for}"
+    );
+    Err(violation(Property::LeaderStability, view.node, detail))
+}

@@ -1,0 +1,146 @@
+//! Log Matching (Raft §5.3): if two logs contain an entry with the same index and term, the logs are identical up to
+//! that entry.
+//!
+//! This is checked for all pairs of logs that ever existed, not only for those of one moment: the first log with an
+//! entry sets its hash, which covers all entries before it, and all other logs must have the same hash there. Two rules
+//! from which the property follows are checked too: only the leader of a term creates entries of that term, and the
+//! terms in a log never decrease.
+
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::hash_chain::{Gap, HashChain};
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::observed::per_index::PerIndex;
+use crate::checking::violation;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+
+/// Every entry that was ever in a log, except those that no log contains any more. The entries of one index form a
+/// linked list.
+#[derive(Clone, Debug)]
+pub(crate) struct LogMatching {
+    /// For each index the head of its list: a position in `known`, plus 1; 0 for an empty list.
+    heads: PerIndex<u32>,
+    known: Vec<KnownEntry>,
+}
+
+/// An entry as it was when first observed.
+#[derive(Clone, Copy, Debug)]
+struct KnownEntry {
+    term: Term,
+    /// A hash of the entry and all entries before it.
+    hash: u64,
+    /// The first node that had it in its log.
+    holder: NodeId,
+    /// The next entry in the list of this index, as in `heads`.
+    next: u32,
+}
+
+impl LogMatching {
+    pub(crate) fn new() -> Self {
+        Self { heads: PerIndex::new(LogIndex(1)), known: Vec::new() }
+    }
+
+    /// The run starts with this log. Its entries need no leader that created them, but must match those of other logs.
+    pub(crate) fn on_initial(&mut self, node: NodeId, log: &HashChain) -> Result<(), Violation> {
+        self.check_entries(node, log, LogIndex(1), |_| true)
+    }
+
+    /// A node has taken a step in which its log changed. Only the appended entries are checked.
+    pub(crate) fn on_step(&mut self, observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+        let node = observed.node(view.node);
+        let log = &node.log;
+        if log.tip().term > view.term {
+            let me = NodeAtTerm(view.node, view.term);
+            let detail = format!("{me} has {} in its log, an entry of a later term than its own", log.last());
+            return Err(violation(Property::LogMatching, view.node, detail));
+        }
+        let Some(first) = node.appended_from else { return Ok(()) };
+        let leading_term = observed.leading_term(view);
+        self.check_entries(view.node, log, first, |term| leading_term == Some(term))
+    }
+
+    /// Checks a log from `first` on. `creates` returns whether the node may create entries of a term.
+    fn check_entries(
+        &mut self,
+        node: NodeId,
+        log: &HashChain,
+        first: LogIndex,
+        creates: impl Fn(Term) -> bool,
+    ) -> Result<(), Violation> {
+        let mut previous = log.get(first.previous()).expect("logs have no gaps").term;
+        for index in (first.max(self.heads.base()).0..=log.end().0).map(LogIndex) {
+            let link = log.get(index).expect("within the log");
+            let id = EntryId { term: link.term, index };
+            if link.term < previous {
+                let detail =
+                    format!("{node} has {id} in its log, but the entry before it is of term {previous}");
+                return Err(violation(Property::LogMatching, node, detail));
+            }
+            previous = link.term;
+            match self.find(id) {
+                Some(known) if known.hash == link.hash => {}
+                Some(known) => {
+                    let holder = known.holder;
+                    let detail = format!(
+                        "{node} has {id} in its log, but {holder} had {id} with other content, \
+                         or after other entries"
+                    );
+                    return Err(violation(Property::LogMatching, node, detail));
+                }
+                None if creates(link.term) => self.insert(id, link.hash, node),
+                None => {
+                    let detail = format!(
+                        "{node} created {id}, which was in no other log, but is not leader of term {}",
+                        link.term
+                    );
+                    return Err(violation(Property::LogMatching, node, detail));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn find(&self, id: EntryId) -> Option<KnownEntry> {
+        let mut next = *self.heads.get(id.index)?;
+        while next != 0 {
+            let known = self.known[next as usize - 1];
+            if known.term == id.term {
+                return Some(known);
+            }
+            next = known.next;
+        }
+        None
+    }
+
+    fn insert(&mut self, id: EntryId, hash: u64, holder: NodeId) {
+        let Some(head) = self.heads.reach(id.index) else { return };
+        self.known.push(KnownEntry { term: id.term, hash, holder, next: *head });
+        *head = u32::try_from(self.known.len()).expect("logs hold fewer than 2^32 entries");
+    }
+
+    /// Forgets the entries before `floor`.
+    pub(crate) fn forget_before(&mut self, floor: LogIndex) {
+        self.heads.forget_before(floor);
+        let all = std::mem::take(&mut self.known);
+        for head in self.heads.iter_mut() {
+            let mut next = std::mem::take(head);
+            while next != 0 {
+                let known = all[next as usize - 1];
+                next = known.next;
+                self.known.push(KnownEntry { next: *head, ..known });
+                *head = u32::try_from(self.known.len()).expect("there are no more than before");
+            }
+        }
+    }
+
+    /// The number of items kept.
+    pub(crate) fn len(&self) -> usize {
+        self.heads.len() + self.known.len()
+    }
+}
+
+/// The violation for an append that does not continue the node's log.
+pub(crate) fn gap(node: NodeId, gap: Gap) -> Violation {
+    violation(Property::LogMatching, node, format!("{node} {gap}"))
+}

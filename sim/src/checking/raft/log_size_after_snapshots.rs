@@ -1,0 +1,93 @@
+//! What the facts show of the snapshots that nodes take, for the checker of bounded resources: when a node need not begin
+//! another one, and how much of the log each one leaves.
+
+use crate::base::observation::{LogFacts, SnapshotFact, View};
+use crate::base::property::{Property, Violation};
+use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::checking::general::bounded_resources::Limits;
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::types::{LogIndex, NodeId};
+
+/// The progress of all nodes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LogCompaction {
+    /// The nodes that do work beside their steps: they may be encoding their state.
+    nodes_at_work: SortedSet<NodeId>,
+    /// The snapshots that left more of the log than usual, by node and last index, with the last entry that they removed.
+    long_logs: SortedMap<(NodeId, LogIndex), LogIndex>,
+}
+
+impl LogCompaction {
+    pub(crate) fn on_background_work(&mut self, node: NodeId, count: usize) {
+        if count == 0 {
+            self.nodes_at_work.remove(&node)
+        } else {
+            self.nodes_at_work.insert(node)
+        };
+    }
+
+    /// A node started. Its log may still be as long as a snapshot has left it.
+    pub(crate) fn on_boot(
+        &mut self,
+        limits: &Limits,
+        node: NodeId,
+        snapshot: Option<&SnapshotFact<'_>>,
+        log: &LogFacts,
+    ) {
+        self.nodes_at_work.remove(&node);
+        self.long_logs.retain(|(owner, _), _| *owner != node);
+        if let Some(last) = snapshot.map(|snapshot| snapshot.last.index)
+            && limits.trailing_entries < last.0 - log.base.index.0
+        {
+            self.long_logs.insert((node, last), log.base.index);
+        }
+    }
+
+    /// A node takes a snapshot that removes its log up to `compacted`. More than usual may stay only in the log of a
+    /// leader, for a follower that lacks these entries, and only within a limit.
+    pub(crate) fn on_snapshot(
+        &mut self,
+        observed: &ObservedCluster,
+        limits: &Limits,
+        node: NodeId,
+        last: LogIndex,
+        compacted: LogIndex,
+    ) -> Result<(), Violation> {
+        let kept = last.0.saturating_sub(compacted.0);
+        if kept <= limits.trailing_entries {
+            return Ok(());
+        }
+        let leader = observed.node(node);
+        let lacks = |follower: NodeId| follower != node && leader.matched(follower) <= compacted;
+        let is_needed = leader.leads() && leader.membership.nodes().any(lacks);
+        let bytes = leader.log.bytes(compacted, last).unwrap_or(0);
+        if is_needed && bytes <= limits.transfer_log_bytes {
+            self.long_logs.insert((node, last), compacted);
+            return Ok(());
+        }
+        let me = NodeAtTerm(node, leader.last_view.term);
+        let detail =
+            format!("{me} keeps {kept} entries ({bytes} bytes) that its snapshot up to index {last} covers");
+        Err(violation(Property::BoundedResources, node, detail))
+    }
+
+    /// Whether the node may be encoding its state.
+    pub(crate) fn may_be_under_way(&self, node: NodeId) -> bool {
+        self.nodes_at_work.contains(&node)
+    }
+
+    /// The last entry that the node's current snapshot has removed from its log, if it left more than usual.
+    pub(crate) fn long_log_base(&self, view: &View) -> Option<LogIndex> {
+        self.long_logs.get(&(view.node, view.snapshot?.index)).copied()
+    }
+
+    /// A node has taken a step: older snapshots do not matter any more.
+    pub(crate) fn on_step(&mut self, view: &View) {
+        let current = view.snapshot.map_or(LogIndex::ZERO, |snapshot| snapshot.index);
+        if !self.long_logs.is_empty() {
+            self.long_logs.retain(|(node, last), _| *node != view.node || current <= *last);
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Membership changes (thesis §4): two configurations never make decisions independently of each other.
+//!
+//! - A node uses the last configuration in its log, committed or not.
+//! - A leader appends a configuration only after the previous one was committed. So a log never contains two
+//!   uncommitted changes, and a joint configuration is committed before the cluster leaves it.
+//! - Before that, the leader must also have committed an entry of its own term (Ongaro, raft-dev, 2015).
+//! - Every quorum of a configuration overlaps every quorum of the next.
+//! - A leader that removes itself steps down when that configuration is committed, not before (thesis §4.2.2).
+//!
+//! With [`Activation::WhenApplied`] a node uses the last configuration that it has applied. Its leader needs no entry of
+//! its own term before a change: that rule protects against uncommitted configurations in use, and there are none.
+
+use crate::base::capabilities::Activation;
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::LogIndex;
+use std::sync::Arc;
+
+/// A node has taken a step. Blank nodes are skipped: they have no configuration yet.
+pub(crate) fn on_step(
+    observed: &ObservedCluster,
+    view: &View,
+    activation: Activation,
+) -> Result<(), Violation> {
+    let node = observed.node(view.node);
+    if node.is_blank() {
+        return Ok(());
+    }
+    if activation == Activation::WhenApplied {
+        return check_applied_configuration(observed, view);
+    }
+    let me = NodeAtTerm(view.node, view.term);
+    let (index, latest) = node.configurations.latest();
+    let failure = |detail| Err(violation(Property::MembershipSafety, view.node, detail));
+    // The configuration in the previous view was compared then.
+    let known = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
+    if !known && *view.membership != *latest {
+        return failure(format!(
+            "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
+            MembershipText(&view.membership),
+            MembershipText(latest)
+        ));
+    }
+    if node.appended_from.is_some_and(|first| first <= index) {
+        on_change(observed, view, activation)?;
+    }
+    let leads_without_vote =
+        view.role == Role::Leader && !latest.voters.contains(view.node) && !latest.is_joint();
+    if leads_without_vote && index <= view.commit && commits_in_own_term(observed, view) {
+        return failure(format!(
+            "{me} is still leader, but has committed a configuration at index {index} in which it has no vote: {}",
+            MembershipText(latest)
+        ));
+    }
+    Ok(())
+}
+
+/// The same for a node that uses the last configuration that it has applied.
+#[inline(never)]
+fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+    let node = observed.node(view.node);
+    if node.appended_from.is_some_and(|first| first <= node.configurations.latest().0) {
+        on_change(observed, view, Activation::WhenApplied)?;
+    }
+    let applied = node.configurations.at(view.applied);
+    let mistake = if *view.membership != *applied {
+        format!("uses {}", MembershipText(&view.membership))
+    } else if view.role == Role::Leader && !applied.voters.contains(view.node) {
+        "is leader without a vote".into()
+    } else {
+        return Ok(());
+    };
+    let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
+    let detail = format!("{me} {mistake}: the last configuration that it has applied is {applied}");
+    Err(violation(Property::MembershipSafety, view.node, detail))
+}
+
+/// The last configuration in the log is new. If this node appended it as leader, the rules for changes must hold.
+#[cold]
+fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) -> Result<(), Violation> {
+    let node = observed.node(view.node);
+    let (index, latest) = node.configurations.latest();
+    let term = node.log.get(index).map(|link| link.term);
+    let Some(leading_term) = observed.leading_term(view).filter(|leading_term| term == Some(*leading_term))
+    else {
+        return Ok(());
+    };
+    let me = NodeAtTerm(view.node, leading_term);
+    let failure = |detail| Err(violation(Property::MembershipSafety, view.node, detail));
+    let Some((before, previous)) = node.configurations.previous() else { return Ok(()) };
+    if view.commit < before {
+        let kind = if previous.is_joint() { "joint configuration" } else { "configuration" };
+        return failure(format!(
+            "{me} appended a configuration at index {index}, but the {kind} before it, at index {before}, \
+             was not committed: the commit index was {}",
+            view.commit
+        ));
+    }
+    if activation == Activation::WhenAppended && !commits_in_own_term(observed, view) {
+        return failure(format!(
+            "{me} appended a configuration at index {index}, but has not committed an entry of its own term"
+        ));
+    }
+    if !previous.voters.overlaps(&latest.voters) {
+        return failure(format!(
+            "{me} changed from {} to {} at index {index}, but a quorum of one need not overlap a quorum of the other",
+            MembershipText(previous),
+            MembershipText(latest)
+        ));
+    }
+    if let Err(error) = latest.validate() {
+        return failure(format!("{me} appended an invalid configuration at index {index}: {error}"));
+    }
+    Ok(())
+}
+
+/// Whether the last entry that a leader has committed is of its own term.
+fn commits_in_own_term(observed: &ObservedCluster, view: &View) -> bool {
+    let last = observed.node(view.node).log.get(view.commit);
+    last.is_some_and(|link| observed.leading_term(view) == Some(link.term)) && view.commit > LogIndex::ZERO
+}

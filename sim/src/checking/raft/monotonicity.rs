@@ -1,0 +1,88 @@
+//! Monotonicity (Raft Figure 2): these values of a node never decrease.
+//!
+//! - The term, and the last index of the durable snapshot, also across crashes.
+//! - The commit index and the applied index, while the node runs.
+//! - A leader's match index for a follower, while it stays leader and does not remove the follower.
+//!
+//! Within a term, a node neither changes its vote nor follows a second leader.
+
+use crate::base::observation::{HardStateFact, View};
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, NodeId};
+use std::fmt::Display;
+
+/// A node has taken a step.
+pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+    let node = observed.node(view.node);
+    let before = &node.last_view;
+    if view.term < before.term {
+        return Err(went_back(view.node, &format!("term of {}", view.node), before.term, view.term));
+    }
+    if view.term == before.term {
+        if before.vote.is_some() && view.vote != before.vote {
+            return Err(changed(view, "vote", before.vote, view.vote));
+        }
+        if view.leader.is_some() && before.leader.is_some() && view.leader != before.leader {
+            return Err(changed(view, "leader", before.leader, view.leader));
+        }
+    }
+    let me = NodeAtTerm(view.node, view.term);
+    if view.commit < before.commit {
+        return Err(went_back(view.node, &format!("commit index of {me}"), before.commit, view.commit));
+    }
+    if view.applied < before.applied {
+        return Err(went_back(view.node, &format!("applied index of {me}"), before.applied, view.applied));
+    }
+    if before.role == Role::Leader && before.term == view.term {
+        for follower in &view.followers {
+            let matched = node.matched(follower.node);
+            if follower.matched < matched {
+                let name = format!("match index of {me} for {}", follower.node);
+                return Err(went_back(view.node, &name, matched, follower.matched));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// A term and vote became durable.
+pub(crate) fn on_durable(
+    observed: &ObservedCluster,
+    node: NodeId,
+    hard_state: HardStateFact,
+) -> Result<(), Violation> {
+    let held = observed.node(node).disk_hard_state.term;
+    if hard_state.term < held {
+        return Err(went_back(node, &format!("durable term of {node}"), held, hard_state.term));
+    }
+    Ok(())
+}
+
+/// A snapshot became durable.
+pub(crate) fn on_durable_snapshot(
+    observed: &ObservedCluster,
+    node: NodeId,
+    last: EntryId,
+) -> Result<(), Violation> {
+    match observed.node(node).disk_snapshot {
+        Some(held) if last.index < held.index => {
+            Err(went_back(node, &format!("durable snapshot of {node}"), held, last))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn went_back(node: NodeId, name: &str, from: impl Display, to: impl Display) -> Violation {
+    violation(Property::Monotonicity, node, format!("the {name} went back from {from} to {to}"))
+}
+
+fn changed(view: &View, name: &str, from: Option<NodeId>, to: Option<NodeId>) -> Violation {
+    let text = |node: Option<NodeId>| node.map_or("none".into(), |node| node.to_string());
+    let me = NodeAtTerm(view.node, view.term);
+    let detail = format!("the {name} of {me} changed within the term, from {} to {}", text(from), text(to));
+    violation(Property::Monotonicity, view.node, detail)
+}

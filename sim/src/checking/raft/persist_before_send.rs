@@ -1,0 +1,100 @@
+//! Persist before send (thesis §3.8): votes, campaigns and acknowledgements leave a node only when the state that they
+//! rely on is durable. Otherwise a crash could make the node forget a vote that was counted, or entries that were
+//! committed with its help.
+//!
+//! Each message is compared with the sender's disk at the moment when it leaves. So a missing write is found even if no
+//! crash follows and the mistake has no consequences.
+//!
+//! Two exceptions are allowed. If the durable term is already higher than that of the message, the message is accepted:
+//! its state became durable together with a later write, which replaced it. And an acknowledgement of nothing relies on
+//! nothing: it only shows that the sender follows, as a refusal does.
+
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::checking::violation;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+
+/// `from` asks for votes in `term` with a log that ends at `last`.
+pub(crate) fn on_campaign(
+    observed: &ObservedCluster,
+    from: NodeId,
+    term: Term,
+    last: EntryId,
+) -> Result<(), Violation> {
+    on_vote(observed, from, from, term)?;
+    let node = observed.node(from);
+    // A snapshot from the leader of this term can become durable in the same sync as the vote.
+    let is_compacted = last.index < node.disk_log.base() && last.term <= node.disk_log.last().term;
+    if node.disk_hard_state.term > term || node.disk_log.id(last.index) == Some(last) || is_compacted {
+        return Ok(());
+    }
+    let me = NodeAtTerm(from, term);
+    let detail = format!("{me} asked for votes with a log that ends at {last}, but {}", end(node));
+    Err(violation(Property::PersistBeforeSend, from, detail))
+}
+
+/// `from` votes for `to` in `term`. They are the same node in a campaign.
+pub(crate) fn on_vote(
+    observed: &ObservedCluster,
+    from: NodeId,
+    to: NodeId,
+    term: Term,
+) -> Result<(), Violation> {
+    let durable = observed.node(from).disk_hard_state;
+    if durable.term > term || durable.term == term && durable.vote == Some(to) {
+        return Ok(());
+    }
+    let me = NodeAtTerm(from, term);
+    let candidate = if from == to { "itself".into() } else { to.to_string() };
+    let vote = durable.vote.map_or("no vote".into(), |vote| format!("a vote for {vote}"));
+    let detail = format!("{me} voted for {candidate}, but its disk held term {} and {vote}", durable.term);
+    Err(violation(Property::PersistBeforeSend, from, detail))
+}
+
+/// `from` acknowledges to the leader `to` that it has the leader's log up to `matched`.
+pub(crate) fn on_acknowledge(
+    observed: &ObservedCluster,
+    from: NodeId,
+    to: NodeId,
+    term: Term,
+    matched: LogIndex,
+) -> Result<(), Violation> {
+    if matched == LogIndex::ZERO {
+        return Ok(());
+    }
+    let node = observed.node(from);
+    let me = NodeAtTerm(from, term);
+    let failure = |detail| Err(violation(Property::PersistBeforeSend, from, detail));
+    if node.disk_hard_state.term < term {
+        let durable = node.disk_hard_state.term;
+        return failure(format!(
+            "{me} acknowledged the log up to index {matched} to {to}, but its disk held term {durable}"
+        ));
+    }
+    if node.disk_hard_state.term > term {
+        return Ok(());
+    }
+    let Some(held) = node.disk_log.get(matched) else {
+        if matched < node.disk_log.base() {
+            return Ok(());
+        }
+        return failure(format!(
+            "{me} acknowledged the log up to index {matched} to {to}, but {}",
+            end(node)
+        ));
+    };
+    let leader = observed.node(to);
+    if leader.leads() && leader.last_view.term == term && !leader.log.holds(matched, held.hash) {
+        let held = EntryId { term: held.term, index: matched };
+        return failure(format!(
+            "{me} acknowledged the log up to index {matched} to {to}, but its disk held {held}, \
+             which is not in the log of {to}"
+        ));
+    }
+    Ok(())
+}
+
+fn end(node: &ObservedNode) -> String {
+    format!("the log on its disk ended at {}", node.disk_log.last())
+}

@@ -1,0 +1,103 @@
+//! State Machine Safety (Raft §5.4.3): if a node has applied an entry at an index, no other node ever applies a
+//! different entry at that index.
+//!
+//! The same is checked for commit indices, which is earlier: what a node regards as committed must be in the
+//! committed log of the cluster, and only a leader may extend that log.
+
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::hash_chain::Link;
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::observed::per_index::PerIndex;
+use crate::checking::violation;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+
+/// The applied entries.
+#[derive(Clone, Debug)]
+pub(crate) struct StateMachineSafety {
+    /// For each index the entry, and the first node that applied it.
+    applied: PerIndex<Option<(Link, NodeId)>>,
+}
+
+impl StateMachineSafety {
+    pub(crate) fn new() -> Self {
+        Self { applied: PerIndex::new(LogIndex(1)) }
+    }
+
+    /// A node has applied an entry. `index_order` has checked that it is the next one.
+    pub(crate) fn on_applied(
+        &mut self,
+        observed: &ObservedCluster,
+        node: NodeId,
+        id: EntryId,
+    ) -> Result<(), Violation> {
+        let log = &observed.node(node).log;
+        let Some(link) = log.get(id.index).filter(|link| link.term == id.term) else {
+            let detail = match log.id(id.index) {
+                Some(held) => format!("{node} applied {id}, but its log holds {held}"),
+                None => format!("{node} applied {id}, but its log ends at {}", log.last()),
+            };
+            return Err(violation(Property::StateMachineSafety, node, detail));
+        };
+        let Some(applied) = self.applied.reach(id.index) else { return Ok(()) };
+        let (first, first_node) = *applied.get_or_insert((link, node));
+        if first.hash == link.hash {
+            return Ok(());
+        }
+        let detail = if first.term == link.term {
+            format!(
+                "{node} applied {id}, but {first_node} applied {id} with other content, or after other entries"
+            )
+        } else {
+            let other = EntryId { term: first.term, index: id.index };
+            format!("{node} applied {id}, but {first_node} applied {other} at that index")
+        };
+        Err(violation(Property::StateMachineSafety, node, detail))
+    }
+
+    /// Forgets the entries before `floor`.
+    pub(crate) fn forget_before(&mut self, floor: LogIndex) {
+        self.applied.forget_before(floor);
+    }
+
+    /// The number of entries kept.
+    pub(crate) fn len(&self) -> usize {
+        self.applied.len()
+    }
+}
+
+/// A node's commit index has grown, or its log was truncated: its log up to the commit index must agree with the
+/// committed log. Only a leader may extend that.
+pub(crate) fn on_commit(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
+    let log = &observed.node(view.node).log;
+    let common = view.commit.min(observed.committed_log.end());
+    let me = NodeAtTerm(view.node, view.term);
+    if !observed.committed_log.is_held_by(log, common) {
+        let entry = observed
+            .committed_log
+            .first_missing(log, common)
+            .expect("logs with unequal hashes differ in some entry");
+        let range = observed.committed_log.range(entry.index);
+        let held = log.id(entry.index).expect("a commit index lies within the log");
+        let detail = if held == entry {
+            format!(
+                "{me} committed {held}, but {} committed it with other content",
+                NodeAtTerm(range.leader, range.term)
+            )
+        } else {
+            format!("{me} committed {held}, but {} committed {entry}", NodeAtTerm(range.leader, range.term))
+        };
+        return Err(violation(Property::StateMachineSafety, view.node, detail));
+    }
+    if view.commit > observed.committed_log.end() && observed.leading_term(view).is_none() {
+        let detail = format!(
+            "{me} is not leader, but committed {} before any leader did: \
+             the last committed entry was {}",
+            log.id(LogIndex(observed.committed_log.end().0 + 1)).expect("a commit index lies within the log"),
+            observed.committed_log.last()
+        );
+        return Err(violation(Property::StateMachineSafety, view.node, detail));
+    }
+    Ok(())
+}

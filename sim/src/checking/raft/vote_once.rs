@@ -1,0 +1,51 @@
+//! One vote per term (Raft §5.2): a node votes for at most one candidate in a term, also after a restart. Election
+//! Safety depends on it.
+//!
+//! Both the votes that leave a node and the vote on its disk are compared with the earlier ones of the term. The disk
+//! matters because a restarted node votes by it.
+
+use crate::base::observation::HardStateFact;
+use crate::base::property::{Property, Violation};
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::violation;
+use seaworthy_core::types::{NodeId, Term};
+
+/// A vote has left its voter. A candidate votes for itself when its campaign leaves.
+pub(crate) fn on_grant(
+    observed: &ObservedCluster,
+    voter: NodeId,
+    term: Term,
+    candidate: NodeId,
+) -> Result<(), Violation> {
+    match observed.node(voter).vote_in(term) {
+        Some(earlier) if earlier != candidate => {
+            let detail = format!(
+                "{} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step",
+                NodeAtTerm(voter, term)
+            );
+            Err(violation(Property::VoteOnce, voter, detail))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A term and vote became durable.
+pub(crate) fn on_durable(
+    observed: &ObservedCluster,
+    node: NodeId,
+    hard_state: HardStateFact,
+) -> Result<(), Violation> {
+    let held = observed.node(node).disk_hard_state;
+    match held.vote {
+        Some(vote) if held.term == hard_state.term && hard_state.vote != held.vote => {
+            let now = hard_state.vote.map_or("none".into(), |vote| format!("one for {vote}"));
+            let detail = format!(
+                "the disk of {} held a vote for {vote}, but now holds {now}",
+                NodeAtTerm(node, held.term)
+            );
+            Err(violation(Property::VoteOnce, node, detail))
+        }
+        _ => Ok(()),
+    }
+}

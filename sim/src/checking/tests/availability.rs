@@ -1,0 +1,131 @@
+//! Requests are answered while faults last, if a majority works and its members reach each other.
+
+use super::scripted_cluster::ScriptedCluster;
+use crate::base::observation::{Environment, Fact, HostFacts, RequestKind};
+use crate::base::property::Property::Availability;
+use crate::base::time::{Span, Time};
+use crate::checking::Patience;
+use seaworthy_core::raft::ReadMode;
+
+const READ: RequestKind = RequestKind::Read(ReadMode::Leader);
+
+/// Links in both directions: those of a leader that reaches only n2, and of a majority that is connected.
+const OLD_LEADER_KEEPS_ONE_LINK: &[(usize, usize)] = &[(1, 2), (2, 3), (2, 4), (3, 4)];
+
+/// Five nodes of which n1 leads. Since 1,000 ns there are only these `links`, and the disks of `hanging` do not work.
+fn disturbed(links: &[(usize, usize)], hanging: &[usize]) -> ScriptedCluster {
+    let patience = Patience { election: Span(100), answer: Span(10) };
+    let mut cluster =
+        ScriptedCluster::new(5).map_checkers(|checkers| checkers.with_availability_checks(patience));
+    cluster.elect(1, &[2, 3]);
+    cluster.now = Time(1_000);
+    change_environment(&mut cluster, links, hanging);
+    cluster
+}
+
+fn change_environment(cluster: &mut ScriptedCluster, links: &[(usize, usize)], hanging: &[usize]) {
+    cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment(links, hanging) });
+}
+
+fn environment(links: &[(usize, usize)], hanging: &[usize]) -> Environment {
+    let works = HostFacts { responds: true, disk_works: true, ..HostFacts::default() };
+    let mut environment = Environment { hosts: vec![works; 5], undisturbed_since: None };
+    for (one, other) in links {
+        environment.hosts[one - 1].hears |= 1 << (other - 1);
+        environment.hosts[other - 1].hears |= 1 << (one - 1);
+    }
+    environment.hosts.iter_mut().for_each(|host| host.hears_eventually = host.hears);
+    for node in hanging {
+        environment.hosts[node - 1].disk_works = false;
+    }
+    environment
+}
+
+/// A request arrives at each of the `nodes`, which do not answer it.
+fn ask(cluster: &mut ScriptedCluster, at: u64, nodes: &[u64], asks: RequestKind) {
+    cluster.now = Time(at);
+    for node in nodes {
+        cluster.step(*node);
+        cluster.request(*node, at * 10 + node, asks);
+    }
+}
+
+#[test]
+fn a_connected_majority_that_answers_nothing_is_a_violation() {
+    let mut cluster = disturbed(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+    ask(&mut cluster, 1_109, &[1], READ);
+    cluster.assert_no_violation();
+    ask(&mut cluster, 1_110, &[1], READ);
+    cluster.assert_violation(Availability, "n2, n3, n4 work and reach each other");
+    cluster.assert_violation(
+        Availability,
+        "n1@1 still leads, and should have stepped down: no quorum can answer",
+    );
+}
+
+#[test]
+fn requests_that_were_answered_or_not_sent_to_all_voters_prove_nothing() {
+    let mut cluster = disturbed(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    ask(&mut cluster, 1_100, &[1, 2, 3, 4], READ);
+    ask(&mut cluster, 1_500, &[5, 1], READ);
+    cluster.assert_no_violation();
+    cluster.reply(5, 15_005, true);
+    ask(&mut cluster, 1_599, &[1, 2, 3, 4, 5], READ);
+    ask(&mut cluster, 1_650, &[1], READ);
+    cluster.assert_no_violation();
+    // An answered read says nothing about writes.
+    let write = |sequence| RequestKind::Write { session: seaworthy_core::types::SessionId(1), sequence };
+    ask(&mut cluster, 1_700, &[1, 2, 3, 4, 5], write(1));
+    ask(&mut cluster, 1_710, &[1], write(2));
+    cluster.assert_violation(Availability, "no node has answered a write");
+}
+
+#[test]
+fn a_change_of_the_environment_gives_the_cluster_time_again() {
+    let mut cluster = disturbed(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+    change_environment(&mut cluster, OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    ask(&mut cluster, 1_199, &[1, 2, 3, 4, 5], READ);
+    ask(&mut cluster, 1_209, &[1], READ);
+    cluster.assert_no_violation();
+}
+
+/// Whether a cluster that answers nothing in this environment is accused.
+fn is_accused(links: &[(usize, usize)], hanging: &[usize]) -> bool {
+    let mut cluster = disturbed(links, hanging);
+    ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+    ask(&mut cluster, 1_110, &[1], READ);
+    cluster.found().is_some()
+}
+
+#[test]
+fn only_a_majority_that_can_commit_is_expected_to_answer() {
+    assert!(is_accused(OLD_LEADER_KEEPS_ONE_LINK, &[]));
+    assert!(is_accused(OLD_LEADER_KEEPS_ONE_LINK, &[1, 5]));
+    // A majority needs three disks that work, and all links between them.
+    assert!(!is_accused(OLD_LEADER_KEEPS_ONE_LINK, &[4]));
+    assert!(!is_accused(&[(1, 2), (2, 3), (2, 4), (2, 5)], &[]));
+    // n1 hears n2 and n3, and so it may stay leader. It commits nothing, because the disk of n2 hangs.
+    let two_majorities = &[(1, 2), (1, 3), (3, 4), (3, 5), (4, 5)];
+    assert!(is_accused(two_majorities, &[]));
+    assert!(!is_accused(two_majorities, &[2]));
+}
+
+#[test]
+fn slow_links_excuse_a_cluster_only_if_they_give_its_leader_a_quorum() {
+    let is_accused_with = |slow: &[(usize, usize)]| {
+        let mut environment = environment(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+        for (one, other) in slow {
+            environment.hosts[one - 1].hears_eventually |= 1 << (other - 1);
+            environment.hosts[other - 1].hears_eventually |= 1 << (one - 1);
+        }
+        let mut cluster = disturbed(&[], &[]);
+        cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment });
+        ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+        ask(&mut cluster, 1_110, &[1], READ);
+        cluster.found().is_some()
+    };
+    assert!(!is_accused_with(&[(1, 3)]));
+    assert!(is_accused_with(&[(5, 2), (5, 3)]), "n5 does not lead");
+}

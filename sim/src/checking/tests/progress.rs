@@ -1,0 +1,189 @@
+//! The checkers of progress accuse a node that stands still, and accept each of its excuses.
+
+use super::scripted_cluster::ScriptedCluster;
+use crate::base::capabilities::Capabilities;
+use crate::base::observation::{Environment, Fact, HostFacts, RequestKind};
+use crate::base::property::{Property, Unchecked};
+use crate::base::time::{Span, Time};
+use crate::checking::{Checkers, ProgressSettings, Reliability};
+use seaworthy_core::raft::ReadMode;
+
+const SETTINGS: ProgressSettings = ProgressSettings {
+    timeout: Span(100),
+    shortest_timeout: Span(50),
+    timeout_spread: Span(50),
+    pre_vote: true,
+    followers_read: true,
+    snapshots_are_quick: true,
+};
+
+/// Three nodes on reliable hosts and links.
+fn healthy() -> Reliability {
+    Reliability { responding: 0b111, hosts: 0b111, hears: vec![0b111; 3], latency: Span(1), sync: Span(1) }
+}
+
+/// The same, but some messages from n1 to n3 are lost.
+fn lossy() -> Reliability {
+    Reliability { hears: vec![0b111, 0b111, 0b110], ..healthy() }
+}
+
+fn cluster(settings: ProgressSettings, reliability: Reliability) -> ScriptedCluster {
+    change(ScriptedCluster::new(3).map_checkers(|it| it.with_progress_checks(settings)), reliability)
+}
+
+fn change(cluster: ScriptedCluster, reliability: Reliability) -> ScriptedCluster {
+    let (at, responding) = (cluster.now, reliability.responding);
+    let mut cluster = cluster.map_checkers(|mut checkers| {
+        checkers.on_reliability(at, reliability);
+        checkers
+    });
+    let host = |place: u32| HostFacts {
+        responds: responding >> place & 1 == 1,
+        hears_eventually: 0b111,
+        ..HostFacts::default()
+    };
+    let environment = Environment { hosts: (0..3).map(host).collect(), undisturbed_since: None };
+    cluster.observe(&Fact::EnvironmentChanged { at, environment: &environment });
+    cluster
+}
+
+/// n1 appends an entry, and commits it with n2. Returns its index.
+fn write(cluster: &mut ScriptedCluster, at: u64) -> u64 {
+    cluster.now = Time(at);
+    cluster.propose(1);
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    let index = cluster.last(1).index.0;
+    cluster.commit(1, index);
+    index
+}
+
+/// n1 leads, and all nodes have applied its log.
+fn led(mut cluster: ScriptedCluster) -> ScriptedCluster {
+    cluster.elect(1, &[2]);
+    let index = write(&mut cluster, 0);
+    cluster.catch_up(1, 3);
+    cluster.commit(2, index);
+    cluster.commit(3, index);
+    cluster
+}
+
+fn read(cluster: &mut ScriptedCluster, at: u64, node: u64, is_answered: bool) {
+    cluster.now = Time(at);
+    cluster.request(node, at * 10 + node, RequestKind::Read(ReadMode::Follower));
+    cluster.reply(node, at * 10 + node, is_answered);
+    cluster.step(node);
+}
+
+/// Whether n3 is accused if it refuses a read in each of so many timeouts, after `also` has happened.
+fn refuses(mut cluster: ScriptedCluster, reads: u64, also: impl Fn(&mut ScriptedCluster, u64)) -> bool {
+    for at in (1..=reads).map(|number| 100 * number) {
+        also(&mut cluster, at);
+        read(&mut cluster, at, 3, false);
+    }
+    is_accused(&cluster, Property::NODE_AVAILABILITY)
+}
+
+fn is_accused(cluster: &ScriptedCluster, property: Property) -> bool {
+    cluster.found().inspect(|found| assert_eq!(found.property, property, "{}", found.detail)).is_some()
+}
+
+#[test]
+fn a_follower_must_answer_reads_if_it_is_healthy_and_keeps_up() {
+    let with = |settings, reliability| led(cluster(settings, reliability));
+    assert!(refuses(with(SETTINGS, healthy()), 6, |_, _| {}));
+    assert!(!refuses(with(SETTINGS, healthy()), 5, |_, _| {}));
+    assert!(!refuses(with(SETTINGS, lossy()), 9, |_, _| {}));
+    assert!(!refuses(with(ProgressSettings { followers_read: false, ..SETTINGS }, healthy()), 9, |_, _| {}));
+    assert!(!refuses(with(SETTINGS, healthy()), 9, |cluster, at| read(cluster, at - 1, 3, at == 500)));
+    assert!(!refuses(with(SETTINGS, healthy()), 9, |cluster, at| _ = write(cluster, at)), "n3 lags");
+    assert!(!refuses(cluster(SETTINGS, healthy()), 9, |_, _| {}), "there is no leader");
+}
+
+#[test]
+fn without_raft_state_the_answers_of_other_nodes_show_that_the_cluster_works() {
+    let basic = || {
+        let shows_less =
+            |it: Checkers| it.for_system(&Capabilities::BASIC, Default::default(), Unchecked::default());
+        let mut cluster = cluster(SETTINGS, healthy()).map_checkers(shows_less);
+        cluster.step(1);
+        cluster
+    };
+    assert!(refuses(basic(), 6, |cluster, at| read(cluster, at, 2, true)));
+    assert!(!refuses(basic(), 9, |cluster, at| read(cluster, at, 2, false)));
+}
+
+/// Whether n3, which gets no entries, is accused while n1 commits one per timeout until the time `end`.
+fn stands_still(mut cluster: ScriptedCluster, end: u64, also: impl Fn(&mut ScriptedCluster, u64)) -> bool {
+    for at in (cluster.now.0..=end).step_by(100) {
+        let index = write(&mut cluster, at);
+        also(&mut cluster, index);
+    }
+    is_accused(&cluster, Property::CATCH_UP)
+}
+
+#[test]
+fn a_member_must_get_entries_unless_a_snapshot_or_a_fault_explains_the_wait() {
+    let with = |settings, reliability| led(cluster(settings, reliability));
+    assert!(stands_still(with(SETTINGS, healthy()), 1_100, |_, _| {}));
+    assert!(!stands_still(with(SETTINGS, healthy()), 1_000, |_, _| {}));
+    assert!(!stands_still(with(SETTINGS, lossy()), 3_000, |_, _| {}));
+    let lags = |cluster: &mut ScriptedCluster, index: u64| cluster.replicate(1, 3, 2 + index / 4);
+    assert!(!stands_still(with(SETTINGS, healthy()), 3_000, lags));
+    let compacts = |cluster: &mut ScriptedCluster, _| cluster.take_snapshot(1);
+    assert!(stands_still(with(SETTINGS, healthy()), 1_100, compacts));
+    let in_chunks = ProgressSettings { snapshots_are_quick: false, ..SETTINGS };
+    assert!(!stands_still(with(in_chunks, healthy()), 3_000, compacts));
+    let after_fault = || {
+        let mut cluster = with(SETTINGS, lossy());
+        write(&mut cluster, 500);
+        change(cluster, healthy())
+    };
+    assert!(!stands_still(after_fault(), 2_500, |_, _| {}));
+    assert!(stands_still(after_fault(), 2_600, |_, _| {}));
+}
+
+#[test]
+fn one_snapshot_after_another_is_a_violation_only_if_they_are_slow() {
+    let is_accused_if_each_takes = |time: u64| {
+        let mut cluster = led(cluster(SETTINGS, healthy()));
+        for number in 1..=4 {
+            write(&mut cluster, number * time);
+            cluster.take_snapshot(1);
+            cluster.sync(1);
+            cluster.install(1, 3);
+        }
+        is_accused(&cluster, Property::CATCH_UP)
+    };
+    assert!(is_accused_if_each_takes(101));
+    assert!(!is_accused_if_each_takes(100));
+}
+
+/// Whether a cluster in which nothing happens is accused at the time `at`.
+fn has_no_leader(mut cluster: ScriptedCluster, at: u64) -> bool {
+    cluster.now = Time(at);
+    cluster.step(2);
+    is_accused(&cluster, Property::ELECTION_PROGRESS)
+}
+
+#[test]
+fn a_majority_must_elect_a_leader_if_it_is_healthy_and_fast() {
+    let with = |reliability| cluster(SETTINGS, reliability);
+    assert!(has_no_leader(with(healthy()), 2_000));
+    assert!(!has_no_leader(with(healthy()), 1_999));
+    assert!(!has_no_leader(led(with(healthy())), 9_000));
+    assert!(!has_no_leader(with(lossy()), 9_000));
+    assert!(!has_no_leader(with(Reliability { latency: Span(12), ..healthy() }), 9_000));
+    assert!(has_no_leader(with(Reliability { responding: 0b110, hosts: 0b110, ..healthy() }), 2_000));
+    assert!(!has_no_leader(with(Reliability { responding: 0b010, hosts: 0b010, ..healthy() }), 9_000));
+    let was_slow = || change(with(Reliability { hosts: 0b011, ..healthy() }), healthy());
+    assert!(!has_no_leader(was_slow(), 2_999));
+    assert!(has_no_leader(was_slow(), 3_000));
+}
+
+#[test]
+fn after_the_last_fault_liveness_sets_the_deadline() {
+    let mut cluster = cluster(SETTINGS, healthy());
+    cluster.observe(&Fact::Healed);
+    assert!(!has_no_leader(cluster, 9_000));
+}

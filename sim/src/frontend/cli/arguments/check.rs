@@ -1,0 +1,151 @@
+//! The options of `seaworthy check`, and their help.
+
+use super::values::positive;
+use clap::{Args, ValueEnum};
+use seaworthy_history::formats::{Data, Format, Role};
+use seaworthy_history::report::{FileOptions, StandardModel, Workload};
+use std::num::NonZeroU64;
+use std::path::PathBuf;
+
+const CHECK_EXAMPLES: &str = "\
+A history lists what clients asked for and which answers they got. It is
+linearizable if the answers could come from a system that carries out one
+operation after another. For a violation, the command prints the operations that
+contradict each other. docs/check.md shows how to record a history.
+
+The format of a file is recognised. An operation is two events:
+  csv         3,invoke,write,7,1250
+              process, type, operation, value, time; a header may name the
+              columns, also key and revision
+  json        {\"process\": 3, \"type\": \"ok\", \"f\": \"read\", \"value\": 7}
+  edn         {:process 3, :type :ok, :f :read, :value 7}
+  jepsen-log  INFO  jepsen.util - 3  :ok  :read  7
+The type is invoke at the start. At the end it is ok, fail if the operation had
+no effect, or info if that is unknown. A row or a map with a start and an end is
+a whole operation. Files may be compressed (gzip or zstd).
+
+Examples:
+  seaworthy check history.csv
+  seaworthy check history.csv --column key=account
+  seaworthy check histories/ --format json
+  seaworthy check history.edn --html history.html";
+
+#[derive(Debug, Args)]
+#[command(after_help = CHECK_EXAMPLES)]
+pub(crate) struct CheckArguments {
+    /// Files, folders of them, or "-" for standard input
+    #[arg(value_name = "FILE", required = true)]
+    pub(crate) files: Vec<String>,
+    /// Format of the files [default: recognised]
+    #[arg(long, value_name = "FORMAT")]
+    pub(crate) input: Option<InputFormat>,
+    /// What the system is [default: recognised by its operations]
+    #[arg(long)]
+    pub(crate) model: Option<ModelName>,
+    /// Value of all registers or counters at the start [default: nil, or 0]
+    #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
+    pub(crate) initial: Option<String>,
+    /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input or output
+    #[arg(long, value_name = "ROLE=NAME", value_parser = column)]
+    column: Vec<(Role, String)>,
+    /// What orders the events [default: time; in EDN only if times go back]
+    #[arg(long, value_name = "BY")]
+    order: Option<Order>,
+    /// What a read of nil has found [default: absent; for registers in EDN unknown]
+    #[arg(long, value_name = "AS")]
+    nil_read: Option<NilRead>,
+    /// What the text "4" is
+    #[arg(long, value_name = "AS", default_value = "number")]
+    digits: Digits,
+    /// What happens to spaces around a cell
+    #[arg(long, value_name = "HOW", default_value = "trim")]
+    spaces: Spaces,
+    /// What a failed cas in a log of Jepsen did
+    #[arg(long, value_name = "AS", default_value = "nothing")]
+    failed_cas: FailedCas,
+    /// Maximum number of steps for each key, before the result is "undecided"
+    #[arg(long, value_name = "N", default_value = "1000000000", value_parser = positive::<NonZeroU64>)]
+    pub(crate) steps: NonZeroU64,
+    /// Keep all operations in memory, however many they are
+    #[arg(long)]
+    pub(crate) in_memory: bool,
+    /// Write an interactive timeline of the violation to this HTML file
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(crate) format: CheckFormat,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum CheckFormat {
+    Human,
+    Json,
+}
+
+macro_rules! choices {
+    ($($(#[doc = $doc:literal])* $choice:ident: $($value:ident),+;)+) => {$(
+        $(#[doc = $doc])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+        pub(crate) enum $choice {
+            $($value,)+
+        }
+    )+};
+}
+
+choices! {
+    /// The values of `--input`.
+    InputFormat: Csv, Json, Edn, JepsenLog;
+    /// The values of `--model`.
+    ModelName: Register, Lock, Set, Hash, Queue, Transactions, Counter, ListAppend;
+    Order: Time, Lines;
+    NilRead: Absent, Unknown;
+    Digits: Number, Text;
+    Spaces: Trim, Keep;
+    FailedCas: Nothing, Compared;
+}
+
+impl CheckArguments {
+    /// How each file is read and checked.
+    pub(crate) fn options(&self) -> FileOptions {
+        let mut options = FileOptions::default();
+        options.reading.format = self.input.map(|input| match input {
+            InputFormat::Csv => Format::Csv,
+            InputFormat::Json => Format::Json,
+            InputFormat::Edn => Format::Edn,
+            InputFormat::JepsenLog => Format::JepsenLog,
+        });
+        options.reading.columns.clone_from(&self.column);
+        let names_time = self.column.iter().any(|(role, _)| *role == Role::Time);
+        options.reading.uses_times =
+            self.order.map(|order| order == Order::Time).or(names_time.then_some(true));
+        options.reading.is_nil_unknown = self.nil_read.map(|read| read == NilRead::Unknown);
+        options.reading.are_digits_text = self.digits == Digits::Text;
+        options.reading.keeps_spaces = self.spaces == Spaces::Keep;
+        options.reading.has_failed_cas_compared = self.failed_cas == FailedCas::Compared;
+        options.workload = self.model.map(|model| match model {
+            ModelName::Register => Workload::Standard(StandardModel::Register),
+            ModelName::Lock => Workload::Standard(StandardModel::Lock),
+            ModelName::Set => Workload::Standard(StandardModel::Set),
+            ModelName::Hash => Workload::Standard(StandardModel::Hash),
+            ModelName::Queue => Workload::Standard(StandardModel::Queue),
+            ModelName::Transactions => Workload::Standard(StandardModel::Transactions),
+            ModelName::Counter => Workload::Counter,
+            ModelName::ListAppend => Workload::ListAppend,
+        });
+        options.initial = self.initial.as_deref().and_then(|value| Data::of_word(value).to_value());
+        options.budget.steps = self.steps.get();
+        options.in_memory = self.in_memory;
+        options
+    }
+}
+
+/// Reads a value of `--column`.
+fn column(text: &str) -> Result<(Role, String), String> {
+    let find =
+        |(role, name): (&str, &str)| Some((Role::named().find(|named| named.1 == role)?.0, name.to_owned()));
+    text.split_once('=').and_then(find).ok_or_else(|| {
+        let roles: Vec<&str> = Role::named().map(|(_, name)| name).collect();
+        format!("write ROLE=NAME, such as key=account; the roles are {}", roles.join(", "))
+    })
+}

@@ -1,0 +1,501 @@
+//! The commands and options of the command line, and their help.
+
+pub(crate) mod values;
+mod system_changes;
+#[cfg(feature = "cli")]
+pub(crate) mod check;
+
+use crate::base::time::Span;
+use crate::output::artifact::DEFAULT_OUT;
+use crate::search::shrink::CANDIDATES;
+use crate::search::sweep::Shard;
+use clap::builder::styling::{AnsiColor, Styles};
+use clap::{Args, Parser, Subcommand, ValueEnum};
+use seaworthy_core::types::NodeId;
+use std::num::{NonZeroU64, NonZeroUsize};
+use std::ops::Range;
+use std::path::PathBuf;
+use system_changes::{InjectArguments, WithoutArguments};
+use values::{node, positive, seed, seeds, shard};
+
+const STYLES: Styles = Styles::styled()
+    .header(AnsiColor::Green.on_default().bold())
+    .usage(AnsiColor::Green.on_default().bold())
+    .literal(AnsiColor::Cyan.on_default().bold())
+    .placeholder(AnsiColor::Cyan.on_default());
+
+const AFTER_HELP: &str = "\
+A scenario describes a cluster, its clients and its faults. The swarm generates
+a random scenario for each seed. The same seed always gives the same run.
+
+Examples:
+  seaworthy sweep                           run the bundled and random scenarios
+  seaworthy run elections/first-election    run one bundled scenario
+  seaworthy new my.json                     start a scenario of your own
+  seaworthy --system 'node raft.js' sweep   test your own Raft
+
+Exit codes:
+    0  all results as expected
+    1  a property was violated, or an expectation was missed
+    2  wrong usage or input
+    3  undecided: a run exceeded a limit
+    4  nothing was run
+    5  two runs of the same seed differed
+   70  internal error
+  130  interrupted
+  143  ended by SIGTERM";
+
+const RUN_EXAMPLES: &str = "\
+A failing run is saved below --out, with all that `seaworthy replay` needs.
+
+Formats:
+  human   text for people
+  json    one JSON object per run, after one per line of the trace
+  jsonl   the same as json
+  junit   one XML document, with a test suite per scenario
+  github  workflow commands of GitHub Actions: one error per failure, one notice
+Each JSON object has a schema_version and a type: \"trace\", \"run\", or \"failure\"
+for a run that panicked or was not deterministic. Fields named ..._seconds are
+numbers; other times are texts such as \"3.39s\".
+
+Examples:
+  seaworthy run elections/first-election
+  seaworthy run my.json --seed 7 --trace --until 3s --node 1
+  seaworthy run my.json --html run.html
+  seaworthy run swarm --seed 1234 --format json";
+
+const SWEEP_EXAMPLES: &str = "\
+Without arguments, a sweep runs all bundled scenarios over 20 seeds each, and
+100000 random ones, of eight kinds that `seaworthy list scenarios` describes.
+A scenario that expects an injected bug to be found is also run without the bug,
+as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
+run as NAME#inject=BUG, which all commands accept.
+A failing run is saved below --out, with all that `seaworthy replay` needs.
+With --shard, each seed belongs to exactly one of the N parts. With auto/N, K
+is taken from a Slurm array, a Kubernetes Indexed Job or GNU parallel.
+
+Formats:
+  human   text and a table for people
+  json    one JSON object for the whole sweep, of type \"sweep\"
+  jsonl   one JSON object per run, as soon as it ends: of type \"run\", or of type
+          \"failure\" if it panicked or was not deterministic; then the \"sweep\"
+  junit   one XML document: a test suite per scenario, a test case per failed
+          seed, and one test case for all passed seeds
+  github  workflow commands of GitHub Actions: one error per failure, one notice
+Each JSON object has a schema_version. A repeated sweep differs only in
+wall_seconds, steps_per_second, virtual_per_wall and the time in junit.
+
+Examples:
+  seaworthy sweep
+  seaworthy sweep --for 10min
+  seaworthy sweep my.json --seeds 10000 --jobs 8
+  seaworthy sweep scenarios/regressions     all scenarios in a folder
+  seaworthy sweep crash-test                one row per class of faults
+  seaworthy sweep --shard 2/4               the second of four machines
+  seaworthy sweep --no-swarm --format json";
+
+const MERGE_EXAMPLES: &str = "\
+The counts, the failures and the exit code are those of the whole sweep. Exits
+with 2 if a shard is missing, doubled, damaged, or of another sweep.
+
+Examples:
+  seaworthy sweep --shard 1/2 --format json > 1.json
+  seaworthy sweep --shard 2/2 --format json > 2.json
+  seaworthy merge 1.json 2.json";
+
+const BUGS_EXAMPLES: &str = "\
+This tests the checkers. Each bug of the system is injected, and seed after seed
+is run until a checker finds it. A run counts only if it passes without the bug.
+The search is repeated with other seeds.
+Each seed stands for about 100 random scenarios, of the kinds of a sweep.
+Most bugs are searched for in random scenarios. A bug that is too rare there has
+a scenario of its own, and is marked with * in the table.
+
+Columns of the table:
+  found by  the property that was violated first
+  first     the seed that found the bug in the first search
+  median    number of runs until the bug was found, median of the searches
+  worst     the same, for the worst search
+  step      the step of the first search's run at which the bug was found
+  cpu       CPU time until the bug was found, median of the searches
+  first in  the kind of random scenarios to which the seed in `first` belongs
+Exits with 1 if a bug is not found, or is found by the wrong checker.
+
+With --study each search is made three times: with all checkers, without those
+that see disks, and with only those that see what clients see. It prints a table
+in Markdown, and exits with 1 if a run without an injected bug fails.
+
+Formats:
+  human   a table, and details of the bugs that are named
+  json    one JSON object, of type \"bugs\" or \"study\"
+For a system of your own, the run that finds each bug is saved and comes first,
+in JSON as an object of type \"run\". A repeated command differs only in the CPU
+times.
+
+Examples:
+  seaworthy bugs
+  seaworthy bugs votes_twice commits_earlier_term
+  seaworthy bugs --seeds 5000..6000 --searches 5 --format json
+  seaworthy bugs --study --seeds 0..750 --searches 20";
+
+const REPLAY_EXAMPLES: &str = "\
+Exits with 1 if the run still fails, and with 0 if it does not.
+
+Examples:
+  seaworthy replay
+  seaworthy replay seaworthy.out/9c1f0a3e00c0ffee
+  seaworthy replay 9c1f --html run.html
+  seaworthy replay my.json --seed 7 --trace
+  seaworthy replay 'https://example.org/playground/#run=7.eNqr...'
+  seaworthy replay fuzz/artifacts/message_orders/crash-0c0ffee";
+
+const SHRINK_EXAMPLES: &str = "\
+Removes everything that is not needed to violate the same property: nodes,
+faults, operations, delays. The result is a scenario that expects the violation,
+to look at and to show: it passes as long as the bug exists. `seaworthy keep`
+writes a regression test. The result does not depend on --jobs. If --budget or
+Ctrl-C ends the command early, the smallest scenario so far is written.
+
+For a missed expectation, the result has the same cluster and still misses it.
+A link of the playground can stand for a saved failure.
+
+Examples:
+  seaworthy shrink
+  seaworthy shrink seaworthy.out/9c1f0a3e00c0ffee
+  seaworthy shrink 9c1f -o small.json
+  seaworthy shrink my.json --seed 7 --budget 10s";
+
+const KEEP_EXAMPLES: &str = "\
+Shrinks the failure, and writes a scenario in which the property must hold. It
+fails until the bug is fixed, and then guards against its return: run it with
+`seaworthy sweep scenarios/regressions`, or in cargo test with Sweep::file.
+If it fails only with some seeds, it lists them, and every sweep runs them.
+
+Examples:
+  seaworthy keep
+  seaworthy keep seaworthy.out/9c1f0a3e00c0ffee
+  seaworthy keep 9c1f -o tests/two-leaders.json
+  seaworthy keep my.json --seed 7";
+
+/// Finds bugs in replicated systems: simulates faults, and checks every step.
+#[derive(Debug, Parser)]
+#[command(
+    name = "seaworthy",
+    version,
+    styles = STYLES,
+    after_help = AFTER_HELP,
+    disable_help_subcommand = true,
+    max_term_width = 80
+)]
+pub(crate) struct Arguments {
+    #[cfg(feature = "process")]
+    #[command(flatten)]
+    pub(crate) system: super::commands::process::SystemArguments,
+    #[command(flatten)]
+    pub(crate) without: WithoutArguments,
+    /// Print only verdicts, failures and warnings
+    #[arg(short, long, global = true, display_order = 100)]
+    pub(crate) quiet: bool,
+    #[command(subcommand)]
+    pub(crate) command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Run each scenario once
+    Run(RunArguments),
+    /// Run scenarios with many seeds, and random scenarios
+    Sweep(SweepArguments),
+    /// Join the results of the shards of a sweep
+    Merge(MergeArguments),
+    /// Inject known bugs, and measure how soon the checkers find them
+    Bugs(BugsArguments),
+    /// Run a failure again, and report whether it still fails
+    Replay(ReplayArguments),
+    /// Reduce a failure to a minimal scenario
+    Shrink(ShrinkArguments),
+    /// Keep a failure as a regression test: a scenario that fails until the bug is fixed
+    Keep(KeepArguments),
+    /// Check whether recorded histories of any system are linearizable
+    #[cfg(feature = "cli")]
+    Check(check::CheckArguments),
+    /// Check or debug a system in another language, for --system
+    #[cfg(feature = "process")]
+    Process(super::commands::process::ProcessArguments),
+    /// List scenarios, injected bugs and properties
+    List(ListArguments),
+    /// Explain an error code, a property or an injected bug
+    Explain {
+        /// A code such as E0106, or a name that `list` shows [default: list the codes]
+        name: Option<String>,
+    },
+    /// Print the JSON Schema of scenario files, for editors
+    Schema,
+    /// Create a scenario file, or a crate to test your own protocol
+    New(NewArguments),
+    /// Print a completion script for your shell
+    Completions(CompletionsArguments),
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = RUN_EXAMPLES)]
+pub(crate) struct RunArguments {
+    /// Scenario files, folders of them, "-" for standard input, or names and topics that `list` shows
+    #[arg(value_name = "SCENARIO", required = true)]
+    pub(crate) scenarios: Vec<String>,
+    /// Random seed of the run [default: the first that the scenario lists, or 0]
+    #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, env = "SEAWORTHY_SEED", hide_env_values = true)]
+    pub(crate) seed: Option<u64>,
+    #[command(flatten)]
+    pub(crate) inject: InjectArguments,
+    #[command(flatten)]
+    pub(crate) trace: TraceArguments,
+    #[command(flatten)]
+    pub(crate) outcome: OutcomeArguments,
+}
+
+/// What is shown of a run. These options do not change the run.
+#[derive(Debug, Args)]
+pub(crate) struct TraceArguments {
+    /// Write an interactive timeline of the run to this HTML file
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
+    /// Print the trace: every event of the run
+    #[arg(long)]
+    pub(crate) trace: bool,
+    /// Print the trace only up to this virtual time, such as 2.5s
+    #[arg(long, value_name = "T", requires = "trace")]
+    pub(crate) until: Option<Span>,
+    /// Print the trace of this node only, such as 1 or n1
+    #[arg(long, value_name = "N", requires = "trace", value_parser = node)]
+    pub(crate) node: Option<NodeId>,
+}
+
+/// What is done with the results of runs. These options do not change a run.
+#[derive(Debug, Args)]
+pub(crate) struct OutcomeArguments {
+    /// Run each seed twice, and compare the two runs
+    #[arg(long)]
+    pub(crate) verify_determinism: bool,
+    /// Folder for failing runs
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
+    pub(crate) out: PathBuf,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(crate) format: Format,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = SWEEP_EXAMPLES)]
+pub(crate) struct SweepArguments {
+    /// Scenario files, folders of them, "-" for standard input, or names and topics that `list` shows [default: all]
+    #[arg(value_name = "SCENARIO")]
+    pub(crate) scenarios: Vec<String>,
+    /// Seeds for each scenario: N for the first N, or A..B for A to B-1 [default: 20, or 100 if scenarios are named]
+    #[arg(long, value_name = "SEEDS", value_parser = seeds)]
+    pub(crate) seeds: Option<Range<u64>>,
+    /// Seeds of the swarm, each with about 100 other random scenarios [default: 1000, or none if scenarios are named]
+    #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
+    pub(crate) swarm_seeds: Option<Range<u64>>,
+    /// Run seed after seed for this real time, such as 10min, or until --seeds ends; the scenarios take turns
+    #[arg(long = "for", value_name = "T")]
+    pub(crate) time_limit: Option<Span>,
+    /// Run part K of N, to split the sweep among N machines
+    #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
+    pub(crate) shard: Option<Shard>,
+    /// Run no random scenarios
+    #[arg(long)]
+    pub(crate) no_swarm: bool,
+    /// Number of threads; the results do not depend on it [default: one per core]
+    #[arg(long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
+    pub(crate) jobs: Option<NonZeroUsize>,
+    /// Show what the runs covered: messages by role, changes of role, terms, logs and faults
+    #[arg(long, conflicts_with = "verify_determinism")]
+    pub(crate) coverage: bool,
+    /// Stop after this number of failures
+    #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
+    pub(crate) max_failures: NonZeroU64,
+    #[command(flatten)]
+    pub(crate) inject: InjectArguments,
+    #[command(flatten)]
+    pub(crate) outcome: OutcomeArguments,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = MERGE_EXAMPLES)]
+pub(crate) struct MergeArguments {
+    /// Results in JSON, folders of them, or "-" for standard input
+    #[arg(value_name = "FILE", required = true)]
+    pub(crate) files: Vec<String>,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(crate) format: Format,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = BUGS_EXAMPLES)]
+pub(crate) struct BugsArguments {
+    /// Names of injected bugs [default: all]
+    #[arg(value_name = "NAME")]
+    pub(crate) names: Vec<String>,
+    /// Seeds for the first search, as A..B or N; each further search uses the next seeds [default: 1000, or no end with --for]
+    #[arg(long, value_name = "SEEDS", value_parser = seeds)]
+    pub(crate) seeds: Option<Range<u64>>,
+    /// End each search after this real time, such as 15s
+    #[arg(long = "for", value_name = "T", conflicts_with = "study")]
+    pub(crate) time_limit: Option<Span>,
+    /// Search only in these kinds of random scenarios, such as staged,storms
+    #[arg(long = "in", value_name = "KINDS", value_delimiter = ',', conflicts_with = "study")]
+    pub(crate) kinds: Vec<String>,
+    /// Number of searches for each bug
+    #[arg(long, alias = "hunts", value_name = "N", default_value = "3", value_parser = positive::<NonZeroUsize>)]
+    pub(crate) searches: NonZeroUsize,
+    /// Search only in random scenarios, even for bugs that have a scenario of their own
+    #[arg(long, alias = "by-chance")]
+    pub(crate) swarm_only: bool,
+    /// Compare three sets of checkers, and run the same seeds without a bug
+    #[arg(long)]
+    pub(crate) study: bool,
+    /// Shrink the first run that finds each bug, and show how small it becomes
+    #[arg(long, conflicts_with = "study")]
+    pub(crate) shrink: bool,
+    /// Time limit for shrinking each run
+    #[arg(long, value_name = "T", default_value = "60s", requires = "shrink")]
+    pub(crate) budget: Span,
+    /// Number of threads; only the times depend on it [default: one per core]
+    #[arg(long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
+    pub(crate) jobs: Option<NonZeroUsize>,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(crate) format: HumanOrJson,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = REPLAY_EXAMPLES)]
+pub(crate) struct ReplayArguments {
+    #[command(flatten)]
+    pub(crate) failure: FailureArguments,
+    #[command(flatten)]
+    pub(crate) trace: TraceArguments,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = SHRINK_EXAMPLES)]
+pub(crate) struct ShrinkArguments {
+    #[command(flatten)]
+    pub(crate) failure: FailureArguments,
+    /// Write the scenario to this file instead of standard output
+    #[arg(short, long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) limits: ShrinkLimits,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = KEEP_EXAMPLES)]
+pub(crate) struct KeepArguments {
+    #[command(flatten)]
+    pub(crate) failure: FailureArguments,
+    /// File to create; it must not exist yet [default: scenarios/regressions/NAME.json]
+    #[arg(short, long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) limits: ShrinkLimits,
+}
+
+/// The run that failed.
+#[derive(Debug, Args)]
+pub(crate) struct FailureArguments {
+    /// Folder of a saved failure, the beginning of its fingerprint, a fuzzer's artifact, or a scenario together with --seed [default: the last failure]
+    #[arg(value_name = "FAILURE|SCENARIO")]
+    pub(crate) target: Option<String>,
+    /// Random seed of the run; a saved failure has its own
+    #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, requires = "target")]
+    pub(crate) seed: Option<u64>,
+    /// An input of a fuzz target, also one that the fuzzer has not named
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "seed"])]
+    pub(crate) fuzz_input: Option<PathBuf>,
+    /// Folder of the saved failures
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
+    pub(crate) out: PathBuf,
+}
+
+/// When to stop looking for a smaller scenario.
+#[derive(Debug, Args)]
+pub(crate) struct ShrinkLimits {
+    /// Time limit
+    #[arg(long, value_name = "T", default_value = "60s")]
+    pub(crate) budget: Span,
+    /// Maximum number of smaller scenarios to try
+    #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
+    pub(crate) candidates: NonZeroU64,
+    /// Number of threads; the results do not depend on it [default: one per core]
+    #[arg(long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
+    pub(crate) jobs: Option<NonZeroUsize>,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "With --quiet, only the names are printed.")]
+pub(crate) struct ListArguments {
+    /// "scenarios", "bugs", "properties", a topic such as "disks", or a folder [default: the first three]
+    #[arg(value_name = "LIST")]
+    pub(crate) lists: Vec<String>,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(crate) format: HumanOrJson,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NewArguments {
+    /// File to create; it must not exist yet. "-" is standard output
+    #[arg(value_name = "FILE")]
+    pub(crate) file: PathBuf,
+    /// Create a crate of this name instead, with a small protocol under test
+    #[arg(long, conflicts_with = "random")]
+    pub(crate) system: bool,
+    /// Write the random scenario of this seed
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    pub(crate) swarm: Option<u64>,
+    /// Write the small random scenario of this seed, in which messages arrive in any order
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    pub(crate) message_orders: Option<u64>,
+    /// Write the small random scenario of this seed, in which a node catches up or the leader changes
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    pub(crate) transitions: Option<u64>,
+    /// Inject a bug into it; `seaworthy list bugs` shows the names
+    #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
+    pub(crate) inject: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CompletionsArguments {
+    /// Name of the shell
+    #[arg(value_name = "SHELL")]
+    pub(crate) shell: clap_complete::Shell,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Format {
+    Human,
+    Json,
+    Jsonl,
+    Junit,
+    Github,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum HumanOrJson {
+    Human,
+    Json,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory;
+
+    #[test]
+    fn clap_accepts_the_definitions() {
+        Arguments::command().debug_assert();
+    }
+}

@@ -1,0 +1,65 @@
+//! `--inject` and `--without`: the options that add a bug to the system under test, or switch a property off.
+
+use crate::base::nearest_name::nearest;
+use crate::base::property::Property;
+use crate::engine::run::Simulator;
+use crate::frontend::cli::commands::list;
+use crate::frontend::cli::{Error, find_bug};
+use crate::output::artifact::shell_quoted;
+use crate::scenario::SystemDescription;
+use crate::search::sweep::Source;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+pub(crate) struct InjectArguments {
+    /// Inject this bug into each scenario; `list bugs` shows the names
+    #[arg(long = "inject", value_name = "BUG")]
+    pub(crate) bugs: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct WithoutArguments {
+    /// Do not check this property; `list properties` shows the names
+    #[arg(long = "without", value_name = "PROPERTY", global = true, display_order = 99)]
+    properties: Vec<String>,
+}
+
+impl InjectArguments {
+    /// The scenarios of `source` with these bugs.
+    pub(crate) fn apply(&self, simulator: &Simulator, source: Source) -> Result<Source, Error> {
+        self.bugs.iter().try_fold(source, |source, name| Ok(source.with_bug(find_bug(simulator, name)?.name)))
+    }
+}
+
+impl WithoutArguments {
+    /// The simulator without these properties.
+    pub(crate) fn apply(&self, simulator: Simulator) -> Result<Simulator, Error> {
+        self.properties.iter().try_fold(simulator, |simulator, name| {
+            let property = find_property(simulator.system(), name)?;
+            if !property.can_be_switched_off() {
+                return Err(Error::Input(format!(
+                    "{property} cannot be switched off: other checkers rely on it"
+                )));
+            }
+            Ok(simulator.without(property))
+        })
+    }
+
+    /// These options as a part of the commands that reports suggest.
+    pub(crate) fn as_options(&self) -> String {
+        self.properties.iter().map(|name| format!(" --without {}", shell_quoted(name))).collect()
+    }
+}
+
+fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Error> {
+    let custom = Some(Property::custom(name)).filter(|custom| system.when(*custom).is_some());
+    custom.or_else(|| serde_json::from_value(Value::from(name)).ok()).ok_or_else(|| {
+        let all = list::properties(system);
+        let right = match nearest(name, all.iter().map(|entry| entry.name.as_str())) {
+            Some(near) => format!("did you mean {near:?}?"),
+            None => "`list properties` shows the names".to_owned(),
+        };
+        Error::Input(format!("there is no property {name:?}; {right}"))
+    })
+}

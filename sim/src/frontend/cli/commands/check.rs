@@ -1,0 +1,150 @@
+//! `seaworthy check`: judges histories that were recorded from any system.
+
+use crate::checking::linearizability::Store;
+use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
+use crate::frontend::cli::formats::check_output;
+use crate::frontend::cli::formats::check_output::{CheckedHistory, HistoryVerdict};
+use crate::frontend::cli::formats::json_output;
+use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
+use crate::frontend::cli::terminal::output;
+use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::viewer;
+use crate::scenario::Diagnostics;
+use seaworthy_history::formats::ReadError;
+use seaworthy_history::report::{FileError, ReportedVerdict, check_file, check_while_reading};
+use std::fs;
+
+/// The number of files with each result.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Tally {
+    pub(crate) ok: u64,
+    pub(crate) violations: u64,
+    pub(crate) undecided: u64,
+    /// Files with a mistake, and those that cannot be read.
+    pub(crate) unreadable: u64,
+    pub(crate) empty: u64,
+    /// Files in a folder that are no histories.
+    pub(crate) others: u64,
+}
+
+/// Checks each file. A mistake in one does not keep the others from being checked.
+pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<Exit, Error> {
+    let files = find_histories(&arguments.files)?;
+    if arguments.html.is_some() && files.iter().filter(|file| !file.is_beside_history).count() != 1 {
+        return Err(Error::Input("--html shows a single history: name only one file".to_owned()));
+    }
+    let mut tally = Tally::default();
+    for file in &files {
+        match checked(arguments, file) {
+            Ok(Some(history)) => {
+                tally.count(history.verdict());
+                match arguments.format {
+                    CheckFormat::Human => check_output::human(output, &history)?,
+                    CheckFormat::Json => json_output::history(output, &history)?,
+                }
+                write_page(arguments, &history)?;
+            }
+            Ok(None) => {
+                tally.others += 1;
+                name_skipped(file);
+            }
+            Err(error) => {
+                tally.unreadable += 1;
+                report_error(&file.name(), error);
+            }
+        }
+        output.flush()?;
+    }
+    if arguments.format == CheckFormat::Human && 1 < files.len() {
+        check_output::summary(output, &tally)?;
+    }
+    output.flush()?;
+    Ok(Exit::from(&tally))
+}
+
+/// Checks a file; `None` if it is in a folder and no history.
+fn checked(arguments: &CheckArguments, file: &InputFile) -> Result<Option<CheckedHistory>, FileError> {
+    if file.is_beside_history {
+        return Ok(None);
+    }
+    let mut options = arguments.options();
+    options.commands =
+        Some(|events, budget, in_memory_max| check_while_reading(&Store, events, budget, in_memory_max));
+    match check_file(&mut || file.open(), file.can_be_read_again(), &options) {
+        Err(FileError::Read(ReadError::UnknownFormat)) if file.is_in_folder => Ok(None),
+        result => Ok(Some(CheckedHistory { file: file.name(), result: result? })),
+    }
+}
+
+impl Tally {
+    fn count(&mut self, verdict: HistoryVerdict) {
+        *match verdict {
+            HistoryVerdict::Ok => &mut self.ok,
+            HistoryVerdict::Violation => &mut self.violations,
+            HistoryVerdict::Undecided => &mut self.undecided,
+            HistoryVerdict::Empty => &mut self.empty,
+        } += 1;
+    }
+}
+
+impl From<&Tally> for Exit {
+    fn from(tally: &Tally) -> Self {
+        Self::most_severe([
+            (tally.unreadable > 0, Self::BadInput),
+            (tally.violations > 0, Self::Failed),
+            (tally.undecided > 0, Self::Undecided),
+            (tally.ok == 0, Self::NothingRan),
+        ])
+    }
+}
+
+/// Names a skipped file, with a warning if it may be meant as a history. It is no error: a folder can also have other tables.
+fn name_skipped(file: &InputFile) {
+    let name = file.name();
+    let lower_case = name.to_ascii_lowercase();
+    let uncompressed = lower_case.trim_end_matches(".gz").trim_end_matches(".zst");
+    if file.is_beside_history {
+        note(format_args!("skipped {name}: another file has the history of this run"));
+    } else if [".csv", ".tsv", ".edn", ".jsonl"].iter().any(|extension| uncompressed.ends_with(extension)) {
+        anstream::eprintln!(
+            "{}warning:{:#} {name} is not a history in a known format and was skipped",
+            output::UNSURE,
+            output::UNSURE
+        );
+    } else {
+        note(format_args!("skipped {name}: not a history in a known format"));
+    }
+}
+
+/// Prints why a file could not be checked.
+fn report_error(name: &str, error: FileError) {
+    match error {
+        FileError::Read(ReadError::Format(error)) => {
+            let place = (error.line as usize, error.column as usize);
+            let line = (error.excerpt.as_str(), error.marked.clone());
+            let diagnostics = Diagnostics::in_line(name, "E0301", place, line, &error.message, &error.help);
+            anstream::eprint!("{}", diagnostics.render(output::stderr_is_styled()));
+        }
+        FileError::Read(ReadError::UnknownFormat) => anstream::eprintln!(
+            "{}error:{:#} {name} is not a history in a known format: `seaworthy check --help` shows them",
+            output::BAD,
+            output::BAD
+        ),
+        error => anstream::eprintln!("{}error:{:#} {name}: {error}", output::BAD, output::BAD),
+    }
+}
+
+/// Writes the HTML page of a violation, if `--html` is given.
+fn write_page(arguments: &CheckArguments, history: &CheckedHistory) -> Result<(), Error> {
+    let Some(path) = &arguments.html else { return Ok(()) };
+    let ReportedVerdict::NotLinearizable(counterexample) = &history.result.report.verdict else {
+        anstream::eprintln!("there is no violation to show: {} was not written", path.display());
+        return Ok(());
+    };
+    let page = viewer::counterexample_page(&history.file, counterexample);
+    fs::write(path, page)
+        .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
+    note(format_args!("wrote {}; open it in a browser", path.display()));
+    Ok(())
+}

@@ -1,0 +1,70 @@
+//! `schema` and `new`: the commands that generate a file.
+
+use crate::base::program::program;
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::NewArguments;
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::artifact::shell_quoted;
+use crate::scenario::{self, Scenario};
+use crate::search::sweep::Source;
+use std::fs::OpenOptions;
+use std::io::{ErrorKind, Write};
+
+/// Prints the JSON Schema of scenario files.
+pub(crate) fn schema(output: &mut Output) -> Result<Exit, Error> {
+    output.line(scenario::schema().trim_end())?;
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+/// Creates a scenario file. An existing file is not changed.
+pub(crate) fn new(
+    simulator: &Simulator,
+    arguments: &NewArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let path = &arguments.file;
+    let random = match (arguments.swarm, arguments.message_orders, arguments.transitions) {
+        (Some(seed), _, _) => Some((Source::SWARM, seed)),
+        (_, Some(seed), _) => Some((Source::MESSAGE_ORDERS, seed)),
+        (_, _, Some(seed)) => Some((Source::TRANSITIONS, seed)),
+        (None, None, None) => None,
+    };
+    let seed = random.as_ref().map_or_else(String::new, |(_, seed)| format!(" --seed {seed}"));
+    let text = match random {
+        Some((source, seed)) => {
+            let scenario = source.for_system(simulator.system()).scenario(seed).into_owned();
+            inject(simulator, scenario, &arguments.inject)?
+        }
+        None if !simulator.system().capabilities.shows_raft_state() => {
+            scenario::template_for_any_system(&path.to_string_lossy())
+        }
+        None => scenario::template(&path.to_string_lossy()),
+    };
+    if path == "-" {
+        output.line(text.trim_end())?;
+        output.flush()?;
+        return Ok(Exit::Ok);
+    }
+    let shown = path.display();
+    let mut file = OpenOptions::new().write(true).create_new(true).open(path).map_err(|error| {
+        Error::Input(match error.kind() {
+            ErrorKind::AlreadyExists => format!("{shown} already exists, and was not changed"),
+            _ => format!("cannot create {shown}: {error}"),
+        })
+    })?;
+    writeln!(file, "{}", text.trim_end())?;
+    let name = shell_quoted(&path.to_string_lossy());
+    output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+/// The text of a scenario with these bugs injected.
+fn inject(simulator: &Simulator, mut scenario: Scenario, names: &[String]) -> Result<String, Error> {
+    for name in names {
+        crate::frontend::cli::find_bug(simulator, name)?;
+        scenario.injected.push(name.clone());
+    }
+    Ok(scenario.to_json())
+}

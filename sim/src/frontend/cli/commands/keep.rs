@@ -1,0 +1,110 @@
+//! `seaworthy keep`: writes a failure as a regression test.
+
+use super::shrink::{FailedRun, find_failure, shrink_failure};
+use crate::base::program::program;
+use crate::engine::report::Verdict;
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::KeepArguments;
+use crate::frontend::cli::inputs::saved_shrink_result;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::{GOOD, UNSURE};
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::artifact::shell_quoted;
+use crate::scenario::{Scenario, name_for, schema_for};
+use crate::search::shrink::ShrinkError;
+use crate::search::sweep::catch_panic;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+
+/// The folder for regression tests, unless another file is named.
+const FOLDER: &str = "scenarios/regressions";
+
+/// Shrinks a failure, and writes it as a scenario that must hold.
+pub(crate) fn keep(
+    simulator: &Simulator,
+    arguments: &KeepArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let failure = find_failure(simulator, "keep", &arguments.failure)?;
+    let scenario = match regression(simulator, &failure, arguments)? {
+        Some(scenario) => scenario,
+        None => return Ok(Exit::Interrupted),
+    };
+    if arguments.output.as_ref().is_some_and(|path| path == "-") {
+        output.text(scenario.to_short_json().as_bytes())?;
+        output.flush()?;
+        return Ok(Exit::Ok);
+    }
+    let path = create(arguments.output.as_deref(), scenario)?;
+    let file = shell_quoted(&path.to_string_lossy());
+    output.line(format_args!("{GOOD}kept{GOOD:#} as {file}: it fails until the bug is fixed"))?;
+    output.line(format_args!("Run:     {} sweep {file}", program()))?;
+    if let Some(system) = &simulator.system().type_in_tests {
+        let with = if simulator.system().properties.is_empty() { "" } else { ".system(your_system())" };
+        let path = path.to_string_lossy();
+        output.line(format_args!("Test:    Sweep::<{system}>::file({path:?}){with}.assert_holds()"))?;
+    }
+    output.flush()?;
+    Ok(Exit::Ok)
+}
+
+/// The smallest scenario with this failure; `None` if the user has interrupted the search. A panic is kept as it is, and
+/// so is a missed expectation, which a smaller scenario might still miss after the fix.
+fn regression(
+    simulator: &Simulator,
+    failure: &FailedRun,
+    arguments: &KeepArguments,
+) -> Result<Option<Scenario>, Error> {
+    let FailedRun { scenario, seed } = failure;
+    let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
+    let report = catch_panic(|| simulator.run(scenario, *seed)).ok();
+    if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
+        return Ok(Some(whole()));
+    }
+    let interrupted = interrupt::watch();
+    let known =
+        report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
+    match known.map_or_else(|| shrink_failure(simulator, failure, &arguments.limits, interrupted), Ok) {
+        Ok(shrunk) => {
+            if !shrunk.scenario.injected.is_empty() {
+                anstream::eprintln!(
+                    "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, and fails as long as it does: see `injected`"
+                );
+            }
+            Ok(Some(shrunk.regression(simulator)))
+        }
+        Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
+        Err(ShrinkError::Holds { .. }) => {
+            Err(Error::Input(format!("there is nothing to keep: the run with seed {seed} does not fail")))
+        }
+        Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => Ok(None),
+        Err(error) => Err(Error::Input(error.to_string())),
+    }
+}
+
+/// Writes the scenario to a new file, and returns its path. Its name is that of the file.
+fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
+    let folder = path.map_or(Some(Path::new(FOLDER)), Path::parent).unwrap_or(Path::new(""));
+    fs::create_dir_all(folder)
+        .map_err(|error| Error::Input(format!("cannot create {}: {error}", folder.display())))?;
+    for number in 1.. {
+        let name = if number == 1 { scenario.name.clone() } else { format!("{}-{number}", scenario.name) };
+        let target = path.map_or_else(|| folder.join(&name).with_extension("json"), Path::to_owned);
+        match File::create_new(&target) {
+            Ok(mut file) => {
+                let schema = Some(schema_for(&target)).filter(|schema| folder.join(schema).is_file());
+                let name = name_for(&target.to_string_lossy());
+                let text = Scenario { schema, name, ..scenario }.to_short_json();
+                return match file.write_all(text.as_bytes()) {
+                    Ok(()) => Ok(target),
+                    Err(error) => Err(Error::Input(format!("cannot write {}: {error}", target.display()))),
+                };
+            }
+            Err(error) if error.kind() == ErrorKind::AlreadyExists && path.is_none() => {}
+            Err(error) => return Err(Error::Input(format!("cannot create {}: {error}", target.display()))),
+        }
+    }
+    unreachable!("a folder does not hold endlessly many files")
+}

@@ -1,0 +1,119 @@
+//! `seaworthy list`: the scenarios, injected bugs and properties of the system under test.
+
+use crate::base::nearest_name::nearest;
+use crate::base::property::Property;
+use crate::base::short_text::printable;
+use crate::engine::report::SCHEMA_VERSION;
+use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
+use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::interface::custom_property::When;
+use crate::output::explanation::statement_for;
+use crate::scenario::SystemDescription;
+use crate::search::swarm::RandomScenarios;
+use crate::search::sweep::{Source, SourceError, built_in_names};
+use serde::Deserialize;
+use std::io;
+
+/// What is listed without arguments.
+pub(crate) const LISTS: [&str; 3] = ["scenarios", "bugs", "properties"];
+
+/// A longer name moves only its own description to the right.
+const NAME_COLUMN_MAX: usize = 40;
+
+/// One line of a list.
+pub(crate) struct Entry {
+    /// The `type` in JSON.
+    kind: &'static str,
+    pub(crate) name: String,
+    pub(crate) description: String,
+}
+
+/// Prints one line per entry, so that `grep` finds a name by its description.
+pub(crate) fn list(
+    system: &SystemDescription,
+    arguments: &ListArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let titles = if arguments.lists.is_empty() { &LISTS.map(str::to_owned)[..] } else { &arguments.lists };
+    let lists = titles.iter().map(|title| entries(system, title)).collect::<Result<Vec<_>, _>>()?;
+    let has_titles = 1 < titles.len() && arguments.format == HumanOrJson::Human && !is_quiet();
+    for (title, entries) in titles.iter().zip(lists) {
+        if entries.is_empty() {
+            note(format_args!("{} declares no {title}", system.name()));
+        } else if has_titles {
+            output.line(format_args!("{GOOD}{title}:{GOOD:#}"))?;
+        }
+        print(&entries, arguments.format, if has_titles { "  " } else { "" }, output)?;
+        output.flush()?;
+    }
+    Ok(Exit::Ok)
+}
+
+fn print(entries: &[Entry], format: HumanOrJson, indent: &str, output: &mut Output) -> io::Result<()> {
+    let width = entries.iter().map(|entry| entry.name.len()).max().unwrap_or(0).min(NAME_COLUMN_MAX);
+    entries.iter().try_for_each(|Entry { kind, name, description }| match format {
+        HumanOrJson::Json => output.json(&serde_json::json!({
+            "type": kind, "schema_version": SCHEMA_VERSION, "name": name, "description": description,
+        })),
+        HumanOrJson::Human if is_quiet() => output.line(printable(name, usize::MAX)),
+        HumanOrJson::Human => {
+            output.line(printable(&format!("{indent}{name:width$}  {description}"), usize::MAX))
+        }
+    })
+}
+
+fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, SourceError> {
+    match title {
+        "scenarios" => built_in_names(system).map(|name| Source::find(name, system).map(scenario)).collect(),
+        "bugs" => Ok(bugs(system)),
+        "properties" => Ok(properties(system)),
+        _ => match Source::find_all(title, system) {
+            Err(SourceError::Unknown { argument, near }) => Err(SourceError::Unknown {
+                argument,
+                near: nearest(title, LISTS).map(str::to_owned).or(near),
+            }),
+            sources => Ok(sources?.into_iter().map(scenario).collect()),
+        },
+    }
+}
+
+fn scenario(source: Source) -> Entry {
+    let description = match RandomScenarios::find(source.argument()) {
+        Some(random) => random.description.to_owned(),
+        None => source.scenario(0).claim.clone(),
+    };
+    Entry { kind: "scenario", name: source.argument().to_owned(), description }
+}
+
+/// The bugs that can be injected. Their description may be empty.
+pub(crate) fn bugs(system: &SystemDescription) -> Vec<Entry> {
+    system
+        .bugs
+        .iter()
+        .map(|bug| Entry { kind: "bug", name: bug.name.into(), description: bug.wrong.into() })
+        .collect()
+}
+
+/// The properties that are checked: the built-in ones with their documentation, and then the custom ones.
+pub(crate) fn properties(system: &SystemDescription) -> Vec<Entry> {
+    let schema = schemars::schema_for!(Property).to_value();
+    let variants = schema["oneOf"].as_array().expect("an enum with documentation is a choice");
+    let built_in = variants.iter().filter_map(|variant| {
+        Some((Property::deserialize(&variant["const"]).ok()?, variant["description"].as_str()?))
+    });
+    let custom = system.properties.iter().map(|&(property, when)| match when {
+        When::Always => (property, "Holds after every step."),
+        When::Eventually => (property, "Holds at some step after the last fault."),
+        When::AtEnd => (property, "Holds at the end of a run."),
+    });
+    let entry = |(property, description): (Property, &str)| Entry {
+        kind: "property",
+        name: property.custom_name().map_or_else(|| property.to_string(), str::to_owned),
+        description: match property.custom_name() {
+            None if !system.capabilities.shows_raft_state() => statement_for(property, false),
+            _ => description.replace('\n', " "),
+        },
+    };
+    built_in.chain(custom).filter(|(property, _)| system.checks(*property)).map(entry).collect()
+}

@@ -1,0 +1,101 @@
+//! `seaworthy merge`: joins the results of the shards of a sweep.
+
+use crate::base::short_text::printable;
+use crate::frontend::cli::arguments::MergeArguments;
+use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
+use crate::frontend::cli::terminal::output::UNSURE;
+use crate::frontend::cli::{Error, Exit, Output, report_error};
+use crate::output::artifact::{RESULT, SCENARIO};
+use crate::scenario::SystemDescription;
+use crate::search::sweep::{self, ShardResult};
+use serde_json::Value;
+use std::io::BufReader;
+use std::path::Path;
+
+/// Text from a file is cut after this number of characters.
+pub(crate) const LINE_MAX: usize = 1_000;
+
+/// Prints the result of the whole sweep, or all reasons why the files are not that.
+pub(crate) fn merge(
+    system: &SystemDescription,
+    arguments: &MergeArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let (mut results, mut problems) = (Vec::new(), Vec::new());
+    for file in find_files(&arguments.files)?.iter().filter(|file| should_be_result(file)) {
+        match read(file) {
+            Ok(found) => results.extend(found.into_iter().map(|result| (file.name(), result))),
+            Err(reason) => problems.push(format!("cannot merge {}: {reason}", file.name())),
+        }
+    }
+    drop_repeated_shards(&mut results);
+    let (plan, mut summary) = match sweep::merge(&results) {
+        Ok(whole) if problems.is_empty() => whole,
+        merged => {
+            for problem in problems.into_iter().chain(merged.err().unwrap_or_default()) {
+                report_error(&Error::Input(printable(&problem, LINE_MAX)));
+            }
+            return Ok(Exit::BadInput);
+        }
+    };
+    // A failure that was saved on another machine is replayed by its seed.
+    for failure in &mut summary.failures {
+        failure.artifact.take_if(|folder| !folder.exists());
+    }
+    if plan.system != system.name_with_unchecked() && summary.tally.ok < summary.tally.runs {
+        let tested = printable(&plan.system, LINE_MAX);
+        anstream::eprintln!(
+            "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"
+        );
+    }
+    for (file, result) in results.iter().filter(|(_, result)| result.summary.interrupted) {
+        let (shard, file) = (result.shard, printable(file, LINE_MAX));
+        anstream::eprintln!(
+            "{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again"
+        );
+    }
+    let reporter = arguments.format.reporter();
+    reporter.merged_failures(output, plan, &summary)?;
+    reporter.sweep(output, &summary)?;
+    output.flush()?;
+    Ok(Exit::from(&summary))
+}
+
+/// Drops the result of an interrupted shard if that shard was run again to its end, as Kubernetes does after an eviction. A
+/// result with more failures than the complete one stays, so that none is lost.
+fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
+    let replaces = |whole: &ShardResult, part: &ShardResult| {
+        (part.summary.interrupted && !whole.summary.interrupted)
+            && whole.shard == part.shard
+            && whole.plan.difference(&part.plan).is_none()
+            && part.summary.tally.failed() <= whole.summary.tally.failed()
+    };
+    for position in (0..results.len()).rev() {
+        if results.iter().any(|(_, whole)| replaces(whole, &results[position].1)) {
+            results.remove(position);
+        }
+    }
+}
+
+/// The folder of a campaign also has logs and saved failures.
+fn should_be_result(file: &InputFile) -> bool {
+    let name = file.name();
+    let path = Path::new(name.trim_end_matches(".gz").trim_end_matches(".zst"));
+    let is_json = path.extension().is_some_and(|extension| extension == "json" || extension == "jsonl");
+    let is_in_saved_failure = [SCENARIO, RESULT].iter().all(|name| path.with_file_name(name).exists());
+    !file.is_in_folder || is_json && !is_in_saved_failure
+}
+
+/// The results in a file. It may have those of several shards, and the single runs of `--format jsonl`.
+fn read(file: &InputFile) -> Result<Vec<ShardResult>, String> {
+    const RIGHT: &str = "`sweep --shard K/N --format json` prints the result when it ends";
+    let reader = BufReader::new(file.open().map_err(|error| error.to_string())?);
+    let mut results = Vec::new();
+    for json in serde_json::Deserializer::from_reader(reader).into_iter::<Value>() {
+        let json = json.map_err(|error| format!("it is not complete JSON ({error}); {RIGHT}"))?;
+        if json["type"] == "sweep" {
+            results.push(ShardResult::read(&json)?);
+        }
+    }
+    if results.is_empty() { Err(format!("it has no result; {RIGHT}")) } else { Ok(results) }
+}

@@ -1,0 +1,55 @@
+//! One module per command.
+
+pub(super) mod run;
+mod sweep;
+pub(super) mod merge;
+mod bugs;
+mod replay;
+pub(super) mod shrink;
+mod keep;
+#[cfg(feature = "cli")]
+pub(super) mod check;
+#[cfg(feature = "process")]
+pub(super) mod process;
+pub(super) mod list;
+mod explain;
+mod file_generators;
+mod new_system_crate;
+mod completions;
+
+use super::arguments::{Arguments, Command};
+use super::terminal::output;
+use super::{Error, Exit, Output};
+use crate::engine::run::Simulator;
+
+/// Runs the command of `arguments`.
+pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
+    output::set_quiet(arguments.quiet);
+    let simulator = simulator.clone();
+    #[cfg(feature = "process")]
+    let simulator = arguments.system.simulator_for(&arguments.command)?.unwrap_or(simulator);
+    let simulator = &arguments.without.apply(simulator)?;
+    output::set_raft(simulator.system().capabilities.shows_raft_state());
+    let mut output = Output::stdout();
+    match arguments.command {
+        Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
+        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
+        Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
+        Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
+        Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
+        Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
+        Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
+        #[cfg(feature = "cli")]
+        Command::Check(arguments) => check::check(&arguments, &mut output),
+        #[cfg(feature = "process")]
+        Command::Process(process) => process::process(&arguments.system, &process, &mut output),
+        Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
+        Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
+        Command::Schema => file_generators::schema(&mut output),
+        Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
+        Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
+        Command::Completions(arguments) => {
+            completions::completions(simulator.system(), arguments.shell, &mut output)
+        }
+    }
+}

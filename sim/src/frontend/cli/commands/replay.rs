@@ -1,0 +1,164 @@
+//! `seaworthy replay`: repeats a run, and compares it with the saved one.
+
+use super::run::{print_trace, sources_to_run, write_page};
+use crate::engine::report::{RunReport, Verdict};
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::{Format, ReplayArguments};
+use crate::frontend::cli::formats::{failure, human_output};
+use crate::frontend::cli::inputs::fuzz_input;
+use crate::frontend::cli::inputs::saved_failures::full_target;
+use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE};
+use crate::frontend::cli::{Error, Exit, Output, no_failure};
+use crate::output::artifact::{
+    Artifact, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted,
+};
+use crate::search::sweep::{Source, catch_panic};
+use std::path::Path;
+
+/// Runs a saved failure, a scenario with a seed, or the input of a fuzz target.
+pub(crate) fn replay(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let exit = match fuzz_input::named_by(&arguments.failure) {
+        Some(path) => fuzz_input::replay(simulator, arguments, path, output)?,
+        None => replay_target(
+            simulator,
+            arguments,
+            &full_target(simulator.system(), &arguments.failure)?,
+            output,
+        )?,
+    };
+    output.flush()?;
+    Ok(exit)
+}
+
+fn replay_target(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    target: &str,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    if let Some((source, seed)) = crate::frontend::cli::inputs::link::open(simulator, target)? {
+        return by_seed(simulator, arguments, &source, arguments.failure.seed.unwrap_or(seed), output);
+    }
+    match (arguments.failure.seed, find_artifact(Path::new(target))) {
+        (Some(seed), _) => {
+            let mut exit = Exit::Ok;
+            for source in sources_to_run(simulator, &[target.to_owned()], &arguments.trace)? {
+                exit = exit.max(by_seed(simulator, arguments, &source, seed, output)?);
+            }
+            Ok(exit)
+        }
+        (None, Some(dir)) => by_artifact(simulator, arguments, &dir, output),
+        (None, None) => Err(no_failure(simulator, "replay", target)),
+    }
+}
+
+fn by_seed(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    source: &Source,
+    seed: u64,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let (report, recording) = match catch_panic(|| simulator.run_recorded(&source.scenario(seed), seed)) {
+        Ok(run) => run,
+        Err(panic) => {
+            failure::panicked(output, source, seed, &panic)?;
+            return Ok(Exit::Internal);
+        }
+    };
+    if arguments.trace.trace {
+        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
+    }
+    human_output::run(output, &report)?;
+    // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
+    if (report.violation.is_some() || report.verdict == Verdict::Expectation) && !arguments.trace.trace {
+        failure::print_explanation(output, Some(source), &report, &recording)?;
+    }
+    write_page(&arguments.trace, &source.scenario(seed), &report, &recording)?;
+    Ok(report.verdict.into())
+}
+
+fn by_artifact(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    dir: &Path,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let artifact = read(dir, simulator.system())?;
+    if let Some(warning) = artifact.warning() {
+        anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
+    }
+    // Without its checker, the failure would look fixed.
+    let violated = artifact.result.run.violation.as_ref().map(|violation| violation.property);
+    if let Some(property) = violated.filter(|property| simulator.system().unchecked.contains(property)) {
+        return Err(Error::Input(format!("this run violates {property}, which is switched off")));
+    }
+    let seed = artifact.result.run.seed;
+    let (report, recording) = match catch_panic(|| simulator.run_recorded(&artifact.scenario, seed)) {
+        Ok(run) => run,
+        Err(panic) => {
+            let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
+            failure::panicked(output, &source, seed, &panic)?;
+            return Ok(Exit::Internal);
+        }
+    };
+    let comparison = compare(&artifact, &report, &recording.trace)?;
+    if arguments.trace.trace {
+        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
+    }
+    human_output::run(output, &report)?;
+    if report.verdict != Verdict::Ok && !arguments.trace.trace {
+        let source = Source::find(&dir.join("scenario.json").to_string_lossy(), simulator.system()).ok();
+        failure::print_explanation(output, source.as_ref(), &report, &recording)?;
+    }
+    if let Some(difference) = &comparison.difference {
+        human_output::difference(output, difference)?;
+    }
+    output.line(replay_summary(&artifact, comparison.outcome, &report))?;
+    write_page(&arguments.trace, &artifact.scenario, &report, &recording)?;
+    let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);
+    Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
+}
+
+/// How the run compares with the saved one, as one line.
+fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunReport) -> String {
+    let saved = &artifact.result.run;
+    let what = if saved.verdict == Verdict::Expectation { "missed expectation" } else { "violation" };
+    let before = match (&saved.missed, &saved.violation) {
+        (Some(missed), _) => missed.clone(),
+        (None, Some(violation)) => violation.property.to_string(),
+        (None, None) => "nothing".to_owned(),
+    };
+    match outcome {
+        ReplayOutcome::Same if report.verdict == Verdict::Ok => {
+            format!("{GOOD}same run{GOOD:#}, same fingerprint")
+        }
+        ReplayOutcome::Same => format!("{BAD}same {what}{BAD:#}, same fingerprint"),
+        ReplayOutcome::SameFailure => {
+            format!(
+                "{BAD}same {what}{BAD:#}, but in a different run: the fingerprint was {}",
+                saved.fingerprint
+            )
+        }
+        ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
+        ReplayOutcome::Fixed => format!("{GOOD}fixed{GOOD:#}: no {what} any more; the saved one is {before}"),
+        ReplayOutcome::NotRepeated if artifact.is_of_another_version() => format!(
+            "{UNSURE}not repeated{UNSURE:#}: another version saved this failure, so the bug may still be there: sweep {} \
+             to look for {before}",
+            shell_quoted(&artifact.dir.join(SCENARIO).to_string_lossy())
+        ),
+        ReplayOutcome::NotRepeated => format!(
+            "{UNSURE}not this time{UNSURE:#}: {before} does not show in every run: sweep to see whether it is fixed"
+        ),
+        ReplayOutcome::NotJudged => format!(
+            "{UNSURE}not judged{UNSURE:#}: it is the same run, but {before} is not checked here: run the test that saved it \
+             again, with SEAWORTHY_SEED={}",
+            saved.seed
+        ),
+        ReplayOutcome::Undecided => format!("{UNSURE}undecided{UNSURE:#}: the saved failure is {before}"),
+    }
+}

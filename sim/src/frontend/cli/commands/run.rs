@@ -1,0 +1,143 @@
+//! `seaworthy run`: one run per scenario.
+
+use crate::base::time::Time;
+use crate::engine::report::RunReport;
+use crate::engine::run::Simulator;
+use crate::engine::trace::{Recording, TraceLine};
+use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
+use crate::frontend::cli::formats::failure::save_and_count;
+use crate::frontend::cli::formats::marks_output::warn_of_unused;
+use crate::frontend::cli::reporter::{EndedRun, SingleRun};
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::{Error, Exit, Output, print_warnings};
+use crate::output::viewer;
+use crate::scenario::Scenario;
+use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
+use std::fs;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+/// Runs each scenario once. All scenarios are read first, so that a mistake in the last one is reported at once.
+pub(crate) fn run(
+    simulator: &Simulator,
+    arguments: &RunArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let reporter = arguments.outcome.format.reporter();
+    if arguments.trace.trace && reporter.trace_printer().is_none() {
+        return Err(Error::Input("--trace needs --format human, json or jsonl".to_owned()));
+    }
+    let batch = |source: Source| {
+        let seeds = Seeds::only(arguments.seed.unwrap_or_else(|| source.first_seed()));
+        Batch { source, seeds }
+    };
+    let sources = sources_to_run(simulator, &arguments.scenarios, &arguments.trace)?;
+    let sources = sources.into_iter().map(|source| arguments.inject.apply(simulator, source));
+    let batches = sources.map(|source| source.map(batch)).collect::<Result<Vec<_>, _>>()?;
+    let interrupted = interrupt::watch();
+    let started = Instant::now();
+    let mut summary = Summary::new(&batches);
+    for (position, batch) in batches.iter().enumerate() {
+        if interrupted.load(Ordering::Relaxed) {
+            summary.interrupted = true;
+            break;
+        }
+        if position > 0 {
+            reporter.next_run(output)?;
+        }
+        run_one(simulator, arguments, position, batch, &mut summary, output)?;
+        output.flush()?;
+        warn_of_unused(&summary, &batches, position..position + 1);
+    }
+    summary.set_wall_time(started.elapsed());
+    reporter.all_single_runs(output, &summary)?;
+    output.flush()?;
+    Ok(Exit::from(&summary))
+}
+
+/// The scenarios that `names` stand for. Prints the warnings about their files.
+pub(crate) fn sources_to_run(
+    simulator: &Simulator,
+    names: &[String],
+    trace: &TraceArguments,
+) -> Result<Vec<Source>, Error> {
+    let found = names.iter().map(|name| Source::find_all(name, simulator.system()));
+    let sources = found.collect::<Result<Vec<_>, _>>()?.concat();
+    if trace.html.is_some() && sources.len() > 1 {
+        return Err(Error::Input("--html shows a single run: name only one scenario".to_owned()));
+    }
+    sources.iter().for_each(print_warnings);
+    Ok(sources)
+}
+
+/// Runs one scenario, counts its outcome, and prints it.
+fn run_one(
+    simulator: &Simulator,
+    arguments: &RunArguments,
+    position: usize,
+    Batch { source, seeds }: &Batch,
+    summary: &mut Summary,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let (seed, format) = (seeds.at(0), arguments.outcome.format);
+    let started = Instant::now();
+    let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
+    let outcome = run_seed(
+        source,
+        seed,
+        arguments.outcome.verify_determinism.then_some(&run_again),
+        &|scenario, seed| simulator.run(scenario, seed),
+    );
+    let wall = started.elapsed();
+    let record = arguments.trace.trace || arguments.trace.html.is_some();
+    let (run, is_traced) =
+        (ExaminedRun::new(simulator, (source, seed), outcome, record), arguments.trace.trace);
+    if let Some(recording) = run.recording.as_ref().filter(|_| is_traced) {
+        print_trace(&arguments.trace, format, &recording.trace, output)?;
+    }
+    if let Outcome::Finished(report) = &run.outcome {
+        format.reporter().verdict_of_single_run(output, report, wall)?;
+    }
+    let processed = save_and_count(summary, position, source, run, &arguments.outcome.out);
+    let run = &processed.run;
+    format.reporter().single_run(
+        output,
+        EndedRun { simulator, source, processed: &processed },
+        SingleRun { is_traced },
+    )?;
+    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
+        write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
+    }
+    summary.failures.extend(processed.failure);
+    Ok(())
+}
+
+/// Writes the HTML page of a run, if `--html` is given.
+pub(crate) fn write_page(
+    arguments: &TraceArguments,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &Recording,
+) -> Result<(), Error> {
+    let Some(path) = &arguments.html else { return Ok(()) };
+    fs::write(path, viewer::page(scenario, report, recording))
+        .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
+    note(format_args!("wrote {}; open it in a browser", path.display()));
+    Ok(())
+}
+
+/// Prints the selected part of a trace, as text or as JSON.
+pub(crate) fn print_trace(
+    arguments: &TraceArguments,
+    format: Format,
+    trace: &[TraceLine],
+    output: &mut Output,
+) -> Result<(), Error> {
+    let wanted = |line: &&TraceLine| {
+        arguments.until.is_none_or(|until| line.at <= Time::ZERO + until)
+            && arguments.node.is_none_or(|node| line.node == Some(node))
+    };
+    let Some(print) = format.reporter().trace_printer() else { return Ok(()) };
+    Ok(trace.iter().filter(wanted).try_for_each(|line| print(output, line))?)
+}

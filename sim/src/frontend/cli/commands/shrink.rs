@@ -1,0 +1,130 @@
+//! `seaworthy shrink`: finds a small scenario that still fails in the same way.
+
+use crate::base::program::program;
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::{FailureArguments, ShrinkArguments, ShrinkLimits};
+use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::frontend::cli::inputs::saved_failures::full_target;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::{GOOD, UNSURE};
+use crate::frontend::cli::terminal::progress::Spinner;
+use crate::frontend::cli::{Error, Exit, Output, find_source, no_failure, threads};
+use crate::output::artifact::{find_artifact, read, shell_quoted};
+use crate::scenario::Scenario;
+use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
+use std::fs;
+use std::path::Path;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+/// Shrinks a saved failure, or the run of a scenario with a seed.
+pub(crate) fn shrink(
+    simulator: &Simulator,
+    arguments: &ShrinkArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let failure = find_failure(simulator, "shrink", &arguments.failure)?;
+    let interrupted = interrupt::watch();
+    let shrunk = match shrink_failure(simulator, &failure, &arguments.limits, interrupted) {
+        Ok(shrunk) => shrunk,
+        Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(Exit::Interrupted),
+        Err(error) => return Err(Error::Input(error.to_string())),
+    };
+    crate::frontend::cli::inputs::saved_shrink_result::save(
+        simulator,
+        &arguments.failure,
+        &failure,
+        &shrunk,
+        &arguments.limits,
+    );
+    write(arguments, &shrunk, output)?;
+    output.flush()?;
+    Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Ok })
+}
+
+/// Looks for a smaller scenario, and shows the progress.
+pub(crate) fn shrink_failure(
+    simulator: &Simulator,
+    failure: &FailedRun,
+    limits: &ShrinkLimits,
+    interrupted: &AtomicBool,
+) -> Result<ShrunkScenario, ShrinkError> {
+    let started = Instant::now();
+    let budget = Duration::from(limits.budget);
+    let spinner = Mutex::new(Spinner::new());
+    let options = Options {
+        simulator,
+        jobs: threads(limits.jobs),
+        candidates: limits.candidates.get(),
+        stop: &|| interrupted.load(Ordering::Relaxed) || budget <= started.elapsed(),
+        progress: &|progress| spinner.lock().expect("no update panics").update(&line(progress)),
+    };
+    let shrunk = shrink_scenario(&failure.scenario, failure.seed, &options);
+    spinner.into_inner().expect("no update panics").finish();
+    shrunk
+}
+
+/// A run that failed.
+pub(crate) struct FailedRun {
+    pub(crate) scenario: Scenario,
+    pub(crate) seed: u64,
+}
+
+/// The run that the arguments of `command` name.
+pub(crate) fn find_failure(
+    simulator: &Simulator,
+    command: &str,
+    arguments: &FailureArguments,
+) -> Result<FailedRun, Error> {
+    if let Some(path) = crate::frontend::cli::inputs::fuzz_input::named_by(arguments) {
+        return crate::frontend::cli::inputs::fuzz_input::failed_run(simulator, path);
+    }
+    let target = &full_target(simulator.system(), arguments)?;
+    if let Some((source, seed)) = crate::frontend::cli::inputs::link::open(simulator, target)? {
+        let seed = arguments.seed.unwrap_or(seed);
+        return Ok(FailedRun { scenario: source.scenario(seed).into_owned(), seed });
+    }
+    match (arguments.seed, find_artifact(Path::new(target))) {
+        (Some(seed), _) => {
+            Ok(FailedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })
+        }
+        (None, Some(dir)) => {
+            let artifact = read(&dir, simulator.system())?;
+            if let Some(warning) = artifact.warning() {
+                anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
+            }
+            Ok(FailedRun { scenario: artifact.scenario, seed: artifact.result.run.seed })
+        }
+        (None, None) => Err(no_failure(simulator, command, target)),
+    }
+}
+
+fn line(progress: &Progress) -> String {
+    format!("{}: {} after {} candidates", progress.stage, progress.size, grouped(progress.candidates))
+}
+
+/// Writes the scenario to the file or to stdout, and describes it on stderr.
+fn write(arguments: &ShrinkArguments, shrunk: &ShrunkScenario, output: &mut Output) -> Result<(), Error> {
+    let text = shrunk.scenario.to_short_json();
+    let ShrunkScenario { failure, size, candidates, any_seed, seed, stopped, .. } = shrunk;
+    let which_seeds = if *any_seed { "with any seed".to_owned() } else { format!("with seed {seed}") };
+    let end = if *stopped { ", stopped early" } else { "" };
+    anstream::eprintln!(
+        "{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({} tried{end})",
+        counted(*candidates, "candidate"),
+    );
+    match arguments.output.as_ref().filter(|path| *path != "-") {
+        None => output.text(text.as_bytes())?,
+        Some(path) => {
+            fs::write(path, text)
+                .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
+            let file = shell_quoted(&path.to_string_lossy());
+            output.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
+            output
+                .line(format_args!("View:    {} replay {file} --seed {seed} --html run.html", program()))?;
+            output.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
+        }
+    }
+    Ok(())
+}

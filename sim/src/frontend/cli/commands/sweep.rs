@@ -1,0 +1,228 @@
+//! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
+
+use crate::base::sorted_map::SortedMap;
+use crate::engine::report::{VERSION, headline};
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::formats::failure::{ProcessedOutcome, save_and_count};
+use crate::frontend::cli::reporter::EndedRun;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::{BAD, UNSURE};
+use crate::frontend::cli::terminal::progress::Progress;
+use crate::frontend::cli::{Error, Exit, Output, print_warnings, threads};
+use crate::scenario::Scenario;
+use crate::search::protocol_coverage::Coverage;
+use crate::search::sweep::{
+    Batch, ExaminedRun, Failure, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, Source,
+    Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
+};
+use std::io;
+use std::ops::{ControlFlow, Range};
+use std::sync::Mutex;
+use std::sync::atomic::Ordering;
+
+/// Default seeds of each bundled scenario.
+const BUNDLED_SEEDS: Range<u64> = 0..20;
+/// Default seeds of each scenario that is named on the command line.
+const NAMED_SEEDS: Range<u64> = 0..100;
+/// Default seeds of the swarm.
+const SWARM_SEEDS: Range<u64> = 0..1000;
+/// Default seeds of everything with `--for`.
+const ALL_SEEDS: Range<u64> = 0..u64::MAX;
+
+/// Runs all seeds of all scenarios, and prints a table and a verdict.
+pub(crate) fn sweep(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let reporter = arguments.outcome.format.reporter();
+    let requested = requested(simulator, arguments)?;
+    let batch = |(source, seeds): &(Source, _)| Batch::new(source.clone(), seeds, arguments.shard);
+    let batches: Vec<Batch> = requested.iter().map(batch).collect();
+    if runs(&batches) == 0 {
+        let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
+        anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
+        // `merge` must be able to tell an empty shard from a lost one.
+        if arguments.shard.is_none() || !reporter.is_mergeable() {
+            return Ok(Exit::NothingRan);
+        }
+    }
+    let (mut summary, smallest) = run_batches(simulator, arguments, &batches, output)?;
+    if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
+        // No number of runs was requested, but the verdict must show scenarios that had no turn.
+        let planned =
+            |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
+        summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
+    }
+    let exit = Exit::from(&summary);
+    for cause in summary.causes() {
+        let FailedRun { position, processed, .. } = &smallest[&cause.name];
+        let run = EndedRun { simulator, source: &batches[*position].source, processed };
+        reporter.cause_of_sweep(output, run, &cause, &summary)?;
+    }
+    match arguments.shard {
+        Some(shard) => reporter.shard(output, plan(simulator, arguments, &requested), shard, summary)?,
+        None => reporter.sweep(output, &summary)?,
+    }
+    output.flush()?;
+    Ok(exit)
+}
+
+/// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the smallest run of each
+/// cause.
+fn run_batches(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    batches: &[Batch],
+    output: &mut Output,
+) -> io::Result<(Summary, SortedMap<String, FailedRun>)> {
+    let total = runs(batches);
+    let interrupt = interrupt::watch();
+    let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
+    let options = Options {
+        jobs: threads(arguments.jobs),
+        second_run: arguments.outcome.verify_determinism.then_some(&run_again),
+        interrupt,
+    };
+    let mut summary = Summary::new(batches);
+    summary.shard = arguments.shard;
+    summary.declare(simulator.system());
+    let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
+    let (failures, smallest) = (vec![Vec::new(); batches.len()], SortedMap::new());
+    let mut running =
+        RunningSweep { simulator, arguments, batches, output, summary, progress, failures, smallest };
+    let mut written = Ok(());
+    let covered = Mutex::new(Coverage::default());
+    let covering = |scenario: &Scenario, seed: u64| {
+        let (report, coverage) = Coverage::measure(simulator, scenario, seed);
+        covered.lock().expect("nothing panics while it holds the lock").add(coverage);
+        report
+    };
+    let runner: Runner<'_> =
+        if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
+    let run = if arguments.time_limit.is_some() { sweep_in_turns } else { run_all };
+    run(batches, options, runner, &mut |position, seed, outcome| {
+        running.log(position, seed, outcome).unwrap_or_else(|error| {
+            written = Err(error);
+            ControlFlow::Break(())
+        })
+    });
+    written?;
+    let RunningSweep { mut summary, progress, failures, smallest, .. } = running;
+    // The summary is the same whether or not the batches took turns.
+    summary.failures = failures.concat();
+    summary.hash_in_order();
+    summary.interrupted = interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
+    summary.set_wall_time(progress.finish());
+    let covered = covered.into_inner().expect("nothing panics while it holds the lock");
+    summary.coverage = arguments.coverage.then_some(covered);
+    crate::frontend::cli::formats::marks_output::warn_of_unused(&summary, batches, 0..batches.len());
+    Ok((summary, smallest))
+}
+
+/// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
+fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
+    let by_default = arguments.scenarios.is_empty();
+    let injects = !arguments.inject.bugs.is_empty();
+    let (sources, seeds) = if by_default {
+        let mut sources = bundled_sources(simulator.system())?;
+        // The scenarios that test the checkers say nothing about another bug.
+        sources.retain(|source| !injects || !source.tests_checkers());
+        (sources, BUNDLED_SEEDS)
+    } else {
+        let find = if injects { Source::find_all } else { find_sources };
+        let found = arguments.scenarios.iter().map(|argument| find(argument, simulator.system()));
+        (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
+    };
+    let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { seeds };
+    let seeds = arguments.seeds.clone().unwrap_or(default(seeds));
+    let mut all: Vec<_> =
+        sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
+    let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
+    if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
+        all.extend(Mix::random(simulator.system()).into_parts(seeds));
+    }
+    all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
+    all.into_iter().map(|(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds))).collect()
+}
+
+fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source, Range<u64>)]) -> Plan {
+    Plan {
+        version: VERSION.to_owned(),
+        system: simulator.system().name_with_unchecked(),
+        verify_determinism: arguments.outcome.verify_determinism,
+        coverage: arguments.coverage,
+        time_limit: arguments.time_limit,
+        batches: requested.iter().map(|(source, seeds)| PlannedBatch::new(source, seeds)).collect(),
+    }
+}
+
+/// Counts and reports the outcomes of a sweep.
+struct RunningSweep<'a> {
+    simulator: &'a Simulator,
+    arguments: &'a SweepArguments,
+    batches: &'a [Batch],
+    output: &'a mut Output,
+    summary: Summary,
+    progress: Progress,
+    /// The failures of each batch.
+    failures: Vec<Vec<Failure>>,
+    /// By the name of its cause, the run that will be explained.
+    smallest: SortedMap<String, FailedRun>,
+}
+
+/// A failure, and what the final report shows of it.
+struct FailedRun {
+    size: u64,
+    position: usize,
+    processed: ProcessedOutcome,
+}
+
+impl RunningSweep<'_> {
+    /// Counts an outcome. A failure is saved, and announced before that if its cause is new.
+    fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
+        let source = &self.batches[position].source;
+        let run = ExaminedRun::new(self.simulator, (source, seed), outcome, false);
+        let failure = Failure::of(source.name(), source.argument(), seed, &run.outcome);
+        // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
+        if failure.is_some() && interrupt::is_terminated() {
+            return Ok(ControlFlow::Break(()));
+        }
+        if failure.is_some_and(|failure| !self.smallest.contains_key(&failure.cause_name())) {
+            self.progress.print(&announcement(source, seed, &run.outcome));
+        }
+        let processed = save_and_count(&mut self.summary, position, source, run, &self.arguments.outcome.out);
+        let run = EndedRun { simulator: self.simulator, source, processed: &processed };
+        self.arguments.outcome.format.reporter().swept_run(self.output, run)?;
+        if let Some(failure) = processed.failure.clone() {
+            let (cause, size) = (failure.cause_name(), self.summary.size_of(&failure));
+            // The order is that of `Summary::causes`.
+            if self.smallest.get(&cause).is_none_or(|best| (size, position) < (best.size, best.position)) {
+                self.smallest.insert(cause, FailedRun { size, position, processed });
+            }
+            self.failures[position].push(failure);
+        }
+        let failed = self.summary.tally.failed();
+        self.progress.advance(failed);
+        let has_time = self.arguments.time_limit.is_none_or(|limit| self.progress.elapsed() < limit.into());
+        Ok(if has_time && failed < self.arguments.max_failures.get() {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        })
+    }
+}
+
+/// One line about a failure, as soon as it happens. The details are printed at the end.
+fn announcement(source: &Source, seed: u64, outcome: &Outcome) -> String {
+    let what = match outcome {
+        Outcome::Finished(report) => {
+            let (word, rest) = headline(report);
+            format!("{BAD}{word}{BAD:#} {}", rest.lines().next().unwrap_or_default())
+        }
+        Outcome::Differed { .. } => format!("{BAD}NOT DETERMINISTIC{BAD:#}"),
+        Outcome::Panicked(panic) => format!("{BAD}PANIC{BAD:#} {panic}"),
+    };
+    format!("{} seed {seed}: {what}", source.argument())
+}

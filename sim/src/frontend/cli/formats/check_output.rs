@@ -1,0 +1,259 @@
+//! The output of `seaworthy check`: as text of at most 80 columns, and as JSON.
+
+use super::human_output::{counted, grouped};
+use crate::engine::report::SCHEMA_VERSION;
+use crate::frontend::cli::commands::check::Tally;
+use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
+use seaworthy_history::report::{
+    Counterexample, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
+};
+use serde::Serialize;
+use std::io;
+
+/// The width of the text.
+const WIDTH: usize = 80;
+
+/// The most operations of a timeline. Few violations need more: they count how often something happened.
+const ROWS_MAX: usize = 12;
+
+/// A history with its result.
+pub(crate) struct CheckedHistory {
+    pub(crate) file: String,
+    pub(crate) result: FileReport,
+}
+
+/// The verdict about a history, with its name in JSON.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum HistoryVerdict {
+    Ok,
+    Violation,
+    Undecided,
+    /// No operation was answered, so nothing was checked.
+    Empty,
+}
+
+impl CheckedHistory {
+    pub(crate) fn verdict(&self) -> HistoryVerdict {
+        match self.result.report.verdict {
+            _ if self.result.answered == 0 => HistoryVerdict::Empty,
+            ReportedVerdict::Linearizable => HistoryVerdict::Ok,
+            ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
+            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
+        }
+    }
+
+    fn model(&self) -> &'static str {
+        self.result.workload.map_or("store", Workload::name)
+    }
+
+    /// What was assumed about the file and may matter.
+    fn assumptions(&self) -> Vec<String> {
+        let encoding =
+            self.result.has_latin_1.then(|| "the file is not UTF-8 and was read as Latin-1".to_owned());
+        encoding.into_iter().chain(self.result.dependences.iter().map(ToString::to_string)).collect()
+    }
+}
+
+/// Prints the verdict of a history, and the conventions on which it depends.
+pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    warnings(output, history)?;
+    verdict(output, history)?;
+    for assumption in history.assumptions() {
+        output.line(format_args!("{UNSURE}warning:{UNSURE:#} {}: {assumption}", history.file))?;
+    }
+    Ok(())
+}
+
+/// Prints the verdict. For a violation: which operations cannot be ordered, and why.
+fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    let (file, report) = (&history.file, &history.result.report);
+    let (model, property) = match history.result.workload {
+        Some(Workload::ListAppend) => {
+            ("list-append, judged as strictly serializable", "strictly serializable")
+        }
+        _ => (history.model(), "linearizable"),
+    };
+    let operations = counted(report.operations as u64, "operation");
+    match &report.verdict {
+        _ if report.operations == 0 => {
+            output.line(format_args!("{UNSURE}EMPTY{UNSURE:#} {file}: no operations"))
+        }
+        _ if history.result.answered == 0 => output.line(format_args!(
+            "{UNSURE}EMPTY{UNSURE:#} {file}: {operations} without an answer, so nothing was checked"
+        )),
+        ReportedVerdict::Linearizable => {
+            output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}"))
+        }
+        ReportedVerdict::Undecided(keys) => {
+            let keys = counted(*keys as u64, "key");
+            output.line(format_args!(
+                "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; {keys} would need more --steps"
+            ))
+        }
+        ReportedVerdict::NeedsWholeHistory => output.line(format_args!(
+            "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; it would need --in-memory"
+        )),
+        ReportedVerdict::NotLinearizable(counterexample) => {
+            output.line(format_args!(
+                "{BAD}VIOLATION{BAD:#} {file}: not {property} after {} of {operations} {FAINT}({}){FAINT:#}",
+                grouped(counterexample.started as u64),
+                history.model()
+            ))?;
+            if is_quiet() { Ok(()) } else { violation(output, counterexample) }
+        }
+    }
+}
+
+/// Prints what was left out of the history or assumed about it.
+fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    let (file, report) = (&history.file, &history.result.report);
+    if let Some(cut_off) = &report.cut_off {
+        let line = cut_off.line;
+        output.line(format_args!(
+            "{UNSURE}warning:{UNSURE:#} {file}:{line}: the last event is cut off and was left out"
+        ))?;
+    }
+    if 0 < report.abandoned {
+        let operations = counted(report.abandoned as u64, "operation");
+        output.line(format_args!(
+            "{UNSURE}warning:{UNSURE:#} {file}: {operations} without an end: the outcome counts as unknown"
+        ))?;
+    }
+    Ok(())
+}
+
+fn violation(output: &mut Output, counterexample: &Counterexample) -> io::Result<()> {
+    for line in wrapped(&counterexample.reason, WIDTH - 2) {
+        output.line(format_args!("  {line}"))?;
+    }
+    output.line("")?;
+    let involved = counterexample.involved();
+    let (earlier, shown) = involved.split_at(involved.len().saturating_sub(ROWS_MAX));
+    if !earlier.is_empty() {
+        output
+            .line(format_args!("  ... and {} before these:", counted(earlier.len() as u64, "operation")))?;
+    }
+    for line in timeline(shown, WIDTH - 2) {
+        output.line(format_args!("  {line}"))?;
+    }
+    output.line("")
+}
+
+/// Breaks a text into lines of at most `width` characters, if its words are not longer. No further line starts
+/// with `::`, which GitHub Actions would run as a command.
+fn wrapped(text: &str, width: usize) -> Vec<String> {
+    let mut lines = vec![String::new()];
+    for word in text.split(' ') {
+        let line = lines.last_mut().expect("there is always a line");
+        let may_start_line = !word.trim_start().is_empty() && !word.trim_start().starts_with("::");
+        if may_start_line && !line.is_empty() && width <= line.chars().count() + word.chars().count() {
+            lines.push(word.to_owned());
+        } else {
+            line.push_str(if line.is_empty() { "" } else { " " });
+            line.push_str(word);
+        }
+    }
+    lines
+}
+
+/// Prints the verdict about several files.
+pub(crate) fn summary(output: &mut Output, tally: &Tally) -> io::Result<()> {
+    let Tally { ok, violations, undecided, unreadable, empty, others } = *tally;
+    let histories = counted(ok + violations + undecided + unreadable + empty, "history");
+    let (style, word) = match () {
+        () if 1 < violations => (BAD, format!("{} VIOLATIONS", grouped(violations))),
+        () if 0 < violations => (BAD, "1 VIOLATION".to_owned()),
+        () if 0 < unreadable => (BAD, format!("{} UNREADABLE", grouped(unreadable))),
+        () if 0 < undecided => (UNSURE, format!("{} UNDECIDED", grouped(undecided))),
+        () if ok == 0 => (UNSURE, "NOTHING CHECKED".to_owned()),
+        () => (GOOD, "ok".to_owned()),
+    };
+    let counts = [
+        (ok, "ok"),
+        (violations, "not linearizable"),
+        (undecided, "undecided"),
+        (unreadable, "unreadable"),
+        (empty, "empty"),
+    ];
+    let counts: Vec<String> = counts
+        .iter()
+        .filter(|(count, _)| 0 < *count)
+        .map(|(count, name)| format!("{} {name}", grouped(*count)))
+        .collect();
+    let others =
+        if others == 0 { String::new() } else { format!("; {} skipped", counted(others, "other file")) };
+    output.line(format_args!("{style}{word}{style:#}: {histories}: {}{others}", counts.join(", ")))
+}
+
+/// A history as one JSON object.
+#[derive(Serialize)]
+pub(crate) struct HistoryRecord<'a> {
+    schema_version: u32,
+    file: &'a str,
+    /// The format and the model, with the names of `--input` and `--model`.
+    input: &'static str,
+    model: &'static str,
+    verdict: HistoryVerdict,
+    operations: usize,
+    /// The number of those that ended with `ok`.
+    answered: usize,
+    /// The conventions on which the verdict depends, each as a sentence.
+    assumptions: Vec<String>,
+    /// The number of operations that have no end although their process started another one.
+    abandoned: usize,
+    /// Whether the file ended within an event, which was left out.
+    cut_off: bool,
+    violation: Option<ViolationRecord<'a>>,
+}
+
+#[derive(Serialize)]
+struct ViolationRecord<'a> {
+    reason: &'a str,
+    /// The number of operations that had started when the history was no longer linearizable.
+    started: usize,
+    /// The operations that cannot be ordered.
+    operations: Vec<OperationRecord>,
+}
+
+#[derive(Serialize)]
+struct OperationRecord {
+    process: String,
+    text: String,
+    start: u64,
+    /// `null` if the outcome is unknown.
+    end: Option<u64>,
+}
+
+impl<'a> HistoryRecord<'a> {
+    pub(crate) fn new(history: &'a CheckedHistory) -> Self {
+        let CheckedHistory { file, result: FileReport { format, report, answered, .. } } = history;
+        let violation = match &report.verdict {
+            ReportedVerdict::NotLinearizable(found) => Some(ViolationRecord {
+                reason: &found.reason,
+                started: found.started,
+                operations: found.involved().into_iter().map(OperationRecord::from).collect(),
+            }),
+            _ => None,
+        };
+        Self {
+            schema_version: SCHEMA_VERSION,
+            file,
+            input: format.name(),
+            model: history.model(),
+            verdict: history.verdict(),
+            operations: report.operations,
+            answered: *answered,
+            assumptions: history.assumptions(),
+            abandoned: report.abandoned,
+            cut_off: report.cut_off.is_some(),
+            violation,
+        }
+    }
+}
+
+impl From<ShownOperation> for OperationRecord {
+    fn from(ShownOperation { process, text, start, end, .. }: ShownOperation) -> Self {
+        Self { process, text, start, end }
+    }
+}

@@ -1,0 +1,466 @@
+//! Text for people, in at most 80 columns.
+
+pub(crate) use crate::base::short_text::grouped;
+use crate::base::time::Span;
+use crate::engine::report::{RunReport, headline, run_identity};
+use crate::engine::trace::TraceLine;
+use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet, is_raft};
+use crate::output::artifact::Difference;
+use crate::scenario::{Scenario, SystemDescription};
+use crate::search::swarm::describe_for;
+use crate::search::sweep::{Summary, Tally};
+use anstyle::Style;
+use comfy_table::presets::NOTHING;
+use comfy_table::{CellAlignment, ContentArrangement, Table};
+use std::io;
+use std::time::Duration;
+
+/// The verdict of a run as one line, the first word in colour.
+fn verdict(report: &RunReport) -> String {
+    let (word, rest) = headline(report);
+    let style = match word {
+        "ok" => GOOD,
+        "UNDECIDED" => UNSURE,
+        _ => BAD,
+    };
+    format!("{style}{word}{style:#} {rest}").trim_end().to_owned()
+}
+
+/// Prints the verdict of a run, and its seed, scenario and fingerprint.
+pub(crate) fn verdict_and_identity(output: &mut Output, report: &RunReport) -> io::Result<()> {
+    output.line(verdict(report))?;
+    output.line(format_args!("{FAINT}{}{FAINT:#}", run_identity(report)))?;
+    // What follows may take a while.
+    output.flush()
+}
+
+/// Prints a run in a few lines: verdict, fingerprint, counts.
+pub(crate) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
+    verdict_and_identity(output, report)?;
+    if is_quiet() {
+        return Ok(());
+    }
+    let elections =
+        if is_raft() { format!(", {}", counted(report.elections, "election")) } else { String::new() };
+    output.line(format_args!(
+        "  {} in {} of virtual time{elections}",
+        counted(report.steps, "step"),
+        short_duration(report.virtual_time.into()),
+    ))?;
+    let messages = report.messages;
+    row(
+        output,
+        "messages",
+        &[
+            ("sent", messages.sent),
+            ("delivered", messages.delivered),
+            ("dropped", messages.dropped),
+            ("duplicated", messages.duplicated),
+        ],
+    )?;
+    let operations = report.operations;
+    row(
+        output,
+        "operations",
+        &[("ok", operations.ok), ("failed", operations.fail), ("unknown", operations.info)],
+    )?;
+    let faults: Vec<_> = report.faults.iter().map(|(name, count)| (*name, *count)).collect();
+    if faults.is_empty() { Ok(()) } else { row(output, "faults", &faults) }
+}
+
+/// Prints the features of a random scenario, in the same form.
+pub(crate) fn swarm_features(
+    output: &mut Output,
+    system: &SystemDescription,
+    scenario: &Scenario,
+) -> io::Result<()> {
+    let items: Vec<String> = describe_for(system, scenario).split(", ").map(str::to_owned).collect();
+    list(output, FAINT, "  features  ", &items)
+}
+
+/// `  messages    sent 1,200, delivered 1,100`
+fn row(output: &mut Output, title: &str, counts: &[(&str, u64)]) -> io::Result<()> {
+    let items: Vec<_> = counts.iter().map(|(name, count)| format!("{name} {}", grouped(*count))).collect();
+    list(output, FAINT, &format!("  {title:10}"), &items)
+}
+
+/// Prints the faults that were enabled but never happened: the sweep has not tested them.
+pub(crate) fn untested_faults(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    let faults = &summary.tally.never_fired;
+    if faults.is_empty() {
+        return Ok(());
+    }
+    let item = |(name, runs)| format!("{name} (enabled in {})", counted(runs, "run"));
+    let items: Vec<_> = faults.iter().map(|(name, runs)| (*name, *runs)).map(item).collect();
+    list(output, UNSURE, "untested faults:", &items)
+}
+
+/// Prints the runs that exceeded a limit, so that their verdict is unknown.
+pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    for run in &summary.undecided {
+        output.line(format_args!(
+            "{UNSURE}undecided, {}:{UNSURE:#} {}",
+            run.cutoff.words(),
+            run.replay_command()
+        ))?;
+    }
+    match summary.tally.cutoffs - summary.undecided.len() as u64 {
+        0 => Ok(()),
+        more => output.line(format_args!("{UNSURE}undecided:{UNSURE:#} and {}", counted(more, "other"))),
+    }
+}
+
+/// Prints a title and a list of items, in lines of at most 80 columns.
+pub(crate) fn list(output: &mut Output, style: Style, title: &str, items: &[String]) -> io::Result<()> {
+    let indent = title.len();
+    let mut line = format!("{style}{title}{style:#}");
+    let mut width = indent;
+    for (position, item) in items.iter().enumerate() {
+        let comma = if position + 1 < items.len() { "," } else { "" };
+        let item = format!(" {item}{comma}");
+        if width + item.len() > 80 {
+            output.line(&line)?;
+            line = " ".repeat(indent);
+            width = indent;
+        }
+        width += item.len();
+        line.push_str(&item);
+    }
+    output.line(line)
+}
+
+/// One line of the trace. Changes of role are in colour.
+pub(crate) fn trace_line(line: &TraceLine) -> String {
+    if line.is_role_change() { format!("{GOOD}{line}{GOOD:#}") } else { line.to_string() }
+}
+
+/// Prints the first event at which two traces differ.
+pub(crate) fn difference(output: &mut Output, difference: &Difference) -> io::Result<()> {
+    output.line(difference)
+}
+
+/// Position of the column `failed`.
+const FAILED: usize = 2;
+
+/// Position of the column `elections`, without `undecided`.
+const ELECTIONS: usize = 5;
+
+/// The table of a sweep. The column `undecided` is only there if there are such runs, and `elections` only for a Raft.
+pub(crate) fn table(summary: &Summary) -> String {
+    let mut table = Table::new();
+    table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Dynamic);
+    // Terminals of containers and serial lines report 0 columns, which counts as no size.
+    table.set_width(terminal_size::terminal_size_of(std::io::stdout()).map_or(80, |(width, _)| width.0));
+    let undecided = summary.tally.cutoffs > 0;
+    let mut header = vec!["scenario", "runs", "failed", "steps", "time", "elections", "faults"];
+    if !is_raft() {
+        header.remove(ELECTIONS);
+    }
+    if undecided {
+        header.insert(FAILED + 1, "undecided");
+    }
+    table.set_header(header);
+    for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
+        table.add_row(table_row(&figures.scenario, &figures.tally, undecided));
+    }
+    if summary.scenarios.len() > 1 {
+        table.add_row(table_row("all", &summary.tally, undecided));
+    }
+    for (position, column) in table.column_iter_mut().enumerate() {
+        if position == 0 {
+            column.set_padding((0, 1));
+        } else {
+            column.set_padding((1, 0)).set_cell_alignment(CellAlignment::Right);
+        }
+    }
+    table.trim_fmt()
+}
+
+fn table_row(name: &str, tally: &Tally, undecided: bool) -> Vec<String> {
+    let mut row = vec![
+        wrapped(name),
+        grouped(tally.runs),
+        grouped(tally.failed()),
+        short_number(tally.steps),
+        short_duration(tally.virtual_time),
+        short_number(tally.elections),
+        short_number(tally.faults_fired()),
+    ];
+    if !is_raft() {
+        row.remove(ELECTIONS);
+    }
+    if undecided {
+        row.insert(FAILED + 1, grouped(tally.cutoffs));
+    }
+    row
+}
+
+/// A long name, broken into lines after a dash.
+fn wrapped(name: &str) -> String {
+    const WIDTH: usize = 35;
+    let (mut lines, mut width) = (String::new(), 0);
+    for word in name.split_inclusive('-') {
+        if width > 0 && width + word.len() > WIDTH {
+            lines.push('\n');
+            width = 0;
+        }
+        width += word.len();
+        lines.push_str(word);
+    }
+    lines
+}
+
+/// The last lines of a sweep: its speed, and the verdict.
+pub(crate) fn sweep_verdict(summary: &Summary) -> [String; 2] {
+    let speed = &summary.speed;
+    let speed = format!(
+        "simulated {} in {:.1}s: {} times real time, {} steps/s",
+        short_duration(summary.tally.virtual_time),
+        speed.wall_seconds,
+        grouped(speed.virtual_per_wall as u64),
+        short_number(speed.steps_per_second as u64),
+    );
+    let (style, word, rest) = verdict_of(summary);
+    [format!("{FAINT}{speed}{FAINT:#}"), format!("{style}{word}{style:#}{rest}")]
+}
+
+/// The verdict of a sweep: the style of its first words, these words, and the rest of the line.
+pub(crate) fn verdict_of(summary: &Summary) -> (Style, String, String) {
+    let tally = &summary.tally;
+    let (style, word) = if tally.failed() > 0 {
+        (BAD, format!("{} FAILED", grouped(tally.failed())))
+    } else if tally.cutoffs > 0 {
+        (UNSURE, format!("{} UNDECIDED", grouped(tally.cutoffs)))
+    } else if summary.interrupted {
+        (UNSURE, "INTERRUPTED".to_owned())
+    } else {
+        (GOOD, "ok".to_owned())
+    };
+    let ok = if word == "ok" { String::new() } else { format!(", {} ok", grouped(tally.ok)) };
+    let missing = match summary.planned.saturating_sub(tally.runs) {
+        0 => String::new(),
+        missing => {
+            let why = match summary.interrupted {
+                true if word == "INTERRUPTED" => "",
+                true => "interrupted, ",
+                false => "stopped, ",
+            };
+            format!("; {why}{} not started", counted(missing, "run"))
+        }
+    };
+    let share = summary.shard.map_or_else(String::new, |shard| format!("; shard {shard}"));
+    let runs = counted(tally.runs, "run");
+    let distinct = grouped(summary.distinct_fingerprints as u64);
+    (style, word, format!(": {runs}{ok}, {distinct} distinct{share}{missing}"))
+}
+
+/// `1 run`, `1,247 runs`, `3 searches`
+pub(crate) fn counted(number: u64, noun: &str) -> String {
+    let ending = match number {
+        1 => "",
+        _ if noun.ends_with("ch") => "es",
+        _ if noun == "history" => return format!("{} histories", grouped(number)),
+        _ => "s",
+    };
+    format!("{} {noun}{ending}", grouped(number))
+}
+
+/// At most four digits: `999`, `9,999`, `12.3k`, `4.56M`.
+fn short_number(number: u64) -> String {
+    const UNITS: [(u64, &str); 4] =
+        [(1_000_000_000_000, "T"), (1_000_000_000, "G"), (1_000_000, "M"), (1_000, "k")];
+    let Some((unit, name)) = UNITS.into_iter().find(|(unit, _)| number >= *unit) else {
+        return number.to_string();
+    };
+    if number < 10_000 {
+        return grouped(number);
+    }
+    let (whole, rest) = (number / unit, number % unit);
+    match whole {
+        0..10 => format!("{whole}.{:02}{name}", rest / (unit / 100)),
+        10..100 => format!("{whole}.{}{name}", rest / (unit / 10)),
+        _ => format!("{whole}{name}"),
+    }
+}
+
+/// Two units at most: `950ms`, `42.5s`, `12m 5s`, `3h 20m`, `5d 3h`.
+pub(crate) fn short_duration(time: Duration) -> String {
+    let seconds = time.as_secs();
+    match seconds {
+        0 => Span::millis(u64::from(time.subsec_millis())).to_string(),
+        1..60 => format!("{seconds}.{}s", time.subsec_millis() / 100),
+        60..3_600 => format!("{}m {}s", seconds / 60, seconds % 60),
+        3_600..86_400 => format!("{}h {}m", seconds / 3_600, seconds / 60 % 60),
+        _ => format!("{}d {}h", seconds / 86_400, seconds / 3_600 % 24),
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+    use crate::base::fault::FaultKind;
+    use crate::base::property::Property;
+    use crate::base::time::Time;
+    use crate::engine::report::{Cutoff, FoundViolation, MessageCounts, OperationCounts, Verdict};
+    use crate::frontend::cli::terminal::output::tests::printed;
+    use crate::search::sweep::{Batch, Outcome, Source};
+    use std::collections::{BTreeMap, BTreeSet};
+
+    pub(crate) fn report(verdict: Verdict) -> RunReport {
+        let found = FoundViolation {
+            property: Property::ElectionSafety,
+            at: Time(3_390_000_000),
+            step: 1_247,
+            node: None,
+            detail: "n1@3 and n2@3 both lead".to_owned(),
+        };
+        RunReport {
+            system: "seaworthy-core".to_owned(),
+            scenario: "stormy".to_owned(),
+            seed: 7,
+            verdict,
+            violation: (verdict == Verdict::Violation).then_some(found),
+            missed: None,
+            cutoff: (verdict == Verdict::Cutoff).then_some(Cutoff::Steps),
+            fingerprint: 0x00c0_ffee_0000_0001,
+            steps: 123_456,
+            virtual_time: Span::millis(12_500),
+            messages: MessageCounts { sent: 90_000, delivered: 80_000, dropped: 11_000, duplicated: 1_000 },
+            operations: OperationCounts { ok: 700, fail: 1, info: 23 },
+            elections: 31,
+            faults: ["crash_mid_step", "duplicate_burst", "isolate_leader", "partition", "slow_leader_disk"]
+                .map(|name| (name, 1_234))
+                .into(),
+            enabled_faults: BTreeSet::from([FaultKind::Partition, FaultKind::Wipe, FaultKind::ClockJump]),
+            reached: Default::default(),
+        }
+    }
+
+    #[test]
+    fn a_run_is_a_few_lines_of_at_most_80_columns() {
+        let text = printed(|output| run(output, &report(Verdict::Violation)));
+        insta::assert_snapshot!(text, @r#"
+            VIOLATION election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead
+            seed 7 · scenario stormy · fingerprint 00c0ffee00000001 · seaworthy 0.1.2
+              123,456 steps in 12.5s of virtual time, 31 elections
+              messages   sent 90,000, delivered 80,000, dropped 11,000, duplicated 1,000
+              operations ok 700, failed 1, unknown 23
+              faults     crash_mid_step 1,234, duplicate_burst 1,234, isolate_leader 1,234,
+                         partition 1,234, slow_leader_disk 1,234
+        "#);
+        assert!(text.lines().all(|line| line.chars().count() <= 80));
+        let without_faults = RunReport { faults: BTreeMap::new(), ..report(Verdict::Ok) };
+        insta::assert_snapshot!(printed(|output| run(output, &without_faults)), @r#"
+            ok
+            seed 7 · scenario stormy · fingerprint 00c0ffee00000001 · seaworthy 0.1.2
+              123,456 steps in 12.5s of virtual time, 31 elections
+              messages   sent 90,000, delivered 80,000, dropped 11,000, duplicated 1,000
+              operations ok 700, failed 1, unknown 23
+        "#);
+    }
+
+    #[test]
+    fn a_sweep_is_a_table_of_at_most_80_columns_and_a_verdict() {
+        let batches = ["calm", "a-follower-with-an-empty-log-never-wins-an-election"].map(|name| {
+            let text = format!(r#"{{"name": "{name}", "claim": "Something."}}"#);
+            let scenario = crate::scenario::parse("x.json", &text).unwrap();
+            Batch { source: Source::fixed(name, scenario), seeds: (0..100).into() }
+        });
+        let mut summary = Summary::new(&batches);
+        for seed in 0..12_345 {
+            let verdict = if seed == 77 { Verdict::Violation } else { Verdict::Ok };
+            let report = RunReport { seed, fingerprint: seed % 1_000, ..report(verdict) };
+            summary.count(usize::from(seed > 300), seed, &Outcome::Finished(report));
+        }
+        summary.set_wall_time(Duration::from_secs(50));
+        let lines = format!("{}\n\n{}", table(&summary), sweep_verdict(&summary).join("\n"));
+        let text = printed(|output| output.line(lines));
+        insta::assert_snapshot!(text, @r#"
+            scenario                               runs failed steps   time elections faults
+            calm                                    301      1 37.1M  1h 2m     9,331  1.85M
+            a-follower-with-an-empty-log-never-  12,044      0 1.48G 1d 17h      373k  74.3M
+            wins-an-election
+            all                                  12,345      1 1.52G 1d 18h      382k  76.1M
+
+            simulated 1d 18h in 50.0s: 3,086 times real time, 30.4M steps/s
+            1 FAILED: 12,345 runs, 12,344 ok, 1,000 distinct
+        "#);
+        assert!(text.lines().all(|line| line.chars().count() <= 80));
+    }
+
+    fn batches() -> [Batch; 1] {
+        let scenario = crate::scenario::parse("x.json", r#"{"name": "x", "claim": "Something."}"#);
+        let source = Source::fixed("x.json", scenario.unwrap());
+        [Batch { source, seeds: (0..2_000).into() }]
+    }
+
+    #[test]
+    fn a_sweep_that_ended_early_says_how_many_runs_are_missing() {
+        let batches = batches();
+        let mut summary = Summary::new(&batches);
+        summary.count(0, 0, &Outcome::Finished(report(Verdict::Cutoff)));
+        let verdict = |summary: &Summary| {
+            let [_, verdict] = sweep_verdict(summary);
+            printed(|output| output.line(verdict))
+        };
+        let expected = "1 UNDECIDED: 1 run, 0 ok, 1 distinct; stopped, 1,999 runs not started\n";
+        assert_eq!(verdict(&summary), expected);
+        summary.interrupted = true;
+        assert_eq!(verdict(&summary), expected.replace("stopped", "interrupted"));
+        summary.shard = "2/3".parse().ok();
+        assert_eq!(verdict(&summary), expected.replace("stopped", "shard 2/3; interrupted"));
+        let mut interrupted = Summary::new(&batches);
+        interrupted.interrupted = true;
+        interrupted.count(0, 0, &Outcome::Finished(report(Verdict::Ok)));
+        assert_eq!(verdict(&interrupted), "INTERRUPTED: 1 run, 1 ok, 1 distinct; 1,999 runs not started\n");
+        insta::assert_snapshot!(table(&summary), @r#"
+            scenario  runs failed undecided steps  time elections faults
+            x            1      0         1  123k 12.5s        31  6,170
+        "#);
+    }
+
+    #[test]
+    fn undecided_runs_are_named_and_counted_when_there_are_many() {
+        let mut summary = Summary::new(&batches());
+        let text = |summary: &Summary| printed(|output| undecided(output, summary));
+        summary.count(0, 6, &Outcome::Finished(report(Verdict::Ok)));
+        assert_eq!(text(&summary), "");
+        for seed in 7..107 {
+            summary.count(0, seed, &Outcome::Finished(report(Verdict::Cutoff)));
+        }
+        let text = text(&summary);
+        assert_eq!(text.lines().next(), Some("undecided, too many steps: seaworthy replay x.json --seed 7"));
+        assert_eq!(text.lines().next_back(), Some("undecided: and 90 others"));
+        assert_eq!(text.lines().count(), 11);
+    }
+
+    #[test]
+    fn a_fault_that_was_enabled_but_never_happened_is_named() {
+        let mut summary = Summary::new(&batches());
+        let text = |summary: &Summary| printed(|output| untested_faults(output, summary));
+        assert_eq!(text(&summary), "");
+        let one = report(Verdict::Ok);
+        for _ in 0..1_234 {
+            summary.count(0, 0, &Outcome::Finished(one.clone()));
+        }
+        insta::assert_snapshot!(text(&summary), @r#"
+            untested faults: clock_jump (enabled in 1,234 runs),
+                             wipe (enabled in 1,234 runs)
+        "#);
+        let kinds = crate::base::fault::FAULT_KINDS.iter().copied();
+        let all = RunReport { enabled_faults: kinds.collect(), ..one };
+        summary.count(0, 0, &Outcome::Finished(all));
+        assert!(text(&summary).lines().all(|line| line.chars().count() <= 80), "{}", text(&summary));
+    }
+
+    #[test]
+    fn numbers_are_short_and_rounded_down() {
+        let numbers = [0, 999, 9_999, 12_399, 99_999, 1_239_999, 999_999_999, 1_500_000_000, u64::MAX];
+        let shown = numbers.map(short_number).join(" ");
+        insta::assert_snapshot!(shown, @"0 999 9,999 12.3k 99.9k 1.23M 999M 1.50G 18446744T");
+        let times = [0, 950, 42_590, 725_000, 12_000_000, 270_000_000].map(Duration::from_millis);
+        insta::assert_snapshot!(times.map(short_duration).join(", "), @"0s, 950ms, 42.5s, 12m 5s, 3h 20m, 3d 3h");
+        assert_eq!([0, 1, 1_234].map(|n| counted(n, "run")), ["0 runs", "1 run", "1,234 runs"]);
+        assert_eq!([0, 12, 1_234, 1_234_567].map(grouped), ["0", "12", "1,234", "1,234,567"]);
+    }
+}

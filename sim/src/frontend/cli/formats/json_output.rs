@@ -1,0 +1,113 @@
+//! `--format json` and `jsonl`: one object per line, each with its type and the version of its schema.
+
+#[cfg(feature = "cli")]
+use super::check_output::{CheckedHistory, HistoryRecord};
+use super::failure::ProcessedOutcome;
+use crate::engine::report::{Reached, RunRecord, RunReport, SCHEMA_VERSION};
+use crate::engine::trace::TraceLine;
+use crate::frontend::cli::Output;
+use crate::output::artifact::TraceRecord;
+use crate::search::injected_bug_search::detection_study::Study;
+use crate::search::injected_bug_search::results::BugsReport;
+use crate::search::sweep::{CauseGroup, Failure, Outcome, ShardResult, Summary};
+use serde::Serialize;
+use std::io;
+use std::time::Duration;
+
+/// One line of output. The field `type` has the name of the variant.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum Line<'a> {
+    /// A record of the trace.
+    Trace(Versioned<TraceRecord>),
+    /// A run that ended with a verdict.
+    Run {
+        #[serde(flatten)]
+        record: Box<RunRecord>,
+        #[serde(flatten)]
+        reached: &'a Reached,
+    },
+    /// A run that panicked or was not deterministic.
+    Failure(Versioned<&'a Failure>),
+    /// A whole sweep.
+    Sweep {
+        #[serde(flatten)]
+        summary: &'a Summary,
+        causes: Vec<CauseGroup>,
+    },
+    /// One shard of a sweep.
+    #[serde(rename = "sweep")]
+    Shard(&'a ShardResult),
+    /// A recorded history.
+    #[cfg(feature = "cli")]
+    History(HistoryRecord<'a>),
+    /// The results of `seaworthy bugs`.
+    Bugs(&'a BugsReport),
+    /// The results of `seaworthy bugs --study`.
+    Study(&'a Study),
+}
+
+/// Adds the schema version to an object that has none.
+#[derive(Serialize)]
+struct Versioned<T> {
+    schema_version: u32,
+    #[serde(flatten)]
+    value: T,
+}
+
+impl<T> Versioned<T> {
+    fn new(value: T) -> Self {
+        Self { schema_version: SCHEMA_VERSION, value }
+    }
+}
+
+/// Prints a record of the trace.
+pub(crate) fn trace_line(output: &mut Output, line: &TraceLine) -> io::Result<()> {
+    output.json(&Line::Trace(Versioned::new(TraceRecord::from(line))))
+}
+
+/// Prints the report of a run, with its real time if `wall` is given.
+pub(crate) fn report(output: &mut Output, report: &RunReport, wall: Option<Duration>) -> io::Result<()> {
+    output.json(&Line::Run { record: Box::new(RunRecord::new(report, wall)), reached: &report.reached })?;
+    output.flush()
+}
+
+/// Prints the outcome of a run, with its real time if `wall` is given.
+pub(crate) fn run(
+    output: &mut Output,
+    processed: &ProcessedOutcome,
+    wall: Option<Duration>,
+) -> io::Result<()> {
+    match (&processed.run.outcome, &processed.failure) {
+        (Outcome::Finished(finished), _) => report(output, finished, wall)?,
+        (_, Some(failure)) => output.json(&Line::Failure(Versioned::new(failure)))?,
+        (_, None) => unreachable!("a run without a report is a failure"),
+    }
+    output.flush()
+}
+
+/// Prints the summary of a sweep.
+pub(crate) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    output.json(&Line::Sweep { summary, causes: summary.causes() })
+}
+
+/// Prints the summary of a shard, with the fields that `merge` needs.
+pub(crate) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()> {
+    output.json(&Line::Shard(result))
+}
+
+/// Prints the verdict about a recorded history.
+#[cfg(feature = "cli")]
+pub(crate) fn history(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
+    output.json(&Line::History(HistoryRecord::new(history)))
+}
+
+/// Prints the results of `seaworthy bugs`.
+pub(crate) fn bugs(output: &mut Output, report: &BugsReport) -> io::Result<()> {
+    output.json(&Line::Bugs(report))
+}
+
+/// Prints the results of `seaworthy bugs --study`.
+pub(crate) fn study(output: &mut Output, study: &Study) -> io::Result<()> {
+    output.json(&Line::Study(study))
+}

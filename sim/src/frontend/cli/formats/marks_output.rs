@@ -1,0 +1,65 @@
+//! Marks and fault points for people, and the warnings about parts of a scenario that had no effect.
+
+use super::human_output::{grouped, list};
+use crate::base::short_text::printable;
+use crate::engine::report::Reached;
+use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet, stderr_is_styled};
+use crate::search::sweep::{Batch, Summary};
+use anstyle::Style;
+use std::collections::BTreeMap;
+use std::io;
+use std::ops::Range;
+
+/// The most characters of a name.
+const NAME_MAX: usize = 60;
+
+/// The most names in a list. JSON has all.
+const LISTED_MAX: usize = 100;
+
+/// Prints the counts of a sweep, and the declared names that it has not tested.
+pub(crate) fn print_sweep(output: &mut Output, reached: &Reached) -> io::Result<()> {
+    print_list(output, FAINT, "marks:", counts(&reached.marks))?;
+    print_list(output, FAINT, "fault points fired:", counts(&reached.fault_points_fired))?;
+    print_list(output, UNSURE, "marks never reached:", zeros(&reached.marks).map(shown).collect())?;
+    let silent = zeros(&reached.fault_points_fired).map(|name| match reached.fault_points_asked.get(name) {
+        None | Some(0) => format!("{} (never asked)", shown(name)),
+        Some(_) => shown(name),
+    });
+    print_list(output, UNSURE, "fault points never fired:", silent.collect())
+}
+
+/// Prints the counts of a run, as further rows of its figures.
+pub(crate) fn print_run(output: &mut Output, reached: &Reached) -> io::Result<()> {
+    print_list(output, FAINT, "  fired     ", counts(&reached.fault_points_fired))?;
+    print_list(output, FAINT, "  marks     ", counts(&reached.marks))
+}
+
+/// Warns of the rules and actions that had no effect in any run, for the batches at these positions.
+pub(crate) fn warn_of_unused(summary: &Summary, batches: &[Batch], positions: Range<usize>) {
+    for warnings in
+        positions.filter_map(|position| summary.unused_warnings(position, &batches[position].source))
+    {
+        anstream::eprint!("{}", warnings.render(stderr_is_styled()));
+    }
+}
+
+fn counts(counts: &BTreeMap<String, u64>) -> Vec<String> {
+    let reached = counts.iter().filter(|(_, count)| 0 < **count);
+    reached.map(|(name, count)| format!("{} {}", shown(name), grouped(*count))).collect()
+}
+
+fn zeros(counts: &BTreeMap<String, u64>) -> impl Iterator<Item = &String> {
+    counts.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name)
+}
+
+fn shown(name: impl AsRef<str>) -> String {
+    printable(name.as_ref(), NAME_MAX)
+}
+
+fn print_list(output: &mut Output, style: Style, title: &str, mut items: Vec<String>) -> io::Result<()> {
+    if LISTED_MAX < items.len() {
+        let more = items.split_off(LISTED_MAX).len();
+        items.push(format!("and {more} more"));
+    }
+    if items.is_empty() || is_quiet() { Ok(()) } else { list(output, style, title, &items) }
+}

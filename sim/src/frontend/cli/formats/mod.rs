@@ -1,0 +1,11 @@
+//! Results as text for people, and in the formats of other programs.
+
+pub(super) mod human_output;
+pub(super) mod marks_output;
+pub(super) mod sweep_coverage;
+pub(super) mod failure;
+#[cfg(feature = "cli")]
+pub(super) mod check_output;
+pub(super) mod json_output;
+pub(super) mod junit_output;
+pub(super) mod github_output;

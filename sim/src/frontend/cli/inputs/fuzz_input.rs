@@ -1,0 +1,216 @@
+//! The input of a fuzz target as the argument of `replay`, `shrink` and `keep`.
+
+use crate::base::randomness::Randomness;
+use crate::engine::report::{RunReport, Verdict};
+use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
+use crate::engine::world::Options;
+use crate::frontend::cli::arguments::{FailureArguments, Format, ReplayArguments};
+use crate::frontend::cli::commands::run::{print_trace, write_page};
+use crate::frontend::cli::commands::shrink::FailedRun;
+use crate::frontend::cli::formats::{failure, human_output};
+use crate::frontend::cli::terminal::output::{BAD, GOOD, note};
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::artifact::FuzzInput;
+use crate::scenario::Scenario;
+use crate::search::sweep::{ExaminedRun, Outcome, Panic, Source, SourceError, catch_panic};
+use std::fs::File;
+use std::io::Read;
+use std::path::Path;
+
+/// Size limit of an input. Fuzzers generate much smaller ones.
+const MOST_BYTES: u64 = 1 << 20;
+
+/// How many seeds are tried in place of the random bytes of a schedule.
+const SEEDS: u64 = 10_000;
+
+enum Input {
+    Run(Run),
+    /// Of any other target of the built-in system. `run` panics if its property does not hold.
+    #[cfg_attr(not(feature = "fuzzing"), expect(dead_code))]
+    Other {
+        target: &'static str,
+        run: fn(&[u8]),
+        bytes: Vec<u8>,
+    },
+}
+
+struct Run {
+    scenario: Box<Scenario>,
+    seed: u64,
+    /// The random numbers of an input of `schedule` or [`System::fuzz`](crate::System::fuzz), which has no seed.
+    random_bytes: Option<Vec<u8>>,
+}
+
+/// The file that the arguments name, if it is an input: by the option, by libFuzzer's name for it, or by its compression.
+pub(crate) fn named_by(arguments: &FailureArguments) -> Option<&Path> {
+    let is_input = |path: &&Path| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let hash = name.rsplit('-').next().unwrap_or_default();
+        let has_hash = hash.len() == 40 && hash.bytes().all(|byte| byte.is_ascii_hexdigit());
+        path.is_file() && (has_hash || read(path, 4).is_ok_and(|bytes| FuzzInput::is_compressed(&bytes)))
+    };
+    let target = arguments.target.as_deref().filter(|_| arguments.seed.is_none()).map(Path::new);
+    arguments.fuzz_input.as_deref().or(target.filter(is_input))
+}
+
+/// Repeats the run of an input. A failure is saved like that of a sweep.
+pub(crate) fn replay(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    path: &Path,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let run = match open(simulator, path)? {
+        Input::Run(run) => run,
+        Input::Other { target, run, bytes } => return check(target, &|| run(&bytes), output),
+    };
+    let (report, recording) = match run.recorded(simulator) {
+        Ok(run) => run,
+        Err(panic) => {
+            output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;
+            output.line(run.scenario.to_json())?;
+            return Ok(Exit::Internal);
+        }
+    };
+    if arguments.trace.trace {
+        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
+    }
+    human_output::run(output, &report)?;
+    write_page(&arguments.trace, &run.scenario, &report, &recording)?;
+    if report.verdict == Verdict::Violation {
+        if !arguments.trace.trace {
+            failure::print_explanation(output, None, &report, &recording)?;
+        }
+        if run.random_bytes.is_some() {
+            output.line(run.scenario.to_json())?;
+        }
+        if let Some(seed) = run.failing_seed(simulator, &report) {
+            let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
+            let source = Source::fixed(&path.to_string_lossy(), *run.scenario);
+            let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, true);
+            failure::save(&mut examined, &source, &arguments.failure.out);
+            failure::advise(simulator, output, &source, &examined)?;
+        }
+    }
+    Ok(report.verdict.into())
+}
+
+/// The scenario and the seed of an input, for `shrink` and `keep`.
+pub(crate) fn failed_run(simulator: &Simulator, path: &Path) -> Result<FailedRun, Error> {
+    let refusal = |why: &str| Error::Input(format!("{} {why}", path.display()));
+    let run = match open(simulator, path)? {
+        Input::Run(run) => run,
+        Input::Other { target, .. } => {
+            return Err(refusal(&format!(
+                "is an input of {target}, which runs no cluster: `cargo fuzz tmin` shrinks it"
+            )));
+        }
+    };
+    let seed = match run.random_bytes.as_ref().map(|_| run.recorded(simulator)) {
+        None | Some(Err(_)) => run.seed,
+        Some(Ok((report, _))) if report.violation.is_none() => return Err(refusal("violates no property")),
+        Some(Ok((report, _))) => run.failing_seed(simulator, &report).ok_or_else(|| {
+            refusal(&format!(
+                "fails with its own random bytes, but with none of {SEEDS} seeds: only `replay` repeats it"
+            ))
+        })?,
+    };
+    Ok(FailedRun { scenario: *run.scenario, seed })
+}
+
+impl Run {
+    fn recorded(&self, simulator: &Simulator) -> Result<(RunReport, Recording), Panic> {
+        let random = self
+            .random_bytes
+            .as_deref()
+            .map_or_else(|| Randomness::seeded(self.seed), Randomness::from_bytes);
+        let options = Options { record: true, ..Options::default() };
+        catch_panic(|| simulator.run_with(&self.scenario, random, self.seed, options))
+    }
+
+    /// A seed with which the scenario violates the property of `report`.
+    fn failing_seed(&self, simulator: &Simulator, report: &RunReport) -> Option<u64> {
+        if self.random_bytes.is_none() {
+            return Some(self.seed);
+        }
+        let violated = |seed| catch_panic(|| simulator.run(&self.scenario, seed).violated());
+        let seed = (0..SEEDS).find(|seed| violated(*seed) == Ok(report.violated()))?;
+        note(format_args!(
+            "seed {seed} violates the same property as the random bytes of this input, and takes their place"
+        ));
+        Some(seed)
+    }
+}
+
+/// An input that holds a scenario is one of `message_orders`. For any other, the name of its folder selects the target.
+fn open(simulator: &Simulator, path: &Path) -> Result<Input, Error> {
+    let bytes = read(path, MOST_BYTES + 1)?;
+    if MOST_BYTES < bytes.len() as u64 {
+        return Err(Error::Input(format!("{} has more than {MOST_BYTES} bytes", path.display())));
+    }
+    let decoded = FuzzInput::decode(&path.to_string_lossy(), &bytes, simulator.system());
+    #[cfg(feature = "fuzzing")]
+    if let Some(input) = of_other_target(simulator, path, &bytes, decoded.is_ok())? {
+        return Ok(input);
+    }
+    let FuzzInput { scenario, seed } = decoded.map_err(SourceError::from)?;
+    Ok(Input::Run(Run { scenario: Box::new(scenario), seed, random_bytes: None }))
+}
+
+/// `None` if the input is one of `message_orders`.
+#[cfg(feature = "fuzzing")]
+fn of_other_target(
+    simulator: &Simulator,
+    path: &Path,
+    bytes: &[u8],
+    has_scenario: bool,
+) -> Result<Option<Input>, Error> {
+    use crate::frontend::fuzz::built_in_targets::{FuzzTarget, TARGETS, read_schedule};
+    let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
+    let name = crate::released::fuzz_targets::current(&folder);
+    // The targets with a name are those of an installed program. A user's target calls `System::fuzz`.
+    let has_named_targets = simulator.system().program.is_some();
+    match TARGETS.into_iter().find(|target| has_named_targets && name == target.name) {
+        Some(FuzzTarget { name, run }) if !name.ends_with("schedule") => {
+            return Ok(Some(Input::Other { target: name, run, bytes: bytes.to_vec() }));
+        }
+        None if has_scenario || name == "message_orders" || FuzzInput::is_compressed(bytes) => {
+            return Ok(None);
+        }
+        None if has_named_targets => {
+            let names = TARGETS.map(|target| target.name).join(", ");
+            let right =
+                format!("must be in a folder that has the name of a fuzz target: {names}, message_orders");
+            return Err(Error::Input(format!("{} {right}", path.display())));
+        }
+        _ => {}
+    }
+    let (scenario, random_bytes) = read_schedule(bytes);
+    let unsupported =
+        || Error::Input("the fuzz target skips this input: the system does not support it".into());
+    let scenario = Box::new(simulator.system().adapt(scenario, 0).ok_or_else(unsupported)?);
+    Ok(Some(Input::Run(Run { scenario, seed: 0, random_bytes: Some(random_bytes.to_vec()) })))
+}
+
+/// The first bytes of a file.
+fn read(path: &Path, most: u64) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(most).read_to_end(&mut bytes))
+        .map_err(|error| Error::Input(format!("cannot read {}: {error}", path.display())))?;
+    Ok(bytes)
+}
+
+fn check(target: &str, run: &dyn Fn(), output: &mut Output) -> Result<Exit, Error> {
+    match catch_panic(run) {
+        Ok(()) => {
+            output.line(format!("{GOOD}ok{GOOD:#} {target}"))?;
+            Ok(Exit::Ok)
+        }
+        Err(panic) => {
+            output.line(format!("{BAD}FAILED{BAD:#} {target}: {panic}"))?;
+            Ok(Exit::Failed)
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! Finds the files that `check` and `merge` read, and decompresses them.
+#![cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only `check` needs all of it"))]
+
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::printable_character;
+use crate::frontend::cli::Error;
+use flate2::read::MultiGzDecoder;
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::{Path, PathBuf};
+
+/// A file that may contain a history, or the result of a shard.
+pub(crate) struct InputFile {
+    /// `None` for the standard input.
+    path: Option<PathBuf>,
+    /// Whether it was found in a folder, which can also contain other files.
+    pub(crate) is_in_folder: bool,
+    /// Whether it belongs to a run of Jepsen whose history is another file.
+    pub(crate) is_beside_history: bool,
+}
+
+/// The files that the arguments name, in their order. Those in a folder are sorted by path.
+pub(crate) fn find_files(arguments: &[String]) -> Result<Vec<InputFile>, Error> {
+    let mut found = Vec::new();
+    for argument in arguments {
+        let path = Path::new(argument);
+        if argument == "-" {
+            found.push(InputFile { path: None, is_in_folder: false, is_beside_history: false });
+        } else if path.is_dir() {
+            let before = found.len();
+            add_folder(path, &mut BTreeSet::new(), &mut found)
+                .map_err(|error| Error::Input(format!("{argument:?}: {error}")))?;
+            if found.len() == before {
+                return Err(Error::Input(format!("the folder {argument:?} is empty")));
+            }
+        } else {
+            found.push(InputFile {
+                path: Some(path.to_owned()),
+                is_in_folder: false,
+                is_beside_history: false,
+            });
+        }
+    }
+    Ok(found)
+}
+
+/// The files in which a run of Jepsen has its history, the most exact one first.
+const RUN_HISTORIES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];
+
+/// The other files that only such a run has.
+const RUN_RESULTS: [&str; 3] = ["results.edn", "test.fressian", "test.jepsen"];
+
+/// Like [`find_files`]. The folder of a run of Jepsen is one history: its other files repeat that, or parts of it.
+pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Error> {
+    let mut files = find_files(arguments)?;
+    let in_folders = files.iter().filter(|file| file.is_in_folder).filter_map(|file| file.path.clone());
+    let paths: BTreeSet<PathBuf> = in_folders.collect();
+    let history_of_run = |folder: &Path| {
+        let find = |name: &str| {
+            ["", ".gz", ".zst"]
+                .into_iter()
+                .find_map(|ending| paths.get(&folder.join([name, ending].concat())))
+        };
+        let is_run = 1 < RUN_HISTORIES.into_iter().chain(RUN_RESULTS).filter_map(find).count();
+        RUN_HISTORIES.into_iter().find_map(find).filter(|_| is_run)
+    };
+    for file in files.iter_mut().filter(|file| file.is_in_folder) {
+        let Some(path) = &file.path else { continue };
+        let outermost = path.ancestors().skip(1).filter_map(history_of_run).last();
+        file.is_beside_history = outermost.is_some_and(|history| history != path);
+    }
+    Ok(files)
+}
+
+/// Adds the files of a folder unless it is in `visited`: symbolic links can lead to it again.
+fn add_folder(folder: &Path, visited: &mut BTreeSet<PathBuf>, found: &mut Vec<InputFile>) -> io::Result<()> {
+    if !visited.insert(fs::canonicalize(folder)?) {
+        return Ok(());
+    }
+    let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    paths.sort_shared();
+    for path in paths {
+        if path.is_dir() {
+            add_folder(&path, visited, found)?;
+        } else {
+            found.push(InputFile { path: Some(path), is_in_folder: true, is_beside_history: false });
+        }
+    }
+    Ok(())
+}
+
+impl InputFile {
+    /// The path as it is shown, without characters that could end a line or control a terminal.
+    pub(crate) fn name(&self) -> String {
+        let Some(path) = &self.path else { return "standard input".to_owned() };
+        path.to_string_lossy().chars().map(printable_character).collect()
+    }
+
+    /// Whether it is a regular file, and not the standard input or another pipe.
+    pub(crate) fn can_be_read_again(&self) -> bool {
+        self.path.as_deref().is_some_and(Path::is_file)
+    }
+
+    /// Opens the file. If it is compressed with gzip or zstd, the reader returns the original bytes.
+    pub(crate) fn open(&self) -> io::Result<Box<dyn Read>> {
+        let file: Box<dyn Read> = match &self.path {
+            Some(path) => Box::new(File::open(path)?),
+            None => Box::new(io::stdin()),
+        };
+        let mut file = BufReader::with_capacity(1 << 16, file);
+        let start = file.fill_buf()?;
+        if start.starts_with(b"\x1f\x8b") {
+            return Ok(Box::new(MultiGzDecoder::new(file)));
+        }
+        if start.starts_with(b"\x28\xb5\x2f\xfd") {
+            return Ok(Box::new(zstd::Decoder::with_buffer(file)?));
+        }
+        Ok(Box::new(file))
+    }
+}

@@ -1,0 +1,25 @@
+//! A link of the playground as an argument.
+
+use crate::engine::run::Simulator;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::terminal::output::UNSURE;
+use crate::output::link::Link;
+use crate::search::sweep::{Source, SourceError};
+
+/// The scenario and the seed in `argument`; `None` if it is no link. Warns if they give another run than the one that
+/// was shared.
+pub(crate) fn open(simulator: &Simulator, argument: &str) -> Result<Option<(Source, u64)>, Error> {
+    if !argument.contains("://") && !argument.contains("#run=") {
+        return Ok(None);
+    }
+    let link = Link::parse(argument).map_err(|error| Error::Input(error.to_string()))?;
+    let parsed = simulator.system().parse("link", &link.scenario).map_err(SourceError::from)?;
+    if let Some(shared) = link.fingerprint
+        && shared.0 != simulator.run(&parsed.0, link.seed).fingerprint
+    {
+        anstream::eprintln!(
+            "{UNSURE}warning:{UNSURE:#} the shared run had the fingerprint {shared}: it was made by another version or system"
+        );
+    }
+    Ok(Some((Source::parsed(&link.fragment(), None, parsed), link.seed)))
+}

@@ -1,0 +1,76 @@
+//! Finds a saved failure without its full path: the last one, or by the beginning of its fingerprint.
+
+use crate::base::shared_sort::SharedSort;
+use crate::engine::report::Fingerprint;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::FailureArguments;
+use crate::frontend::cli::terminal::output::note;
+use crate::output::artifact::{ArtifactError, RESULT, read};
+use crate::scenario::SystemDescription;
+use std::path::{Path, PathBuf};
+
+/// The path of the saved failure that the arguments abbreviate. Any other target is returned as it is.
+pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArguments) -> Result<String, Error> {
+    let FailureArguments { target, seed, out, .. } = arguments;
+    let Some(target) = target else {
+        return last(system, out).ok_or_else(|| {
+            Error::Input(format!(
+                "there is no saved failure in {}; `run` and `sweep` save those that they find",
+                out.display()
+            ))
+        });
+    };
+    let path = Path::new(target);
+    let found = match seed {
+        Some(_) => None,
+        None if path.exists() => last(system, path),
+        None if out.join(path).join(RESULT).exists() => Some(out.join(path).display().to_string()),
+        None => by_beginning(path, out)?,
+    };
+    Ok(found.unwrap_or_else(|| target.clone()))
+}
+
+/// The newest failure in `folder`. Several programs may share the folder, so those of other systems count only if there
+/// is no other: reading one then names its program.
+fn last(system: &SystemDescription, folder: &Path) -> Option<String> {
+    let saved = newest_first(folder);
+    let is_own = |path: &&PathBuf| !matches!(read(path, system), Err(ArtifactError::OtherProgram { .. }));
+    let own = saved.iter().find(is_own);
+    if let Some(path) = own {
+        note(format_args!("the last failure of {} is {}", system.name(), path.display()));
+    }
+    own.or(saved.first()).map(|path| path.display().to_string())
+}
+
+/// The failure for `9c1f`, which is in `out`, or for `folder/9c1f`; `None` if `path` does not have this form.
+fn by_beginning(path: &Path, out: &Path) -> Result<Option<String>, Error> {
+    let digits = name(path).to_ascii_lowercase();
+    if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        return Ok(None);
+    }
+    let folder = path.parent().filter(|parent| *parent != "").unwrap_or(out);
+    let saved = newest_first(folder);
+    let found: Vec<&str> =
+        saved.iter().map(|path| name(path)).filter(|name| name.starts_with(&digits)).collect();
+    match found[..] {
+        [only] => Ok(Some(folder.join(only).display().to_string())),
+        [] => Err(Error::Input(format!("no saved failure in {} begins with {digits}", folder.display()))),
+        _ => Err(Error::Input(format!("{digits} is ambiguous: write one of {}", found.join(", ")))),
+    }
+}
+
+fn newest_first(folder: &Path) -> Vec<PathBuf> {
+    let paths = folder.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut saved: Vec<_> = paths
+        .filter(|path| {
+            name(path).split('-').next().is_some_and(|digits| digits.parse::<Fingerprint>().is_ok())
+        })
+        .filter_map(|path| Some((path.join(RESULT).metadata().ok()?.modified().ok()?, path)))
+        .collect();
+    saved.sort_shared();
+    saved.into_iter().rev().map(|(_, path)| path).collect()
+}
+
+fn name(path: &Path) -> &str {
+    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
+}

@@ -1,0 +1,60 @@
+//! The result of `shrink` in the folder of a saved failure, so that `keep` need not shrink again.
+
+use crate::base::catch_panic::catch_panic;
+use crate::engine::report::{Fingerprint, RunReport};
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
+use crate::frontend::cli::commands::shrink::FailedRun;
+use crate::frontend::cli::terminal::output::note;
+use crate::output::artifact::{RESULT, find_artifact};
+use crate::search::shrink::{CANDIDATES, ShrunkScenario};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+const SHRUNK: &str = "shrink-result.json";
+
+/// Saves the result of a search that has ended by itself, if the failure has a folder.
+pub(crate) fn save(
+    simulator: &Simulator,
+    arguments: &FailureArguments,
+    failure: &FailedRun,
+    shrunk: &ShrunkScenario,
+    limits: &ShrinkLimits,
+) {
+    let had_too_few = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
+    if !shrunk.stopped
+        && !had_too_few
+        && let Ok(report) = catch_panic(|| simulator.run(&failure.scenario, failure.seed))
+        && let Some(path) = path(arguments, &report)
+    {
+        // The folder may be read-only. Then `keep` shrinks again.
+        let _ = fs::write(path, shrunk.scenario.to_short_json());
+    }
+}
+
+/// The failure itself if it is a result of `shrink`, or else the saved result if that still fails in the same way.
+/// `report` is that of the failure.
+pub(crate) fn find(
+    simulator: &Simulator,
+    arguments: &FailureArguments,
+    failure: &FailedRun,
+    report: &RunReport,
+) -> Option<ShrunkScenario> {
+    let saved = || {
+        let (scenario, _) = simulator.system().load(&path(arguments, report)?).ok()?;
+        let seed = scenario.seeds.first().copied().unwrap_or(failure.seed);
+        let shrunk = ShrunkScenario::recognize(simulator, &scenario, seed)?;
+        (shrunk.failure.property() == report.violated() && scenario.injected == failure.scenario.injected)
+            .then_some(shrunk)
+    };
+    let shrunk = ShrunkScenario::recognize(simulator, &failure.scenario, failure.seed).or_else(saved)?;
+    note(format_args!("already shrunk to {}", shrunk.size));
+    Some(shrunk)
+}
+
+fn path(arguments: &FailureArguments, report: &RunReport) -> Option<PathBuf> {
+    let named = arguments.target.as_ref().and_then(|target| find_artifact(Path::new(target)));
+    let mut folders =
+        named.into_iter().chain([arguments.out.join(Fingerprint(report.fingerprint).to_string())]);
+    folders.find(|folder| folder.join(RESULT).is_file()).map(|folder| folder.join(SHRUNK))
+}

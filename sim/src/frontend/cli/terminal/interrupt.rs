@@ -1,0 +1,57 @@
+//! Ctrl-C and SIGTERM end a command in an orderly way, with its results so far.
+//!
+//! A run may hang. So a second Ctrl-C ends the process at once, and SIGTERM after [`GRACE_TIME`]. A second SIGTERM does not,
+//! because `timeout` and GNU parallel send several. SIGHUP is left alone, so that `nohup` works.
+
+#![allow(clippy::disallowed_methods, reason = "only real time can tell that a run hangs")]
+
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::flag;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock, Once};
+use std::time::Duration;
+use std::{io, process, thread};
+
+/// How long the started runs may take after SIGTERM. Slurm and Kubernetes wait 30 seconds by default.
+const GRACE_TIME: Duration = Duration::from_secs(20);
+
+/// Set by both signals.
+static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+/// Set by SIGTERM.
+static TERMINATED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+
+/// Installs the handlers. Both signals set the returned flag.
+pub(crate) fn watch() -> &'static AtomicBool {
+    static INSTALLED: Once = Once::new();
+    // A signal without a handler ends the process at once.
+    INSTALLED.call_once(|| drop(install()));
+    &INTERRUPTED
+}
+
+/// Whether the process has received SIGTERM.
+pub(crate) fn is_terminated() -> bool {
+    TERMINATED.load(Ordering::SeqCst)
+}
+
+/// The exit code of an interrupted command: 128 and the number of the signal, as a shell reports it.
+pub(crate) fn exit_code() -> u8 {
+    128 + if is_terminated() { SIGTERM } else { SIGINT } as u8
+}
+
+fn install() -> io::Result<()> {
+    // The actions of a signal run in this order.
+    flag::register_conditional_shutdown(SIGINT, 128 + SIGINT, Arc::clone(&INTERRUPTED))?;
+    flag::register(SIGINT, Arc::clone(&INTERRUPTED))?;
+    thread::Builder::new().spawn(exit_after_grace_time)?;
+    flag::register(SIGTERM, Arc::clone(&TERMINATED))?;
+    flag::register(SIGTERM, Arc::clone(&INTERRUPTED))?;
+    Ok(())
+}
+
+fn exit_after_grace_time() {
+    while !is_terminated() {
+        thread::sleep(Duration::from_secs(1));
+    }
+    thread::sleep(GRACE_TIME);
+    process::exit(exit_code().into());
+}

@@ -1,0 +1,117 @@
+//! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
+
+use super::output::{is_quiet, note};
+use crate::frontend::cli::formats::human_output::grouped;
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use std::fmt::Write;
+use std::io::{IsTerminal, stderr};
+use std::time::{Duration, Instant};
+
+/// Time between two lines, if stderr is not a terminal.
+pub(crate) const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+const TEMPLATE: &str = "{bar:30} {human_pos}/{human_len} {prefix}  {rate}  ETA {eta}  {msg}";
+
+const TEMPLATE_WITHOUT_TOTAL: &str = "{spinner} {human_pos} {prefix} in {elapsed}  {rate}  {msg}";
+
+/// The progress of a number of runs, or of other units.
+pub(crate) struct Progress {
+    /// What is counted, in the plural.
+    units: &'static str,
+    bar: ProgressBar,
+    last_logged: Option<Instant>,
+    started: Instant,
+    done: u64,
+    total: Option<u64>,
+}
+
+impl Progress {
+    /// `total` is `None` for work that a time limit ends.
+    pub(crate) fn new(total: Option<u64>, units: &'static str) -> Self {
+        let watched = is_watched();
+        let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
+        // If the rate cannot be written, no rate is shown.
+        let rate = |state: &ProgressState, out: &mut dyn Write| {
+            let _ = write!(out, "{:.0}/s", state.per_sec());
+        };
+        let template = if total.is_some() { TEMPLATE } else { TEMPLATE_WITHOUT_TOTAL };
+        let style = ProgressStyle::with_template(template).expect("the template is well formed");
+        let style = style.with_key("rate", rate);
+        let bar = ProgressBar::with_draw_target(total, target).with_style(style).with_prefix(units);
+        let started = Instant::now();
+        Self { units, bar, last_logged: (!watched).then_some(started), started, done: 0, total }
+    }
+
+    /// Counts one more unit. `failed` is the number of failures so far.
+    pub(crate) fn advance(&mut self, failed: u64) {
+        self.done += 1;
+        self.bar.inc(1);
+        if failed > 0 {
+            self.bar.set_message(format!("{failed} failed"));
+        }
+        if let Some(last) = self.last_logged
+            && last.elapsed() >= LOG_INTERVAL
+        {
+            self.last_logged = Some(Instant::now());
+            let done = grouped(self.done);
+            let total = self.total.map_or_else(String::new, |total| format!("/{}", grouped(total)));
+            let seconds = self.started.elapsed().as_secs();
+            note(format_args!("{done}{total} {} in {seconds}s, {failed} failed", self.units));
+        }
+    }
+
+    /// The time since the start.
+    pub(crate) fn elapsed(&self) -> Duration {
+        self.started.elapsed()
+    }
+
+    /// Prints a line above the bar.
+    pub(crate) fn print(&self, line: &str) {
+        self.bar.suspend(|| note(line));
+    }
+
+    /// Removes the bar, and returns the time since the start.
+    pub(crate) fn finish(self) -> Duration {
+        self.bar.finish_and_clear();
+        self.started.elapsed()
+    }
+}
+
+/// The progress of work of unknown length: a line that is updated, or a line every ten seconds.
+pub(crate) struct Spinner {
+    bar: ProgressBar,
+    last_logged: Option<Instant>,
+}
+
+impl Spinner {
+    pub(crate) fn new() -> Self {
+        let watched = is_watched();
+        let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
+        let style =
+            ProgressStyle::with_template("{spinner} {wide_msg}").expect("the template is well formed");
+        let bar = ProgressBar::with_draw_target(None, target).with_style(style);
+        Self { bar, last_logged: (!watched).then(Instant::now) }
+    }
+
+    /// Shows a new state of the work.
+    pub(crate) fn update(&mut self, line: &str) {
+        self.bar.set_message(line.to_owned());
+        self.bar.tick();
+        if let Some(last) = self.last_logged
+            && last.elapsed() >= LOG_INTERVAL
+        {
+            self.last_logged = Some(Instant::now());
+            note(line);
+        }
+    }
+
+    /// Removes the line.
+    pub(crate) fn finish(self) {
+        self.bar.finish_and_clear();
+    }
+}
+
+/// Whether stderr is a terminal that a person watches.
+fn is_watched() -> bool {
+    !is_quiet() && stderr().is_terminal() && std::env::var_os("CI").is_none()
+}

@@ -1,0 +1,171 @@
+//! The fuzz target for any system, in which an input is a scenario and a seed:
+//! see [`fuzz_message_orders!`](crate::fuzz_message_orders).
+#![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
+
+mod counters;
+mod flags;
+pub(crate) mod corpus;
+
+pub use counters::Counters;
+pub use flags::restart_with_flags;
+
+use crate::base::program::set_program;
+use crate::engine::report::{RunReport, Verdict, headline, run_identity};
+use crate::engine::run::Simulator;
+use crate::output::artifact::{FuzzInput, out_of_environment};
+use crate::scenario::SystemDescription;
+use crate::search::guided::{GuidedSearch, Options};
+use crate::search::sweep::{ExaminedRun, Outcome, Source};
+use arbitrary::{Arbitrary, Unstructured};
+use std::fmt;
+use std::path::Path;
+
+/// The whole of a target for `cargo fuzz`, in a file that begins with `#![no_main]`. Its crate needs `libfuzzer-sys`.
+///
+/// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer decides the order, loss and
+/// duplication of single messages and the faults between them. It is guided by the coverage of the code, the system's marks, and
+/// the situations that the cluster reaches. `docs/fuzzing.md` in the repository is the guide.
+///
+/// ```text
+/// #![no_main]
+/// seaworthy_sim::fuzz_message_orders!(seaworthy_sim::System::<my_protocol::Node>::new());
+/// ```
+#[macro_export]
+macro_rules! fuzz_message_orders {
+    ($system:expr) => {
+        $crate::libfuzzer_counters!(SEAWORTHY_COUNTERS);
+
+        static SEAWORTHY_FUZZER: ::std::sync::LazyLock<::std::sync::Mutex<$crate::fuzz_target::MessageOrders>> =
+            ::std::sync::LazyLock::new(|| $crate::fuzz_target::MessageOrders::new($system.into()).into());
+
+        ::libfuzzer_sys::fuzz_target!(
+            init: {
+                $crate::fuzz_target::restart_with_flags();
+                // Later, libFuzzer would take the exit after a wrong option for a crash.
+                ::std::sync::LazyLock::force(&SEAWORTHY_FUZZER);
+            },
+            |input: $crate::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
+                let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
+                match fuzzer.run(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
+                    true => ::libfuzzer_sys::Corpus::Keep,
+                    false => ::libfuzzer_sys::Corpus::Reject,
+                }
+            }
+        );
+
+        ::libfuzzer_sys::fuzz_mutator!(|buffer: &mut [u8], length: usize, length_max: usize, seed: u32| {
+            SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer").mutate(buffer, length, length_max, seed)
+        });
+    };
+}
+
+/// The state of the target.
+pub struct MessageOrders {
+    search: GuidedSearch,
+    has_warned_of_length: bool,
+}
+
+/// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
+pub struct InputBytes(Vec<u8>);
+
+impl MessageOrders {
+    /// The target for a system, with the options in the environment. Ends the process if they are wrong.
+    pub fn new(simulator: Simulator) -> Self {
+        set_program(program_of(simulator.system()).to_owned());
+        let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
+        match options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START")) {
+            Ok(options) => {
+                Self { search: GuidedSearch::new(simulator, options), has_warned_of_length: false }
+            }
+            Err(error) => {
+                eprintln!("error: {error}");
+                std::process::exit(2);
+            }
+        }
+    }
+
+    /// Runs an input, and returns whether it may enter the corpus. `reach` gets the number of each of its facets.
+    ///
+    /// # Panics
+    /// If a property is violated. The failure is saved first.
+    pub fn run(&mut self, InputBytes(bytes): &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
+        let input = match self.search.decode(bytes) {
+            Ok(input) => input,
+            // libFuzzer begins with these.
+            Err(_) if bytes.trim_ascii().is_empty() => return false,
+            Err(error) => {
+                let reason = error.problems.first().map_or("", |problem| &problem.message);
+                eprintln!("warning: an input of {} bytes is skipped: {reason}", bytes.len());
+                return false;
+            }
+        };
+        let report = self.search.run(&input, reach);
+        if report.verdict == Verdict::Violation {
+            panic!("{}", save(&self.search.simulator, input, report, &out_of_environment()));
+        }
+        report.verdict == Verdict::Ok
+    }
+
+    /// Replaces the first `length` bytes of `buffer` by the next input, and returns its length; 0 if none is short enough.
+    pub fn mutate(&mut self, buffer: &mut [u8], length: usize, length_max: usize, seed: u32) -> usize {
+        let next = self.search.next_input(&buffer[..length], length_max, seed.into()).unwrap_or_default();
+        if next.is_empty() && !std::mem::replace(&mut self.has_warned_of_length, true) {
+            eprintln!(
+                "warning: no scenario fits into {length_max} bytes, so nothing is tested: leave out -max_len"
+            );
+        }
+        buffer[..next.len()].copy_from_slice(next);
+        next.len()
+    }
+}
+
+/// The command that examines the failures of a system. That of a user is the program of the crate around `fuzz/`.
+pub(super) fn program_of(system: &SystemDescription) -> &'static str {
+    system.program.unwrap_or("cargo run --")
+}
+
+fn options(
+    simulator: &Simulator,
+    injected: Option<String>,
+    start: Option<String>,
+) -> Result<Options, String> {
+    let injected = injected.filter(|name| !name.is_empty());
+    if let Some(name) = injected.as_ref().filter(|name| simulator.system().bug(name).is_none()) {
+        let right = simulator.system().help_for_bug(name, |name| format!("{name:?}"));
+        return Err(format!("SEAWORTHY_INJECT: there is no injected bug {name:?}; {right}"));
+    }
+    let starts_calm = match start.as_deref() {
+        None | Some("" | "random") => false,
+        Some("calm") => true,
+        Some(other) => {
+            return Err(format!("SEAWORTHY_FUZZ_START must be \"random\" or \"calm\", not {other:?}"));
+        }
+    };
+    Ok(Options { injected, starts_calm })
+}
+
+/// Saves a failure below `out`. Returns the violation in words, and the commands that examine it.
+fn save(simulator: &Simulator, input: FuzzInput, report: RunReport, out: &Path) -> String {
+    let (word, rest) = headline(&report);
+    let mut lines = vec![format!("{word} {rest}"), run_identity(&report)];
+    let source = Source::fixed("INPUT", input.scenario);
+    let mut run = ExaminedRun::new(simulator, (&source, input.seed), Outcome::Finished(report), true);
+    run.save(&source, out);
+    match &run.artifact {
+        Some(Err(error)) => lines.push(format!("the run could not be saved: {error}")),
+        _ => lines.extend(run.advice(simulator, &source)),
+    }
+    lines.join("\n")
+}
+
+impl<'a> Arbitrary<'a> for InputBytes {
+    fn arbitrary(bytes: &mut Unstructured<'a>) -> arbitrary::Result<Self> {
+        Ok(Self(bytes.bytes(bytes.len())?.to_vec()))
+    }
+}
+
+impl fmt::Debug for InputBytes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a scenario and a seed: `replay`, `shrink` and `keep` take the path of this input")
+    }
+}

@@ -1,0 +1,232 @@
+//! Errors and warnings about a scenario, and their text: the place, the line with a caret, and a hint.
+
+pub(super) mod json_path;
+pub(crate) mod message_wording;
+
+use crate::base::short_text::printable_character;
+use annotate_snippets::renderer::DecorStyle;
+use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
+use message_wording::shown;
+use serde::Serialize;
+use std::fmt;
+use std::ops::Range;
+
+/// The most errors that are kept. Further ones are only counted: the output of a broken generator may have millions.
+pub(super) const LIMIT: usize = 100;
+
+/// Lines with more characters than this are cut around the caret.
+const LONG: usize = 200;
+
+/// The number of characters of a long line that are shown before, under and after the caret.
+const MARGIN: usize = 80;
+
+/// A mistake in a scenario that may have no file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Problem {
+    /// The error code, which `seaworthy explain` describes.
+    pub code: &'static str,
+    /// What is wrong, without a full stop.
+    pub message: String,
+    /// The place, as in `timeline[2].do.crash[0]`; empty for the whole scenario.
+    pub path: String,
+    /// What would be right.
+    pub help: String,
+}
+
+impl fmt::Display for Problem {
+    /// `error[E0201]: cluster.initial[0].node: there is no node 9 (help: …)`
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { code, message, path, help } = self;
+        write!(f, "error[{code}]: {path}: {message} (help: {help})")
+    }
+}
+
+/// An error or a warning at a place in a scenario file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Diagnostic {
+    /// The error code, which `seaworthy explain` describes.
+    pub code: &'static str,
+    /// What is wrong, without a full stop.
+    pub message: String,
+    /// The place in the scenario, as in `timeline[2].do.crash[0]`; empty if the error is about the text.
+    pub path: String,
+    /// The line, from 1; 0 if the file could not be read.
+    pub line: usize,
+    /// The column in characters, from 1; 0 if the file could not be read.
+    pub column: usize,
+    /// What would be right.
+    pub help: String,
+    /// The bytes in the text that the caret marks.
+    #[serde(skip)]
+    span: Range<usize>,
+}
+
+/// Why a scenario file is refused, or what should be changed in a valid one. Its [`Display`](fmt::Display) is plain
+/// text in the format of rustc.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Diagnostics {
+    /// The errors in the order in which they were found, at most 100. Empty if the file is valid.
+    pub problems: Vec<Diagnostic>,
+    /// The number of further errors.
+    pub omitted: usize,
+    /// What should be changed although it still works.
+    pub warnings: Vec<Diagnostic>,
+    name: String,
+    text: String,
+}
+
+impl Diagnostics {
+    /// No errors and warnings yet, for the file `name` with the content `text`.
+    pub(super) fn new(name: &str, text: &str) -> Self {
+        Self { problems: Vec::new(), omitted: 0, warnings: Vec::new(), name: name.into(), text: text.into() }
+    }
+
+    /// The name and the content of the file.
+    pub(crate) fn file(&self) -> (&str, &str) {
+        (&self.name, &self.text)
+    }
+
+    /// The error for a file that could not be read.
+    pub(super) fn unread(name: &str, code: &'static str, message: String, help: &str) -> Self {
+        let diagnostic = Diagnostic {
+            code,
+            message,
+            path: String::new(),
+            line: 0,
+            column: 0,
+            help: help.into(),
+            span: 0..0,
+        };
+        Self { problems: vec![diagnostic], ..Self::new(name, "") }
+    }
+
+    /// An error in a file that is no scenario. `line` is the line or a part of it, with the wrong bytes. `place` has its
+    /// line and column in the file.
+    pub fn in_line(
+        name: &str,
+        code: &'static str,
+        place: (usize, usize),
+        line: (&str, Range<usize>),
+        message: &str,
+        help: &str,
+    ) -> Self {
+        let (text, span) = line;
+        let diagnostic = Diagnostic {
+            code,
+            message: message.into(),
+            path: String::new(),
+            line: place.0,
+            column: place.1,
+            help: help.into(),
+            span,
+        };
+        Self { problems: vec![diagnostic], ..Self::new(name, text) }
+    }
+
+    /// Whether further errors will only be counted.
+    pub(super) fn is_full(&self) -> bool {
+        self.problems.len() == LIMIT
+    }
+
+    /// Adds an error at these bytes of the text.
+    pub(super) fn add(&mut self, problem: Problem, span: Range<usize>) {
+        if self.is_full() {
+            self.omitted += 1;
+            return;
+        }
+        let diagnostic = self.locate(problem, span);
+        self.problems.push(diagnostic);
+    }
+
+    /// Adds a warning at these bytes of the text.
+    pub(super) fn warn(&mut self, problem: Problem, span: Range<usize>) {
+        let diagnostic = self.locate(problem, span);
+        self.warnings.push(diagnostic);
+    }
+
+    fn locate(&self, problem: Problem, span: Range<usize>) -> Diagnostic {
+        let Problem { code, message, path, help } = problem;
+        let start = self.text.floor_char_boundary(span.start);
+        let end = self.text.ceil_char_boundary(span.end.max(start));
+        let line = self.text[..start].matches('\n').count() + 1;
+        let column = self.text[self.line_start(start)..start].chars().count() + 1;
+        Diagnostic { code, message, path, line, column, help, span: start..end }
+    }
+
+    /// Adds `count` errors that were found but not kept.
+    pub(super) fn omit(&mut self, count: usize) {
+        self.omitted += count;
+    }
+
+    /// The text for people; with colours if `styled`.
+    pub fn render(&self, styled: bool) -> String {
+        let renderer = if styled { Renderer::styled() } else { Renderer::plain() };
+        let renderer = renderer.decor_style(DecorStyle::Ascii).term_width(2 * LONG);
+        let errors = self.problems.iter().map(|error| self.render_one(&renderer, Level::ERROR, error));
+        let mut blocks: Vec<String> = errors.collect();
+        if self.omitted > 0 {
+            let message = format!("{} more errors are not shown", self.omitted);
+            let group = Level::NOTE.primary_title(message);
+            let report: Report<'_> = &[Group::with_title(group)];
+            blocks.push(renderer.render(report));
+        }
+        blocks
+            .extend(self.warnings.iter().map(|warning| self.render_one(&renderer, Level::WARNING, warning)));
+        let mut text = blocks.join("\n\n");
+        text.push('\n');
+        text
+    }
+
+    fn render_one(&self, renderer: &Renderer, level: Level<'_>, problem: &Diagnostic) -> String {
+        let name = shown(&self.name, 300);
+        let title = level.primary_title(problem.message.as_str()).id(problem.code);
+        let help = Level::HELP.message(problem.help.as_str());
+        if problem.line == 0 {
+            let report: Report<'_> = &[title.element(Origin::path(name.as_str())).element(help)];
+            return renderer.render(report);
+        }
+        let (line, span) = self.excerpt(&problem.span);
+        let column = line[..span.start].chars().count() + 1;
+        let snippet = Snippet::source(line).path(name.as_str()).line_start(problem.line);
+        let report: Report<'_> =
+            &[title.element(snippet.annotation(AnnotationKind::Primary.span(span))).element(help)];
+        let text = renderer.render(report);
+        // The renderer counts columns in the excerpt, which may be cut at the front.
+        let place = |column: usize| format!("{name}:{}:{column}", problem.line);
+        if column == problem.column { text } else { text.replacen(&place(column), &place(problem.column), 1) }
+    }
+
+    fn line_start(&self, offset: usize) -> usize {
+        self.text[..offset].rfind('\n').map_or(0, |newline| newline + 1)
+    }
+
+    /// The line that contains `span`, and the place of `span` in it. A long line is cut, and control characters are
+    /// replaced.
+    fn excerpt(&self, span: &Range<usize>) -> (String, Range<usize>) {
+        let start = self.line_start(span.start);
+        let line = self.text[start..].lines().next().unwrap_or("");
+        let from = (span.start - start).min(line.len());
+        let until = (span.end - start).clamp(from, line.len());
+        let (before, marked, after) = (&line[..from], &line[from..until], &line[until..]);
+
+        let margin = if line.chars().nth(LONG).is_some() { MARGIN } else { LONG };
+        let skipped = before.chars().count().saturating_sub(margin);
+        let mut text = String::from(if skipped > 0 { "..." } else { "" });
+        text.extend(before.chars().skip(skipped).map(printable_character));
+        let caret = text.len();
+        text.extend(marked.chars().take(margin).map(printable_character));
+        let caret = caret..text.len();
+        text.extend(after.chars().take(margin).map(printable_character));
+        let cut = marked.chars().nth(margin).is_some() || after.chars().nth(margin).is_some();
+        text.push_str(if cut { "..." } else { "" });
+        (text, caret)
+    }
+}
+
+impl fmt::Display for Diagnostics {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.render(false).trim_end())
+    }
+}
+
+impl std::error::Error for Diagnostics {}
