@@ -1,6 +1,6 @@
 //! The specification of a system: the right answers if operations ran one after another.
 
-use crate::Value;
+use crate::{Name, Value};
 use std::fmt::Debug;
 use std::hash::Hash;
 
@@ -136,15 +136,6 @@ pub enum Key<'a> {
     Part(Name<'a>),
     /// A part of a part, such as a member of the set at a key.
     Nested(Name<'a>, Name<'a>),
-}
-
-/// The name of a part.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Name<'a> {
-    /// A number.
-    Number(u64),
-    /// A text, or any other bytes.
-    Bytes(&'a [u8]),
 }
 
 /// How an operation uses the state.

@@ -1,7 +1,8 @@
 //! Splits a history into parts that can be checked one by one (Herlihy & Wing 1990, locality).
 
-use crate::model::{Key, Model, Name};
+use crate::model::{Key, Model};
 use crate::operation::{Operation, Outcome, PREFETCH_DISTANCE};
+use crate::value::Name;
 use rustc_hash::FxHashMap;
 use std::hash::Hash;
 use std::ops::Range;

@@ -1,7 +1,7 @@
 //! The values of the models in this crate.
 
+use crate::Text;
 use crate::parse_integer::integer;
-use crate::{Name, Text};
 use std::borrow::Cow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -87,4 +87,13 @@ impl fmt::Display for Value {
             },
         }
     }
+}
+
+/// The name of a part.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Name<'a> {
+    /// A number.
+    Number(u64),
+    /// A text, or any other bytes.
+    Bytes(&'a [u8]),
 }

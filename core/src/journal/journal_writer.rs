@@ -2,9 +2,10 @@
 
 use super::disk_operation::{DiskOperation, FORMAT_VERSION, File, PaddedBytes};
 use super::log_outline::{LogOutline, OlderSegments};
-use super::record_body::{RecordKind, encode_entries, encode_hard_state};
+use super::record_body::{RecordKind, encode_entries};
 use super::segment::{Header, RECORD_HEADER_SIZE, Tail};
 use super::segment_first_record::{SegmentStart, encode_snapshot};
+use super::state_encoding::encode_hard_state;
 use super::{Identity, JournalConfig};
 use crate::durable_state::DurableState;
 use crate::effect::{HardState, Record};

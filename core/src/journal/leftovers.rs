@@ -2,8 +2,7 @@
 
 use super::Identity;
 use super::disk_operation::File;
-use super::recovery::start;
-use super::segment::Segment;
+use super::segment::{Segment, start};
 use alloc::vec::Vec;
 
 /// The files from which the state is read.

@@ -169,6 +169,7 @@
 
 mod disk_operation;
 mod entry_encoding;
+mod state_encoding;
 mod record_body;
 mod segment;
 mod segment_first_record;

@@ -1,15 +1,13 @@
 //! The bodies of records: how they are encoded, and how recovery applies them to the durable state.
 
-use super::entry_encoding::number;
 use super::segment_first_record::SegmentStart;
+use super::state_encoding::{hard_state, snapshot};
 use crate::durable_state::DurableState;
-use crate::effect::{HardState, Record};
-use crate::encoding::{DecodeError, Reader, put_list, put_varint};
+use crate::effect::Record;
+use crate::encoding::{Reader, put_list};
 use crate::log::Log;
-use crate::membership::Membership;
 use crate::message::Entry;
-use crate::snapshot::Snapshot;
-use crate::types::{EntryId, LogIndex, NodeId, Term};
+use crate::types::{EntryId, LogIndex};
 use alloc::vec::Vec;
 
 /// The kind of a record, which determines its body. Disks hold these numbers, so their meaning never changes.
@@ -34,11 +32,6 @@ impl RecordKind {
             .into_iter()
             .find(|kind| *kind as u8 == number)
     }
-}
-
-pub(super) fn encode_hard_state(hard_state: HardState, out: &mut Vec<u8>) {
-    put_varint(out, hard_state.term.0);
-    put_varint(out, hard_state.vote.map_or(0, NodeId::get));
 }
 
 pub(super) fn encode_entries(entries: &[Entry], out: &mut Vec<u8>) {
@@ -75,16 +68,6 @@ pub(super) fn first_appended(body: &[u8]) -> Option<LogIndex> {
     EntryId::decode(&mut reader).ok().map(|id| id.index)
 }
 
-pub(super) fn hard_state(reader: &mut Reader<'_>) -> Result<HardState, DecodeError> {
-    Ok(HardState { term: Term(number(reader)?), vote: NodeId::try_new(reader.varint()?) })
-}
-
-pub(super) fn snapshot(reader: &mut Reader<'_>) -> Result<Snapshot, DecodeError> {
-    let last = EntryId::decode(reader)?;
-    let membership = Membership::decode(reader)?;
-    Ok(Snapshot { last, membership, data: reader.bytes()?.into() })
-}
-
 /// Appends unchecked entries. `None` unless they continue the log without gaps and without descending terms.
 fn append(state: &mut DurableState, entries: Vec<Entry>) -> Option<()> {
     let mut before = entries.first()?.id.index.previous();
@@ -102,9 +85,14 @@ fn append(state: &mut DurableState, entries: Vec<Entry>) -> Option<()> {
 #[cfg(test)]
 mod tests {
     use super::super::segment_first_record::encode_snapshot;
+    use super::super::state_encoding::encode_hard_state;
     use super::*;
+    use crate::effect::HardState;
+    use crate::membership::Membership;
     use crate::message::Payload;
+    use crate::snapshot::Snapshot;
     use crate::types::{Bytes, LogIndex};
+    use crate::types::{NodeId, Term};
     use alloc::vec;
 
     fn entries(ids: &[(u64, u64)]) -> Vec<Entry> {

@@ -5,8 +5,7 @@ use super::journal_writer::{Journal, JournalStart};
 use super::leftovers::NeededFiles;
 use super::log_outline::OlderSegments;
 use super::record_body::{RecordKind, first_appended, replay};
-use super::segment::{HEADER_SIZE, Header, Segment};
-use super::segment_first_record::SegmentStart;
+use super::segment::{HEADER_SIZE, Header, Segment, start};
 use super::{Identity, JournalConfig, ReadableFile, RecoveryError};
 use crate::durable_state::DurableState;
 use crate::injected_bug::{Bug, Bugs, NoBugs};
@@ -262,13 +261,6 @@ impl<'a> Segments<'a> {
         }
         Ok(replayed)
     }
-}
-
-/// The first record of a segment that has one of this kind.
-pub(super) fn start(segment: &Segment<'_>) -> Option<SegmentStart<Option<Snapshot>>> {
-    segment.first_kind().filter(|kind| *kind == RecordKind::Start)?;
-    let record = segment.record(HEADER_SIZE, segment.header.first)?;
-    SegmentStart::decode(record.body).filter(|_| record.kind == RecordKind::Start as u8)
 }
 
 /// The entry before those of a segment.

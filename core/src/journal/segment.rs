@@ -5,6 +5,8 @@ use super::disk_operation::{FORMAT_VERSION, File, PaddedBytes};
 use super::entry_encoding::NUMBER_END;
 use super::record_body::RecordKind;
 use super::recovery_error::RecoveryError;
+use super::segment_first_record::SegmentStart;
+use crate::snapshot::Snapshot;
 use crate::types::NodeId;
 use alloc::vec::Vec;
 use core::cell::OnceCell;
@@ -354,6 +356,13 @@ impl Tail {
         self.position += 1;
         header.encode(self.seed)
     }
+}
+
+/// The first record of a segment that has one of this kind.
+pub(super) fn start(segment: &Segment<'_>) -> Option<SegmentStart<Option<Snapshot>>> {
+    segment.first_kind().filter(|kind| *kind == RecordKind::Start)?;
+    let record = segment.record(HEADER_SIZE, segment.header.first)?;
+    SegmentStart::decode(record.body).filter(|_| record.kind == RecordKind::Start as u8)
 }
 
 #[cfg(test)]

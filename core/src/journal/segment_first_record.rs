@@ -2,7 +2,7 @@
 //! those before it.
 
 use super::entry_encoding::number;
-use super::record_body::{encode_hard_state, hard_state, snapshot};
+use super::state_encoding::{encode_hard_state, hard_state, snapshot};
 use crate::durable_state::DurableState;
 use crate::effect::HardState;
 use crate::encoding::{DecodeError, Problem, Reader, put_bytes, put_varint};

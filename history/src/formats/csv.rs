@@ -265,15 +265,3 @@ impl CellReader {
         Ok(Cell { text: Cow::Owned(content), at, end, is_quoted: true })
     }
 }
-
-/// The two values of a compare-and-set, which may be one text: `1 2`.
-pub(super) fn pair(value: Data<'_>) -> Data<'_> {
-    fn split(text: &str) -> Option<Data<'_>> {
-        text.split_once(' ').map(|(from, to)| Data::List(vec![Data::of_word(from), Data::of_word(to)]))
-    }
-    match &value {
-        Data::Text(Cow::Borrowed(text)) => split(text).unwrap_or(value),
-        Data::Text(Cow::Owned(text)) => split(text).map(Data::into_owned).unwrap_or(value),
-        _ => value,
-    }
-}

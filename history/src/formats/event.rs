@@ -237,3 +237,14 @@ pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake
 
 /// Takes the events of a file, one after another.
 pub(crate) type Visit<'v> = dyn FnMut(&mut Event<'_>) -> Result<(), Mistake> + 'v;
+
+impl Data<'_> {
+    /// The parts of an access of a transaction, such as `[:w x 1]`: function, key and value.
+    pub(crate) fn to_access(&self) -> Option<(Function, &Self, &Self)> {
+        let Self::List(parts) = self else { return None };
+        let [Self::Text(function), key, value] = parts.as_slice() else { return None };
+        let function = Function::parse(function.trim_start_matches(':'), 0).ok()?;
+        matches!(function, Function::Read | Function::Write | Function::Append)
+            .then_some((function, key, value))
+    }
+}

@@ -1,6 +1,5 @@
 //! Values as they are written in recorded histories.
 
-use super::event::Function;
 use crate::Value;
 use crate::parse_integer::integer;
 use std::borrow::Cow;
@@ -44,15 +43,6 @@ impl Data<'_> {
             Self::List(items) => list_value(items),
             _ => self.to_value().unwrap_or_default(),
         }
-    }
-
-    /// The parts of an access of a transaction, such as `[:w x 1]`: function, key and value.
-    pub(crate) fn to_access(&self) -> Option<(Function, &Self, &Self)> {
-        let Self::List(parts) = self else { return None };
-        let [Self::Text(function), key, value] = parts.as_slice() else { return None };
-        let function = Function::parse(function.trim_start_matches(':'), 0).ok()?;
-        matches!(function, Function::Read | Function::Write | Function::Append)
-            .then_some((function, key, value))
     }
 
     /// Whether it is a list of such accesses.
@@ -106,4 +96,16 @@ impl Data<'_> {
 #[cold]
 fn list_value(items: &[Data<'_>]) -> Value {
     Value::list(items.iter().map(Data::to_any_value))
+}
+
+/// The two values of a compare-and-set, which may be one text: `1 2`.
+pub(super) fn pair(value: Data<'_>) -> Data<'_> {
+    fn split(text: &str) -> Option<Data<'_>> {
+        text.split_once(' ').map(|(from, to)| Data::List(vec![Data::of_word(from), Data::of_word(to)]))
+    }
+    match &value {
+        Data::Text(Cow::Borrowed(text)) => split(text).unwrap_or(value),
+        Data::Text(Cow::Owned(text)) => split(text).map(Data::into_owned).unwrap_or(value),
+        _ => value,
+    }
 }

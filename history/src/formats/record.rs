@@ -1,9 +1,9 @@
 //! Turns a row of a table, or a map, into events. A record is one event, or a whole operation with its start and end.
 
-use super::csv::pair;
 use super::event::{Event, EventKind, Function, Places, Process, Visit, parse_position};
 use super::mistake::Mistake;
 use super::parsed_value::Data;
+use super::parsed_value::pair;
 use super::role::{Names, ROLES, Role};
 use super::time::TimeUnit;
 use super::{Format, ReadOptions};

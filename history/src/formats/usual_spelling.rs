@@ -4,11 +4,12 @@
 //! function fills in an event and returns its length. For anything unusual or wrong it returns `None`, and the reader of the
 //! format starts again at the same place. So those readers define the formats, and report all mistakes.
 
-use super::csv::{TableReader, pair};
+use super::csv::TableReader;
 use super::event::{Event, EventKind, Function, Process};
 use super::find_byte::find_any;
 use super::notation::Notation;
 use super::parsed_value::Data;
+use super::parsed_value::pair;
 use super::role::Role;
 use super::time::TimeUnit;
 use crate::parse_integer::leading_number;

@@ -1,15 +1,12 @@
 //! Models of common systems.
 
 mod register;
-mod append_linearization;
 mod lock;
 mod set;
 mod hash;
 mod queue;
-mod queue_linearization;
 mod transactions;
 mod lists;
-mod list_linearization;
 mod counter;
 mod keyed;
 

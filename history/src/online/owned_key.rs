@@ -1,6 +1,7 @@
 //! A [`Key`] that outlives its command.
 
-use crate::model::{Key, Name};
+use crate::model::Key;
+use crate::value::Name;
 use indexmap::Equivalent;
 use std::hash::{Hash, Hasher};
 

@@ -1,13 +1,12 @@
 //! Checks a recorded history, and shows the result to people.
 
 mod file;
-mod dependence;
 mod standard_model;
 mod any_model;
 mod long_history;
 mod timeline;
 
-pub use dependence::Dependence;
+pub use file::dependence::Dependence;
 pub use file::{CheckCommands, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
 pub use long_history::check_while_reading;
 pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};

@@ -1,5 +1,6 @@
 //! The storage for real use: the log format of the core in files.
 
+use super::SEGMENT_SIZE;
 use super::directory::Directory;
 use super::journal_file_io::{ClosedFile, OpenFiles, SnapshotFiles};
 use super::{Storage, StorageError, check_format, create_empty};
@@ -12,10 +13,6 @@ use seaworthy_core::journal::{
 };
 use std::path::Path;
 use std::sync::Arc;
-
-/// The size of a segment in bytes. A start holds one in memory, and also reads the entries that the oldest one has before
-/// the snapshot.
-pub(super) const SEGMENT_SIZE: u64 = 16 << 20;
 
 /// The log and snapshot of a server, in a directory of its own.
 ///

@@ -33,6 +33,10 @@ use seaworthy_core::journal::RecoveryError;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// The size of a segment in bytes. A start holds one in memory, and also reads the entries that the oldest one has before
+/// the snapshot.
+const SEGMENT_SIZE: u64 = 16 << 20;
+
 /// The disk of one server.
 ///
 /// All methods are called from a thread of their own and may block: the server continues meanwhile.

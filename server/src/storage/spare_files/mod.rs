@@ -14,8 +14,8 @@
 #[cfg(test)]
 mod tests;
 
+use super::SEGMENT_SIZE;
 use super::directory::Directory;
-use super::file_storage::SEGMENT_SIZE;
 use super::{StorageError, free_deleted_files};
 use crate::half_pace::HalfPace;
 use seaworthy_core::journal::File;

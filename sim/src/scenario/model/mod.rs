@@ -3,6 +3,7 @@
 
 mod retarget_action;
 mod possible_faults;
+pub(super) mod json_schema;
 mod expectations;
 mod actions_and_faults;
 mod disk_crash_point;
@@ -18,8 +19,7 @@ pub use fault_points::FaultPointRule;
 #[doc(hidden)]
 pub use crate::released::items::model::*;
 
-use super::scalar::Ppm;
-use super::validation::MAX_SPAN;
+use super::scalar::{MAX_SPAN, Ppm};
 use crate::base::capabilities::Feature;
 pub use crate::base::fault::Fault;
 use crate::base::property::Property;
@@ -224,7 +224,7 @@ pub struct Workload {
     /// The relative frequency of each command: `{"SET": 3, "GET": 5}`. Only for the key-value store.
     pub commands: BTreeMap<CommandName, u32>,
     /// The relative frequency of each read mode: `{"leader": 2, "follower": 1}`.
-    #[schemars(schema_with = "crate::scenario::reading::schema::reads")]
+    #[schemars(schema_with = "json_schema::reads")]
     pub reads: BTreeMap<ReadModeName, u32>,
     /// The probability that a client sends a request to a random node instead of the presumed leader.
     pub misdirected: Ppm,

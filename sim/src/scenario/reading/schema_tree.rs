@@ -1,8 +1,8 @@
 //! The JSON Schema of scenarios as a tree, from which diagnostics and examples are made. The schema is generated from
 //! the types, so that the format is described in one place.
 
-use super::schema;
 use crate::scenario::diagnostic::message_wording::quoted;
+use crate::scenario::model::json_schema;
 use serde_json::Value;
 use std::sync::OnceLock;
 
@@ -70,7 +70,7 @@ pub(super) struct Variant {
 pub(super) fn scenario() -> &'static SchemaNode {
     static FORM: OnceLock<SchemaNode> = OnceLock::new();
     FORM.get_or_init(|| {
-        let schema = schema::value();
+        let schema = json_schema::value();
         let mut form = Reader { schema: &schema }.form(&schema);
         (form.noun, form.schema_name) = ("a scenario".into(), "Scenario".into());
         form

@@ -14,6 +14,7 @@ use super::diagnostic::message_wording::{count, quoted};
 use super::diagnostic::{LIMIT, Problem};
 use super::model::{Distribution, Scenario};
 use super::restrictions::remove_unsupported;
+use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use cluster::MAX_NODES;
@@ -24,9 +25,6 @@ pub(super) const MAX_NAME: usize = 80;
 
 /// The longest claim, in characters.
 const MAX_CLAIM: usize = 2_000;
-
-/// The longest run, and the longest of all other durations.
-pub(super) const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);
 
 /// The most rules: each message is compared with each rule.
 const MAX_RULES: usize = 1_000;

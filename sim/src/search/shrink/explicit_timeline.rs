@@ -1,6 +1,7 @@
 //! Replaces random events by those that happened in a run, at fixed times, and removes those that the failure does not
 //! need.
 
+use super::drop_events::{drop_rules, drop_timeline_events};
 use super::firings::name_firings;
 use super::recording_to_scenario::{
     campaigns, healing, message_rules, operations, renumber, timeline_of, write_instructions,
@@ -144,24 +145,6 @@ fn kinds_of(action: &Action) -> Vec<String> {
         }
         other => other.fault_kind().into_iter().map(|kind| kind.name().to_owned()).collect(),
     }
-}
-
-/// Removes events that the failure does not need.
-pub(super) fn drop_timeline_events(search: &mut Search<'_>) {
-    search.minimize(&|scenario| scenario.timeline.len(), &|scenario, range| {
-        let mut fewer = scenario.clone();
-        fewer.timeline.drain(range);
-        Some(fewer)
-    });
-}
-
-/// Removes rules that the failure does not need.
-pub(super) fn drop_rules(search: &mut Search<'_>) {
-    search.minimize(&|scenario| scenario.rules.len(), &|scenario, range| {
-        let mut fewer = scenario.clone();
-        fewer.rules.drain(range);
-        Some(fewer)
-    });
 }
 
 /// `scenario` with the chosen events of its run on the timeline; `None` if it would have more than [`MAX_RULES`] rules.

@@ -3,7 +3,7 @@
 //! A rule that means "the 15th question" keeps all events before it from being removed. So events are removed while
 //! points still fire by probability, and single firings are named last.
 
-use super::explicit_timeline::{drop_rules, drop_timeline_events};
+use super::drop_events::{drop_rules, drop_timeline_events};
 use super::search::Search;
 use crate::interface::replica::Firing;
 use crate::scenario::model::{FaultPointRule, Scenario};

@@ -8,12 +8,12 @@
 //!
 //! The steps, in the order in which to read them:
 //!
-//! 1. `drop_features` removes faults, settings, clients and nodes while faults still happen at random.
+//! 1. `simplify_scenario` removes faults, settings, clients and nodes while faults still happen at random.
 //! 2. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
 //!    single messages become rules.
 //! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
 //!    keep the count of a rule right. `firings` names the single firings of fault points that matter.
-//! 4. `round_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
+//! 4. `simplify_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
 //!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
 //!
 //! As soon as a candidate fails at every seed, all further candidates must do so too: then the failure does not depend
@@ -35,6 +35,7 @@ mod timing;
 mod simplify_rules;
 mod simplify_values;
 mod search;
+mod drop_events;
 mod missed_expectation;
 mod size;
 mod simplify_scenario;

@@ -1,7 +1,7 @@
 //! Simplifies rules that count messages. While a rule means "the 15th append", none of the 14 writes before it can be
 //! removed alone, although the failure needs none of them.
 
-use super::explicit_timeline::{drop_rules, drop_timeline_events};
+use super::drop_events::{drop_rules, drop_timeline_events};
 use super::recording_to_scenario::{SentMessage, sent_messages};
 use super::search::Search;
 use crate::base::time::{Span, Time};

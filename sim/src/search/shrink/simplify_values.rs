@@ -1,6 +1,6 @@
 //! Simplifies a shrunk scenario: round times, short names and default values.
 
-use super::explicit_timeline::{drop_rules, drop_timeline_events};
+use super::drop_events::{drop_rules, drop_timeline_events};
 use super::recording_to_scenario::renumber;
 use super::search::Search;
 use super::simplify_rules::simplify_rules;

@@ -2,7 +2,7 @@
 
 use super::hello::Hello;
 use super::input::{HELLO, RESET};
-use super::output::{invalid, parse, quote};
+use super::line::{invalid, parse, quote};
 use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
 use crate::base::property::{Property, Violation};
 use serde_json::{Map, Value};

@@ -4,7 +4,7 @@ use super::batch::exchange_batch;
 use super::child::Child;
 use super::connection::Placement;
 use super::input::{RESET, append_to_batch};
-use super::output::quote;
+use super::line::quote;
 use super::{Exchange, ProcessSystem};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;

@@ -1,7 +1,7 @@
 //! What a process declares in its first output.
 
-use super::any_system::Promises;
-use super::output::parse;
+use super::line::parse;
+use super::promises::Promises;
 use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::contract::Contract;

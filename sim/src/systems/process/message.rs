@@ -1,6 +1,6 @@
 //! A message between nodes: its JSON, which is delivered unchanged, and the fields that checkers read.
 
-use super::output::parse;
+use super::line::parse;
 use super::shared_fields::{NodeCount, Number, or_default};
 use crate::base::observation::Promise;
 use crate::base::short_text::printable;
@@ -25,7 +25,7 @@ pub(super) struct Message {
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&printable(self.json.get(), super::output::QUOTED_MAX))
+        f.write_str(&printable(self.json.get(), super::line::QUOTED_MAX))
     }
 }
 

@@ -13,6 +13,9 @@
 //! Nothing that the process prints is trusted. Whatever it does wrong ends the run as a violation, and the next run gets a
 //! new process. Real time decides one thing only: when a silent process counts as hanging.
 
+mod line;
+mod json_commands;
+mod promises;
 mod hello;
 mod input;
 mod output;
@@ -40,13 +43,14 @@ use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
 use crate::engine::world::Declaration;
 use crate::scenario::{Scenario, SystemDescription};
-use any_system::{AnyReplica, Commands};
+use any_system::AnyReplica;
 use child::Child;
 pub use connection::Exchange;
 use connection::{Connection, Placement};
 use hello::Hello;
 #[cfg(feature = "system-cli")]
 pub(crate) use input::HELLO;
+use json_commands::Commands;
 use pool::Pool;
 use replica::ProcessReplica;
 use seaworthy_core::kv::Store;
@@ -92,7 +96,9 @@ impl ProcessSystem {
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
         let (child, hello) = Child::start(command, timeout)
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
-        let (description, kind) = match hello.promises.as_ref().map(any_system::specification) {
+        let other =
+            hello.promises.as_ref().map(|it| json_commands::specification(it.templates(), it.converges()));
+        let (description, kind) = match other {
             Some(other) => (hello.description(Arc::new(other.clone())), Kind::Other(other)),
             None => (hello.description(Arc::new(Store::specification())), Kind::Raft(Store::specification())),
         };

@@ -1,18 +1,15 @@
-//! The lines that a process prints, and the violations for lines that are not valid.
+//! The lines that a Raft in another process prints.
 
 use super::annotations::Annotations;
+use super::line::{error_or_invalid, parse};
 use super::message::SentMessage;
 use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
-use crate::base::property::{Property, Violation};
-use crate::base::short_text::printable;
+use crate::base::property::Violation;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::EntryId;
 use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::IgnoredAny;
 use serde_json::Value;
-
-/// The most characters of a line that a report quotes.
-pub(super) const QUOTED_MAX: usize = 300;
 
 /// The state of a node after an input, and its effects.
 #[derive(Debug, Deserialize)]
@@ -128,47 +125,4 @@ impl Output {
             Some(EntryId::new(entries[position].term.0, index.0 + position as u64))
         })
     }
-}
-
-/// Reads a line. The error names the field.
-pub(super) fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
-    // Tracking the path costs time, so that it is done only for a line with a mistake.
-    serde_json::from_str(line).map_err(|_| {
-        let is_json = serde_json::from_str::<IgnoredAny>(line).is_ok();
-        match serde_path_to_error::deserialize::<_, T>(&mut serde_json::Deserializer::from_str(line)) {
-            Err(error) if is_json => {
-                let text = error.to_string();
-                text.split(" at line 1 column ").next().unwrap_or(&text).to_owned()
-            }
-            _ => "it is not one JSON value on one line; print debugging text to stderr".into(),
-        }
-    })
-}
-
-/// The violation for a `line` that reports an error, or else has this `mistake`.
-pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violation {
-    match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
-        Some(error) => {
-            let error = printable(error, QUOTED_MAX);
-            Violation::new(
-                Property::NoPanic,
-                format!("the process reported an error: {error}{}", quote("input", input)),
-            )
-        }
-        None => invalid(mistake, input, line),
-    }
-}
-
-/// The violation for a `line` that is no valid answer to `input`.
-pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
-    let (mistake, input, line) = (printable(mistake, 1_000), quote("input", input), quote("output", line));
-    Violation::new(
-        Property::ProcessProtocol,
-        format!("the output of the process is not valid: {mistake}{input}{line}"),
-    )
-}
-
-/// A further line for the detail of a violation.
-pub(super) fn quote(label: &str, line: &str) -> String {
-    format!("\n  {:8}{}", format!("{label}:"), printable(line, QUOTED_MAX))
 }

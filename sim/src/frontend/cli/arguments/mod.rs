@@ -4,6 +4,8 @@ pub(crate) mod values;
 mod system_changes;
 #[cfg(feature = "cli")]
 pub(crate) mod check;
+#[cfg(feature = "process")]
+pub(crate) mod process;
 
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
@@ -190,7 +192,7 @@ Examples:
 pub(crate) struct Arguments {
     #[cfg(feature = "process")]
     #[command(flatten)]
-    pub(crate) system: super::commands::process::SystemArguments,
+    pub(crate) system: process::SystemArguments,
     #[command(flatten)]
     pub(crate) without: WithoutArguments,
     /// Print only verdicts, failures and warnings
@@ -221,7 +223,7 @@ pub(crate) enum Command {
     Check(check::CheckArguments),
     /// Check or debug a system in another language, for --system
     #[cfg(feature = "process")]
-    Process(super::commands::process::ProcessArguments),
+    Process(process::ProcessArguments),
     /// List scenarios, injected bugs and properties
     List(ListArguments),
     /// Explain an error code, a property or an injected bug

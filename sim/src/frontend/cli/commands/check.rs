@@ -3,7 +3,8 @@
 use crate::checking::linearizability::Store;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
 use crate::frontend::cli::formats::check_output;
-use crate::frontend::cli::formats::check_output::{CheckedHistory, HistoryVerdict};
+use crate::frontend::cli::formats::check_output::CheckedHistory;
+use crate::frontend::cli::formats::check_output::Tally;
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
 use crate::frontend::cli::terminal::output;
@@ -14,19 +15,6 @@ use crate::scenario::Diagnostics;
 use seaworthy_history::formats::ReadError;
 use seaworthy_history::report::{FileError, ReportedVerdict, check_file, check_while_reading};
 use std::fs;
-
-/// The number of files with each result.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Tally {
-    pub(crate) ok: u64,
-    pub(crate) violations: u64,
-    pub(crate) undecided: u64,
-    /// Files with a mistake, and those that cannot be read.
-    pub(crate) unreadable: u64,
-    pub(crate) empty: u64,
-    /// Files in a folder that are no histories.
-    pub(crate) others: u64,
-}
 
 /// Checks each file. A mistake in one does not keep the others from being checked.
 pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<Exit, Error> {
@@ -74,17 +62,6 @@ fn checked(arguments: &CheckArguments, file: &InputFile) -> Result<Option<Checke
     match check_file(&mut || file.open(), file.can_be_read_again(), &options) {
         Err(FileError::Read(ReadError::UnknownFormat)) if file.is_in_folder => Ok(None),
         result => Ok(Some(CheckedHistory { file: file.name(), result: result? })),
-    }
-}
-
-impl Tally {
-    fn count(&mut self, verdict: HistoryVerdict) {
-        *match verdict {
-            HistoryVerdict::Ok => &mut self.ok,
-            HistoryVerdict::Violation => &mut self.violations,
-            HistoryVerdict::Undecided => &mut self.undecided,
-            HistoryVerdict::Empty => &mut self.empty,
-        } += 1;
     }
 }
 

@@ -1,11 +1,12 @@
 //! `seaworthy keep`: writes a failure as a regression test.
 
-use super::shrink::{FailedRun, find_failure, shrink_failure};
+use super::shrink::shrink_failure;
 use crate::base::program::program;
 use crate::engine::report::Verdict;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::KeepArguments;
 use crate::frontend::cli::inputs::saved_shrink_result;
+use crate::frontend::cli::inputs::{NamedRun, find_failure};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output};
@@ -54,10 +55,10 @@ pub(crate) fn keep(
 /// so is a missed expectation, which a smaller scenario might still miss after the fix.
 fn regression(
     simulator: &Simulator,
-    failure: &FailedRun,
+    failure: &NamedRun,
     arguments: &KeepArguments,
 ) -> Result<Option<Scenario>, Error> {
-    let FailedRun { scenario, seed } = failure;
+    let NamedRun { scenario, seed } = failure;
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
     let report = catch_panic(|| simulator.run(scenario, *seed)).ok();
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {

@@ -2,6 +2,7 @@
 
 use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
+use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
 use crate::frontend::cli::terminal::output::UNSURE;
 use crate::frontend::cli::{Error, Exit, Output, report_error};
@@ -11,9 +12,6 @@ use crate::search::sweep::{self, ShardResult};
 use serde_json::Value;
 use std::io::BufReader;
 use std::path::Path;
-
-/// Text from a file is cut after this number of characters.
-pub(crate) const LINE_MAX: usize = 1_000;
 
 /// Prints the result of the whole sweep, or all reasons why the files are not that.
 pub(crate) fn merge(

@@ -1,16 +1,17 @@
 //! One module per command.
 
-pub(super) mod run;
+mod run;
 mod sweep;
-pub(super) mod merge;
+mod merge;
 mod bugs;
 mod replay;
-pub(super) mod shrink;
+mod replay_fuzz_input;
+mod shrink;
 mod keep;
 #[cfg(feature = "cli")]
-pub(super) mod check;
+mod check;
 #[cfg(feature = "process")]
-pub(super) mod process;
+mod process;
 pub(super) mod list;
 mod explain;
 mod file_generators;
@@ -27,7 +28,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
     output::set_quiet(arguments.quiet);
     let simulator = simulator.clone();
     #[cfg(feature = "process")]
-    let simulator = arguments.system.simulator_for(&arguments.command)?.unwrap_or(simulator);
+    let simulator = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(simulator);
     let simulator = &arguments.without.apply(simulator)?;
     output::set_raft(simulator.system().capabilities.shows_raft_state());
     let mut output = Output::stdout();

@@ -1,95 +1,15 @@
 //! `--system` and `seaworthy process`: a system in another process.
 
 use crate::base::program::program;
-use crate::base::time::Span;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::Command;
-use crate::frontend::cli::arguments::values::seed;
+use crate::frontend::cli::arguments::process::{ProcessArguments, ProcessCommand, SystemArguments};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::conformance::{self, CheckResult};
-use crate::systems::process::{HELLO, ProcessSystem, StartError, TIMEOUT};
-use clap::{Args, Subcommand};
-
-const EXAMPLES: &str = "\
-The program answers lines of JSON: docs/process-protocol.md specifies them.
-
-Examples:
-  seaworthy process check 'node raft.js'
-  seaworthy --system 'node raft.js' sweep
-  seaworthy --system 'node raft.js' process transcript swarm --seed 7";
-
-/// The system under test.
-#[derive(Debug, Args)]
-pub(crate) struct SystemArguments {
-    /// Test the system that this shell command starts, in any language
-    #[arg(long, value_name = "COMMAND")]
-    system: Option<String>,
-    /// Real time after which that process counts as hanging [default: 5s]
-    #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
-    system_timeout: Option<Span>,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = EXAMPLES, disable_help_subcommand = true)]
-pub(crate) struct ProcessArguments {
-    #[command(subcommand)]
-    command: ProcessCommand,
-}
-
-#[derive(Debug, Subcommand)]
-enum ProcessCommand {
-    /// Check that a program speaks the protocol, and name what is missing
-    Check {
-        /// Shell command that starts the program [default: that of --system]
-        #[arg(value_name = "COMMAND", trailing_var_arg = true)]
-        words: Vec<String>,
-    },
-    /// Print the inputs of a run, to repeat it without the simulator
-    Transcript {
-        /// Scenario file, name of a bundled scenario, or "swarm"
-        scenario: String,
-        /// Random seed of the run [default: the first that the scenario lists, or 0]
-        #[arg(long, value_name = "N", value_parser = seed)]
-        seed: Option<u64>,
-        /// Also print the outputs: inputs begin with ">", outputs with "<"
-        #[arg(long)]
-        outputs: bool,
-    },
-}
-
-impl SystemArguments {
-    /// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for.
-    pub(crate) fn simulator_for(&self, command: &Command) -> Result<Option<Simulator>, Error> {
-        let process = if let Command::Process(_) = command { None } else { self.start()? };
-        let checks_determinism = match command {
-            Command::Run(arguments) => arguments.outcome.verify_determinism,
-            command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
-        };
-        if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
-            process.check_determinism().map_err(Error::NotDeterministic)?;
-        }
-        Ok(process.as_ref().map(ProcessSystem::simulator))
-    }
-
-    /// The process of `--system`; `None` without that option.
-    fn start(&self) -> Result<Option<ProcessSystem>, StartError> {
-        self.system.as_deref().map(|command| self.start_command(command)).transpose()
-    }
-
-    fn start_command(&self, command: &str) -> Result<ProcessSystem, StartError> {
-        ProcessSystem::start(command, self.system_timeout.map_or(TIMEOUT, Into::into))
-    }
-
-    /// These options as a part of the commands that reports suggest.
-    pub(crate) fn as_options(&self) -> String {
-        let Some(command) = &self.system else { return String::new() };
-        let timeout = self.system_timeout.map(|timeout| format!(" --system-timeout {timeout}"));
-        format!(" --system {}{}", shell_quoted(command), timeout.unwrap_or_default())
-    }
-}
+use crate::systems::process::{HELLO, ProcessSystem};
 
 pub(crate) fn process(
     system: &SystemArguments,
@@ -161,4 +81,17 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         program()
     ))?;
     Ok(Exit::Ok)
+}
+
+/// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for.
+pub(crate) fn simulator_for(system: &SystemArguments, command: &Command) -> Result<Option<Simulator>, Error> {
+    let process = if let Command::Process(_) = command { None } else { system.start()? };
+    let checks_determinism = match command {
+        Command::Run(arguments) => arguments.outcome.verify_determinism,
+        command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
+    };
+    if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
+        process.check_determinism().map_err(Error::NotDeterministic)?;
+    }
+    Ok(process.as_ref().map(ProcessSystem::simulator))
 }

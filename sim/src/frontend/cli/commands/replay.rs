@@ -22,7 +22,7 @@ pub(crate) fn replay(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let exit = match fuzz_input::named_by(&arguments.failure) {
-        Some(path) => fuzz_input::replay(simulator, arguments, path, output)?,
+        Some(path) => super::replay_fuzz_input::replay(simulator, arguments, path, output)?,
         None => replay_target(
             simulator,
             arguments,

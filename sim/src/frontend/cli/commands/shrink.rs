@@ -2,18 +2,16 @@
 
 use crate::base::program::program;
 use crate::engine::run::Simulator;
-use crate::frontend::cli::arguments::{FailureArguments, ShrinkArguments, ShrinkLimits};
+use crate::frontend::cli::arguments::{ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
-use crate::frontend::cli::inputs::saved_failures::full_target;
+use crate::frontend::cli::formats::progress::Spinner;
+use crate::frontend::cli::inputs::{NamedRun, find_failure};
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{GOOD, UNSURE};
-use crate::frontend::cli::terminal::progress::Spinner;
-use crate::frontend::cli::{Error, Exit, Output, find_source, no_failure, threads};
-use crate::output::artifact::{find_artifact, read, shell_quoted};
-use crate::scenario::Scenario;
+use crate::frontend::cli::terminal::output::GOOD;
+use crate::frontend::cli::{Error, Exit, Output, threads};
+use crate::output::artifact::shell_quoted;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
 use std::fs;
-use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -46,7 +44,7 @@ pub(crate) fn shrink(
 /// Looks for a smaller scenario, and shows the progress.
 pub(crate) fn shrink_failure(
     simulator: &Simulator,
-    failure: &FailedRun,
+    failure: &NamedRun,
     limits: &ShrinkLimits,
     interrupted: &AtomicBool,
 ) -> Result<ShrunkScenario, ShrinkError> {
@@ -63,41 +61,6 @@ pub(crate) fn shrink_failure(
     let shrunk = shrink_scenario(&failure.scenario, failure.seed, &options);
     spinner.into_inner().expect("no update panics").finish();
     shrunk
-}
-
-/// A run that failed.
-pub(crate) struct FailedRun {
-    pub(crate) scenario: Scenario,
-    pub(crate) seed: u64,
-}
-
-/// The run that the arguments of `command` name.
-pub(crate) fn find_failure(
-    simulator: &Simulator,
-    command: &str,
-    arguments: &FailureArguments,
-) -> Result<FailedRun, Error> {
-    if let Some(path) = crate::frontend::cli::inputs::fuzz_input::named_by(arguments) {
-        return crate::frontend::cli::inputs::fuzz_input::failed_run(simulator, path);
-    }
-    let target = &full_target(simulator.system(), arguments)?;
-    if let Some((source, seed)) = crate::frontend::cli::inputs::link::open(simulator, target)? {
-        let seed = arguments.seed.unwrap_or(seed);
-        return Ok(FailedRun { scenario: source.scenario(seed).into_owned(), seed });
-    }
-    match (arguments.seed, find_artifact(Path::new(target))) {
-        (Some(seed), _) => {
-            Ok(FailedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })
-        }
-        (None, Some(dir)) => {
-            let artifact = read(&dir, simulator.system())?;
-            if let Some(warning) = artifact.warning() {
-                anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
-            }
-            Ok(FailedRun { scenario: artifact.scenario, seed: artifact.result.run.seed })
-        }
-        (None, None) => Err(no_failure(simulator, command, target)),
-    }
 }
 
 fn line(progress: &Progress) -> String {

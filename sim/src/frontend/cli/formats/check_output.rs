@@ -2,7 +2,6 @@
 
 use super::human_output::{counted, grouped};
 use crate::engine::report::SCHEMA_VERSION;
-use crate::frontend::cli::commands::check::Tally;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use seaworthy_history::report::{
     Counterexample, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
@@ -255,5 +254,29 @@ impl<'a> HistoryRecord<'a> {
 impl From<ShownOperation> for OperationRecord {
     fn from(ShownOperation { process, text, start, end, .. }: ShownOperation) -> Self {
         Self { process, text, start, end }
+    }
+}
+
+/// The number of files with each result.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Tally {
+    pub(crate) ok: u64,
+    pub(crate) violations: u64,
+    pub(crate) undecided: u64,
+    /// Files with a mistake, and those that cannot be read.
+    pub(crate) unreadable: u64,
+    pub(crate) empty: u64,
+    /// Files in a folder that are no histories.
+    pub(crate) others: u64,
+}
+
+impl Tally {
+    pub(crate) fn count(&mut self, verdict: HistoryVerdict) {
+        *match verdict {
+            HistoryVerdict::Ok => &mut self.ok,
+            HistoryVerdict::Violation => &mut self.violations,
+            HistoryVerdict::Undecided => &mut self.undecided,
+            HistoryVerdict::Empty => &mut self.empty,
+        } += 1;
     }
 }

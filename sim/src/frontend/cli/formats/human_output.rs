@@ -295,6 +295,9 @@ pub(crate) fn short_duration(time: Duration) -> String {
     }
 }
 
+/// Text from a file is cut after this number of characters.
+pub(crate) const LINE_MAX: usize = 1_000;
+
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;

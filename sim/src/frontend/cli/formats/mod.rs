@@ -9,3 +9,4 @@ pub(super) mod check_output;
 pub(super) mod json_output;
 pub(super) mod junit_output;
 pub(super) mod github_output;
+pub(super) mod progress;

@@ -1,19 +1,17 @@
 //! The input of a fuzz target as the argument of `replay`, `shrink` and `keep`.
 
 use crate::base::randomness::Randomness;
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
-use crate::frontend::cli::arguments::{FailureArguments, Format, ReplayArguments};
-use crate::frontend::cli::commands::run::{print_trace, write_page};
-use crate::frontend::cli::commands::shrink::FailedRun;
-use crate::frontend::cli::formats::{failure, human_output};
-use crate::frontend::cli::terminal::output::{BAD, GOOD, note};
-use crate::frontend::cli::{Error, Exit, Output};
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::FailureArguments;
+use crate::frontend::cli::inputs::NamedRun;
+use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::FuzzInput;
 use crate::scenario::Scenario;
-use crate::search::sweep::{ExaminedRun, Outcome, Panic, Source, SourceError, catch_panic};
+use crate::search::sweep::{Panic, SourceError, catch_panic};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -24,7 +22,7 @@ const MOST_BYTES: u64 = 1 << 20;
 /// How many seeds are tried in place of the random bytes of a schedule.
 const SEEDS: u64 = 10_000;
 
-enum Input {
+pub(crate) enum Input {
     Run(Run),
     /// Of any other target of the built-in system. `run` panics if its property does not hold.
     #[cfg_attr(not(feature = "fuzzing"), expect(dead_code))]
@@ -35,11 +33,11 @@ enum Input {
     },
 }
 
-struct Run {
-    scenario: Box<Scenario>,
+pub(crate) struct Run {
+    pub(crate) scenario: Box<Scenario>,
     seed: u64,
     /// The random numbers of an input of `schedule` or [`System::fuzz`](crate::System::fuzz), which has no seed.
-    random_bytes: Option<Vec<u8>>,
+    pub(crate) random_bytes: Option<Vec<u8>>,
 }
 
 /// The file that the arguments name, if it is an input: by the option, by libFuzzer's name for it, or by its compression.
@@ -54,50 +52,8 @@ pub(crate) fn named_by(arguments: &FailureArguments) -> Option<&Path> {
     arguments.fuzz_input.as_deref().or(target.filter(is_input))
 }
 
-/// Repeats the run of an input. A failure is saved like that of a sweep.
-pub(crate) fn replay(
-    simulator: &Simulator,
-    arguments: &ReplayArguments,
-    path: &Path,
-    output: &mut Output,
-) -> Result<Exit, Error> {
-    let run = match open(simulator, path)? {
-        Input::Run(run) => run,
-        Input::Other { target, run, bytes } => return check(target, &|| run(&bytes), output),
-    };
-    let (report, recording) = match run.recorded(simulator) {
-        Ok(run) => run,
-        Err(panic) => {
-            output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;
-            output.line(run.scenario.to_json())?;
-            return Ok(Exit::Internal);
-        }
-    };
-    if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
-    }
-    human_output::run(output, &report)?;
-    write_page(&arguments.trace, &run.scenario, &report, &recording)?;
-    if report.verdict == Verdict::Violation {
-        if !arguments.trace.trace {
-            failure::print_explanation(output, None, &report, &recording)?;
-        }
-        if run.random_bytes.is_some() {
-            output.line(run.scenario.to_json())?;
-        }
-        if let Some(seed) = run.failing_seed(simulator, &report) {
-            let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
-            let source = Source::fixed(&path.to_string_lossy(), *run.scenario);
-            let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, true);
-            failure::save(&mut examined, &source, &arguments.failure.out);
-            failure::advise(simulator, output, &source, &examined)?;
-        }
-    }
-    Ok(report.verdict.into())
-}
-
 /// The scenario and the seed of an input, for `shrink` and `keep`.
-pub(crate) fn failed_run(simulator: &Simulator, path: &Path) -> Result<FailedRun, Error> {
+pub(crate) fn failed_run(simulator: &Simulator, path: &Path) -> Result<NamedRun, Error> {
     let refusal = |why: &str| Error::Input(format!("{} {why}", path.display()));
     let run = match open(simulator, path)? {
         Input::Run(run) => run,
@@ -116,11 +72,11 @@ pub(crate) fn failed_run(simulator: &Simulator, path: &Path) -> Result<FailedRun
             ))
         })?,
     };
-    Ok(FailedRun { scenario: *run.scenario, seed })
+    Ok(NamedRun { scenario: *run.scenario, seed })
 }
 
 impl Run {
-    fn recorded(&self, simulator: &Simulator) -> Result<(RunReport, Recording), Panic> {
+    pub(crate) fn recorded(&self, simulator: &Simulator) -> Result<(RunReport, Recording), Panic> {
         let random = self
             .random_bytes
             .as_deref()
@@ -130,7 +86,7 @@ impl Run {
     }
 
     /// A seed with which the scenario violates the property of `report`.
-    fn failing_seed(&self, simulator: &Simulator, report: &RunReport) -> Option<u64> {
+    pub(crate) fn failing_seed(&self, simulator: &Simulator, report: &RunReport) -> Option<u64> {
         if self.random_bytes.is_none() {
             return Some(self.seed);
         }
@@ -144,7 +100,7 @@ impl Run {
 }
 
 /// An input that holds a scenario is one of `message_orders`. For any other, the name of its folder selects the target.
-fn open(simulator: &Simulator, path: &Path) -> Result<Input, Error> {
+pub(crate) fn open(simulator: &Simulator, path: &Path) -> Result<Input, Error> {
     let bytes = read(path, MOST_BYTES + 1)?;
     if MOST_BYTES < bytes.len() as u64 {
         return Err(Error::Input(format!("{} has more than {MOST_BYTES} bytes", path.display())));
@@ -200,17 +156,4 @@ fn read(path: &Path, most: u64) -> Result<Vec<u8>, Error> {
         .and_then(|file| file.take(most).read_to_end(&mut bytes))
         .map_err(|error| Error::Input(format!("cannot read {}: {error}", path.display())))?;
     Ok(bytes)
-}
-
-fn check(target: &str, run: &dyn Fn(), output: &mut Output) -> Result<Exit, Error> {
-    match catch_panic(run) {
-        Ok(()) => {
-            output.line(format!("{GOOD}ok{GOOD:#} {target}"))?;
-            Ok(Exit::Ok)
-        }
-        Err(panic) => {
-            output.line(format!("{BAD}FAILED{BAD:#} {target}: {panic}"))?;
-            Ok(Exit::Failed)
-        }
-    }
 }

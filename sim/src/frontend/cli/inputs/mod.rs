@@ -5,3 +5,47 @@ pub(super) mod saved_failures;
 pub(super) mod saved_shrink_result;
 pub(super) mod link;
 pub(super) mod fuzz_input;
+
+use super::arguments::FailureArguments;
+use super::terminal::output::UNSURE;
+use super::{Error, find_source, no_failure};
+use crate::engine::run::Simulator;
+use crate::output::artifact::{find_artifact, read};
+use crate::scenario::Scenario;
+use saved_failures::full_target;
+use std::path::Path;
+
+/// The run that an argument names.
+pub(crate) struct NamedRun {
+    pub(crate) scenario: Scenario,
+    pub(crate) seed: u64,
+}
+
+/// The run that the arguments of `command` name.
+pub(crate) fn find_failure(
+    simulator: &Simulator,
+    command: &str,
+    arguments: &FailureArguments,
+) -> Result<NamedRun, Error> {
+    if let Some(path) = fuzz_input::named_by(arguments) {
+        return fuzz_input::failed_run(simulator, path);
+    }
+    let target = &full_target(simulator.system(), arguments)?;
+    if let Some((source, seed)) = link::open(simulator, target)? {
+        let seed = arguments.seed.unwrap_or(seed);
+        return Ok(NamedRun { scenario: source.scenario(seed).into_owned(), seed });
+    }
+    match (arguments.seed, find_artifact(Path::new(target))) {
+        (Some(seed), _) => {
+            Ok(NamedRun { scenario: find_source(simulator, target)?.scenario(seed).into_owned(), seed })
+        }
+        (None, Some(dir)) => {
+            let artifact = read(&dir, simulator.system())?;
+            if let Some(warning) = artifact.warning() {
+                anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
+            }
+            Ok(NamedRun { scenario: artifact.scenario, seed: artifact.result.run.seed })
+        }
+        (None, None) => Err(no_failure(simulator, command, target)),
+    }
+}

@@ -4,7 +4,7 @@ use crate::base::catch_panic::catch_panic;
 use crate::engine::report::{Fingerprint, RunReport};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
-use crate::frontend::cli::commands::shrink::FailedRun;
+use crate::frontend::cli::inputs::NamedRun;
 use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{RESULT, find_artifact};
 use crate::search::shrink::{CANDIDATES, ShrunkScenario};
@@ -17,7 +17,7 @@ const SHRUNK: &str = "shrink-result.json";
 pub(crate) fn save(
     simulator: &Simulator,
     arguments: &FailureArguments,
-    failure: &FailedRun,
+    failure: &NamedRun,
     shrunk: &ShrunkScenario,
     limits: &ShrinkLimits,
 ) {
@@ -37,7 +37,7 @@ pub(crate) fn save(
 pub(crate) fn find(
     simulator: &Simulator,
     arguments: &FailureArguments,
-    failure: &FailedRun,
+    failure: &NamedRun,
     report: &RunReport,
 ) -> Option<ShrunkScenario> {
     let saved = || {

@@ -1,5 +1,4 @@
 //! The streams and signals of the process.
 
 pub(super) mod output;
-pub(super) mod progress;
 pub(super) mod interrupt;

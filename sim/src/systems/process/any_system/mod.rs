@@ -1,11 +1,7 @@
 //! A process that is no Raft. It answers the clients itself, and its disk holds JSON values by key.
 
-mod declaration;
-mod commands;
 mod output;
 mod replica;
 
-pub(super) use commands::{Commands, specification};
-pub(super) use declaration::Promises;
 pub(super) use output::NodeOutput;
 pub(super) use replica::AnyReplica;

@@ -1,11 +1,11 @@
 //! The line with which a node of such a process answers an input.
 
-use super::commands::Versions;
 use crate::base::property::Violation;
 use crate::base::short_text::printable;
 use crate::interface::replica::MessageName;
 use crate::systems::process::annotations::Annotations;
-use crate::systems::process::output::{QUOTED_MAX, error_or_invalid, parse};
+use crate::systems::process::json_commands::Versions;
+use crate::systems::process::line::{QUOTED_MAX, error_or_invalid, parse};
 use crate::systems::process::shared_fields::{Number, or_default};
 use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer};

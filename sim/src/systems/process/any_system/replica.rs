@@ -1,7 +1,5 @@
 //! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
 
-use super::commands::{Answer, Command, Commands, Versions};
-use super::declaration::Promises;
 use super::output::{Message, NodeOutput, Record, Reply};
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
@@ -12,6 +10,8 @@ use crate::systems::process::annotations::Annotator;
 use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
 use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
+use crate::systems::process::json_commands::{Answer, Command, Commands, Versions};
+use crate::systems::process::promises::Promises;
 use crate::systems::process::shared_fields::NodeCount;
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;

@@ -273,7 +273,8 @@ mod tests {
     use crate::systems::process::any_system::NodeOutput;
     use crate::systems::process::hello::Hello;
     use crate::systems::process::input::{HELLO, RESET};
-    use crate::systems::process::output::{Output, Record, parse};
+    use crate::systems::process::line::parse;
+    use crate::systems::process::output::{Output, Record};
 
     /// The parts of the specification for a Raft, and for other systems.
     fn parts() -> (&'static str, &'static str) {

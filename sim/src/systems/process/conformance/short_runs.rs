@@ -6,9 +6,10 @@ use crate::base::property::Property;
 use crate::engine::report::RunReport;
 use crate::scenario::Scenario;
 use crate::systems::process::ProcessSystem;
-use crate::systems::process::any_system::{NodeOutput, Promises};
+use crate::systems::process::any_system::NodeOutput;
 use crate::systems::process::connection::{Connection, Placement};
-use crate::systems::process::output::quote;
+use crate::systems::process::line::quote;
+use crate::systems::process::promises::Promises;
 use seaworthy_core::types::NodeId;
 use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::BugsArguments;
 use crate::frontend::cli::formats::human_output::counted;
-use crate::frontend::cli::terminal::progress::Progress;
+use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::threads;
 use crate::scenario::Scenario;
 use crate::search::injected_bug_search::BugSearch;

@@ -3,8 +3,8 @@
 use crate::base::interleaving;
 use crate::base::time::Span;
 use crate::frontend::cli::formats::human_output::grouped;
+use crate::frontend::cli::formats::progress::{LOG_INTERVAL, Progress};
 use crate::frontend::cli::terminal::output::note;
-use crate::frontend::cli::terminal::progress::{LOG_INTERVAL, Progress};
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::sweep::run_parallel_ordered;
 use std::num::NonZeroUsize;

@@ -1,6 +1,7 @@
 //! A register: one value.
 
-use super::append_linearization;
+mod append_linearization;
+
 use crate::{Decision, Effect, Model, OperationView, Text, Value};
 
 /// A register that clients can read, write, compare and set, and append to.

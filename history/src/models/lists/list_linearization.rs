@@ -5,7 +5,7 @@
 //! read lies between two of these appends. Every order of the transactions must follow these dependencies and the times,
 //! and all orders that do give the same answers. So it suffices to try one of them.
 
-use super::{ListAccess, Lists, ListsAnswer};
+use crate::models::{ListAccess, Lists, ListsAnswer};
 use crate::{Decision, Model, OperationView, Value};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};

@@ -6,7 +6,7 @@
 //! 2. The queue is found empty, although it certainly has some value at each moment of that operation.
 //! 3. A value is added after another one, and removed before it.
 
-use super::queue::{QueueAnswer, QueueCommand};
+use super::{QueueAnswer, QueueCommand};
 use crate::{Decision, OperationView, Value};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;

@@ -1,6 +1,5 @@
 //! Commands and answers as JSON: how they are drawn, and what they mean to a linearizable system.
 
-use super::Promises;
 use crate::checking::LinearizableBySearch;
 use crate::engine::specification::{Specification, TextForm, commands_from};
 use crate::interface::replica::guarantees::{ClientCommand, WithoutModel};
@@ -13,14 +12,14 @@ use std::fmt;
 use std::sync::Arc;
 
 /// The application of such a process.
-pub(in crate::systems::process) type Commands = WithoutModel<Command>;
+pub(super) type Commands = WithoutModel<Command>;
 
 /// For each key its version, which is compared number by number. Ascending by key.
 pub(super) type Versions = Vec<(String, Vec<u64>)>;
 
 /// A JSON object with a `type`.
 #[derive(Clone, Serialize, Deserialize)]
-pub(in crate::systems::process) struct Command {
+pub(super) struct Command {
     /// Compact, with sorted keys.
     pub(super) text: String,
     pub(super) kind: String,
@@ -29,7 +28,7 @@ pub(in crate::systems::process) struct Command {
 
 /// The answer to a command.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(in crate::systems::process) struct Answer {
+pub(super) struct Answer {
     /// Compact JSON.
     pub(super) json: String,
     /// The `type` of its command.
@@ -109,12 +108,11 @@ fn fill(template: &Value, random: &mut Unstructured<'_>) -> Value {
     }
 }
 
-/// How a process with these promises, which are valid, is tested.
-pub(in crate::systems::process) fn specification(promises: &Promises) -> Specification<Commands> {
-    let templates = promises.templates();
+/// How a process with these templates, which are valid, is tested.
+pub(super) fn specification(templates: Vec<Value>, converges: bool) -> Specification<Commands> {
     Specification {
         text: TextForm {
-            parse: if promises.converges() { Command::parse } else { Command::parse_for_registers },
+            parse: if converges { Command::parse } else { Command::parse_for_registers },
             command: |command| command.text.clone(),
             answer: |answer| json_text::write(&read(&answer.json)),
         },

@@ -1,6 +1,8 @@
 //! Lists that transactions append to and read.
 
-use super::{apply_to_copy, list_linearization};
+mod list_linearization;
+
+use super::apply_to_copy;
 use crate::{Decision, Effect, Model, OperationView, Value};
 use std::collections::BTreeMap;
 

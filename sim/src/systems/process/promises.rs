@@ -1,6 +1,6 @@
 //! The fields of `hello` that only a process with a `guarantee` has.
 
-use super::commands::{Command, default_templates, sample};
+use super::json_commands::{Command, default_templates, sample};
 use crate::base::contract::{Contract, Requests};
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::systems::process::shared_fields::or_default;
@@ -9,7 +9,7 @@ use serde_json::Value;
 
 /// What such a process promises, and what it is asked.
 #[derive(Debug, Deserialize)]
-pub(in crate::systems::process) struct Promises {
+pub(super) struct Promises {
     guarantee: Guarantee,
     #[serde(default, deserialize_with = "or_default")]
     commands: Vec<Value>,
@@ -54,7 +54,7 @@ struct RoleJson {
 }
 
 impl Promises {
-    pub(in crate::systems::process) fn converges(&self) -> bool {
+    pub(super) fn converges(&self) -> bool {
         self.guarantee == Guarantee::Convergence
     }
 
@@ -68,12 +68,12 @@ impl Promises {
     }
 
     /// One command of each kind, as in a scenario.
-    pub(in crate::systems::process) fn samples(&self) -> Vec<Value> {
+    pub(super) fn samples(&self) -> Vec<Value> {
         self.templates().iter().map(sample).collect()
     }
 
     /// Checks what the types of the fields do not, except the roles.
-    pub(in crate::systems::process) fn validate(&self) -> Result<(), String> {
+    pub(super) fn validate(&self) -> Result<(), String> {
         if self.converges() && self.commands.is_empty() {
             return Err(
                 r#"`convergence` needs `commands`, as in [{"type":"add","value":"$random"},{"type":"read"}]"#
@@ -89,7 +89,7 @@ impl Promises {
     }
 
     /// The roles are leaked, because those of all other systems are constants.
-    pub(in crate::systems::process) fn contract(&self) -> Contract {
+    pub(super) fn contract(&self) -> Contract {
         let role = |json: &RoleJson| {
             let name: &str = json.name.clone().leak();
             let mut role = json.count.map_or(NodeRole::rest(name), |count| NodeRole::fixed(name, count));

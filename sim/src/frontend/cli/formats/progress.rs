@@ -1,7 +1,7 @@
 //! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
 
-use super::output::{is_quiet, note};
 use crate::frontend::cli::formats::human_output::grouped;
+use crate::frontend::cli::terminal::output::{is_quiet, note};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use std::fmt::Write;
 use std::io::{IsTerminal, stderr};

@@ -1,8 +1,8 @@
 //! The conventions on which a verdict can depend, and the other way to read a file for each of them.
 
-use super::file::{FileOptions, Pass};
-use super::{StandardModel, Workload};
+use super::{FileOptions, Pass};
 use crate::formats::{Format, Role};
+use crate::report::{StandardModel, Workload};
 use crate::{Budget, Value};
 use std::fmt;
 

@@ -1,6 +1,7 @@
 //! Checks a file as `seaworthy check` does: within limits of memory, and with the conventions on which the verdict depends.
 
-use super::dependence::{Dependence, OtherReading, other_readings};
+pub(super) mod dependence;
+
 use super::long_history::Reading;
 use super::standard_model::{answer_of_read, check_workload, usual_initial};
 use super::{CheckOptions, Detail, Report, ReportedVerdict, Workload};
@@ -8,6 +9,7 @@ use crate::formats::{
     Data, Event, EventKind, Events, Format, Function, Observed, ReadError, ReadOptions, Role,
 };
 use crate::{Budget, Value};
+use dependence::{Dependence, OtherReading, other_readings};
 use rustc_hash::FxHashSet;
 use std::io::{self, Cursor, Read};
 use std::rc::Rc;

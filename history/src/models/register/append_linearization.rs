@@ -7,7 +7,7 @@
 //! If a value is written several times, as nil is by each delete, it is not known which of these writes a text starts with.
 //! That takes a search, but one that need not try the orders of the appends.
 
-use super::register::{Register, RegisterAnswer, RegisterCommand};
+use super::{Register, RegisterAnswer, RegisterCommand};
 use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::part_checker::PartChecker;
 use crate::search::Found;

@@ -1,6 +1,8 @@
 //! A queue.
 
-use super::{apply_to_copy, queue_linearization};
+mod queue_linearization;
+
+use super::apply_to_copy;
 use crate::{Decision, Effect, Model, OperationView, Value};
 use std::collections::VecDeque;
 
