@@ -108,15 +108,14 @@ mod frontend;
 
 mod released;
 
-pub use base::{capabilities, fault, history, observation, property, randomness, time};
-pub use engine::{report, specification};
-pub use frontend::built_in_shortcuts::run;
+pub use base::{capabilities, history, property, randomness, time};
+pub use engine::specification;
 pub use frontend::{cargo_test, prelude, system};
 pub use interface::{custom_property, replica};
 #[cfg(feature = "link")]
 pub use output::link;
-pub use output::{artifact, explanation, viewer};
-pub use search::{shrink, swarm, sweep};
+pub use output::{explanation, viewer};
+pub use released::documented_modules::{artifact, fault, observation, report, run, shrink, swarm, sweep};
 pub use systems::builtin::raft_replica;
 #[cfg(feature = "process")]
 pub use systems::process;

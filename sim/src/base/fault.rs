@@ -20,9 +20,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use std::collections::BTreeMap;
 
-#[doc(hidden)]
-pub use crate::released::items::fault::*;
-
 /// The properties of a fault, which are the columns of its table.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultProperties {
@@ -167,19 +164,6 @@ macro_rules! fault_kinds {
             }
         }
     };
-}
-
-/// Reads counts by the [names](FaultKind::name) of kinds.
-pub(crate) fn counts_by_name<'de, D: Deserializer<'de>>(
-    deserializer: D,
-) -> Result<BTreeMap<&'static str, u64>, D::Error> {
-    let mut counts = BTreeMap::new();
-    for (name, count) in crate::released::json_keys::read_faults(deserializer)? {
-        let kind = FAULT_KINDS.iter().find(|kind| kind.name() == name);
-        let kind = kind.ok_or_else(|| serde::de::Error::custom(format!("there is no fault {name:?}")))?;
-        counts.insert(kind.name(), count);
-    }
-    Ok(counts)
 }
 
 fault_kinds! {

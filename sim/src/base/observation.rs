@@ -9,9 +9,6 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term, Token};
 use seaworthy_core::{config::Usage, role::Role};
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::released::items::observation::*;
-
 /// One fact about a run.
 #[derive(Clone, Debug)]
 pub enum Fact<'a> {

@@ -13,5 +13,5 @@ pub mod workload;
 pub(crate) mod nemesis;
 pub mod specification;
 pub(crate) mod trace;
-pub mod report;
+pub(crate) mod report;
 pub(crate) mod run;

@@ -2,6 +2,6 @@
 
 pub mod explanation;
 pub mod viewer;
-pub mod artifact;
+pub(crate) mod artifact;
 #[cfg(feature = "link")]
 pub mod link;

@@ -1,4 +1,4 @@
-//! Former names in documented modules. Each of those re-exports the module of its name here.
+//! Former names in documented modules. `documented_modules` adds them to the current ones.
 
 pub(crate) mod observation {
     pub use crate::observation::RequestKind as Asks;
@@ -21,19 +21,6 @@ pub(crate) mod fault {
     pub fn in_play(scenario: &Scenario) -> BTreeSet<FaultKind> {
         scenario.enabled_faults()
     }
-}
-
-pub(crate) mod scenario {
-    #[deprecated = "use `evaluate_expectations`"]
-    pub mod expectation {
-        pub use crate::scenario::evaluate_expectations::holds;
-        pub type Standing<'a> = crate::scenario::evaluate_expectations::RunState<'a>;
-    }
-}
-
-pub(crate) mod model {
-    #[deprecated = "use `TimelineEvent`"]
-    pub type Moment = crate::scenario::model::TimelineEvent;
 }
 
 pub(crate) mod swarm {

@@ -17,7 +17,7 @@ pub mod evaluate_expectations;
 pub mod model;
 pub mod scalar;
 
-mod bundle;
+pub(crate) mod bundle;
 pub(crate) mod diagnostic;
 mod reading;
 mod json_format;
@@ -41,7 +41,11 @@ pub(crate) use validation::MAX_CLIENT;
 pub use validation::validate;
 
 #[doc(hidden)]
-pub use crate::released::items::scenario::*;
+#[deprecated = "use `evaluate_expectations`"]
+pub mod expectation {
+    pub use crate::scenario::evaluate_expectations::holds;
+    pub type Standing<'a> = crate::scenario::evaluate_expectations::RunState<'a>;
+}
 
 use std::path::Path;
 

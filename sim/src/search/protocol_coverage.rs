@@ -31,8 +31,8 @@ pub struct Coverage {
     /// `AppendEntries` messages that arrived, by the number of their entries.
     pub batches: [u64; 5],
     /// How often each kind of fault happened.
-    #[serde(serialize_with = "crate::released::json_keys::write_faults")]
-    #[serde(deserialize_with = "crate::base::fault::counts_by_name")]
+    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
+    #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
 }
 

@@ -50,8 +50,8 @@ pub struct RunRecord {
     /// The number of elections that a node won.
     pub elections: u64,
     /// How often each kind of fault happened.
-    #[serde(serialize_with = "crate::released::json_keys::write_faults")]
-    #[serde(deserialize_with = "crate::released::json_keys::read_faults")]
+    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
+    #[serde(deserialize_with = "crate::base::fault_counts::read_faults")]
     pub faults: BTreeMap<String, u64>,
 }
 

@@ -3,7 +3,7 @@
 //!
 //! Without the feature `cli` they are `#[inline]`, so that a crate which tests another system compiles no world for this one.
 
-pub mod run;
+pub(crate) mod run;
 pub mod injected_bug_search;
 
 use crate::frontend::system::System;

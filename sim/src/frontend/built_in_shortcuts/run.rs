@@ -10,8 +10,6 @@ use seaworthy_core::Raft;
 // A private import of these two would hide their former paths.
 #[doc(hidden)]
 pub use crate::engine::{report::RunReport, trace::Recording};
-#[doc(hidden)]
-pub use crate::released::items::run::*;
 
 impl Default for Simulator {
     #[cfg_attr(not(feature = "cli"), inline)]

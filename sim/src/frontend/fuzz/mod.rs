@@ -3,3 +3,5 @@
 pub mod fuzz_target;
 #[cfg(feature = "fuzzing")]
 pub(crate) mod built_in_targets;
+#[cfg(all(feature = "system-cli", feature = "fuzzing"))]
+pub(super) mod former_names;

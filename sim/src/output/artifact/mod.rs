@@ -26,9 +26,6 @@ pub use read::{Artifact, find_artifact, read};
 pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
 pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare, compare_traces};
 
-#[doc(hidden)]
-pub use crate::released::items::artifact::*;
-
 use crate::base::program::{program, test_command};
 use crate::base::property::Property;
 use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};

@@ -16,9 +16,6 @@ pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, N
 pub use expectations::{Expectation, Liveness, Predicate};
 pub use fault_points::FaultPointRule;
 
-#[doc(hidden)]
-pub use crate::released::items::model::*;
-
 use super::scalar::{MAX_SPAN, Ppm};
 use crate::base::capabilities::Feature;
 pub use crate::base::fault::Fault;
@@ -461,3 +458,7 @@ impl Default for Workload {
         }
     }
 }
+
+#[doc(hidden)]
+#[deprecated = "use `TimelineEvent`"]
+pub type Moment = TimelineEvent;

@@ -55,7 +55,7 @@ pub struct Study {
     /// The same seeds without an injected bug.
     pub control: ControlRuns,
     /// Each bug, in the order of the catalogue.
-    #[serde(serialize_with = "crate::released::json_keys::with_sights")]
+    #[serde(serialize_with = "with_sights")]
     pub bugs: Vec<BugStudy>,
 }
 
@@ -165,4 +165,24 @@ impl ControlRuns {
             failed: self.failed + other.failed,
         }
     }
+}
+
+/// Writes each bug with the former key `sights`, which is `results` with `sight` for `visibility`.
+fn with_sights<S: serde::Serializer>(bugs: &[BugStudy], serializer: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Sight<'a> {
+        #[serde(flatten)]
+        result: &'a VisibilityResult,
+        sight: Visibility,
+    }
+    #[derive(Serialize)]
+    struct Bug<'a> {
+        #[serde(flatten)]
+        bug: &'a BugStudy,
+        sights: Vec<Sight<'a>>,
+    }
+    serializer.collect_seq(bugs.iter().map(|bug| {
+        let sights = bug.results.iter().map(|result| Sight { result, sight: result.visibility }).collect();
+        Bug { bug, sights }
+    }))
 }

@@ -28,7 +28,7 @@ pub struct BugsReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shrunk: Option<ShrinkSummary>,
     /// Each bug, in the order of the catalogue.
-    #[serde(serialize_with = "crate::released::json_keys::with_ground")]
+    #[serde(serialize_with = "with_ground")]
     pub bugs: Vec<BugResult>,
 }
 
@@ -284,6 +284,17 @@ impl BugsReport {
     pub fn verdict(&self) -> BugVerdict {
         self.bugs.iter().map(|bug| bug.verdict).max().unwrap_or(BugVerdict::Found)
     }
+}
+
+/// Writes each bug with the former key `ground`, which is `searched_in`.
+fn with_ground<S: serde::Serializer>(bugs: &[BugResult], serializer: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Bug<'a> {
+        #[serde(flatten)]
+        bug: &'a BugResult,
+        ground: &'a str,
+    }
+    serializer.collect_seq(bugs.iter().map(|bug| Bug { bug, ground: &bug.searched_in }))
 }
 
 #[cfg(test)]

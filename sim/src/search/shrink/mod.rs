@@ -52,9 +52,6 @@ use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
 use timing::Timing;
 
-#[doc(hidden)]
-pub use crate::released::items::shrink::*;
-
 /// The default number of candidates. More have hardly made any run smaller.
 pub const CANDIDATES: NonZeroU64 = NonZeroU64::new(20_000).expect("it is not zero");
 

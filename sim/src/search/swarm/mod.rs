@@ -37,9 +37,6 @@ use crate::scenario::scalar::Ppm;
 pub use description::describe;
 pub(crate) use description::describe_for;
 
-#[doc(hidden)]
-pub use crate::released::items::swarm::*;
-
 /// A kind of random scenarios.
 #[derive(Clone, Copy)]
 pub struct RandomScenarios {

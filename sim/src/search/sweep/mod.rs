@@ -36,9 +36,6 @@ pub use summary::{
     verify_command,
 };
 
-#[doc(hidden)]
-pub use crate::released::items::sweep::*;
-
 use crate::engine::report::RunReport;
 use crate::scenario::Scenario;
 use std::num::NonZeroUsize;

@@ -172,7 +172,7 @@ impl Source {
             found = names().filter(|(name, _)| stem(name) == wanted).collect();
         }
         if found.is_empty() {
-            let current = crate::released::scenario_names::current(wanted);
+            let current = crate::scenario::bundle::former_names::current(wanted);
             found = names().filter(|(name, _)| Some(*name) == current).collect();
         }
         match found.as_slice() {

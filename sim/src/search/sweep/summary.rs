@@ -104,12 +104,12 @@ pub struct Tally {
     /// Elections won.
     pub elections: u64,
     /// How often each kind of fault happened.
-    #[serde(serialize_with = "crate::released::json_keys::write_faults")]
-    #[serde(deserialize_with = "crate::base::fault::counts_by_name")]
+    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
+    #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
     /// Each kind of fault that was enabled but never happened, and the number of runs in which it was enabled.
-    #[serde(serialize_with = "crate::released::json_keys::write_faults")]
-    #[serde(deserialize_with = "crate::base::fault::counts_by_name")]
+    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
+    #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
     pub never_fired: BTreeMap<&'static str, u64>,
 }
 

@@ -124,7 +124,7 @@ fn of_other_target(
 ) -> Result<Option<Input>, Error> {
     use crate::frontend::fuzz::built_in_targets::{FuzzTarget, TARGETS, read_schedule};
     let folder = path.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
-    let name = crate::released::fuzz_targets::current(&folder);
+    let name = crate::frontend::fuzz::former_names::current(&folder);
     // The targets with a name are those of an installed program. A user's target calls `System::fuzz`.
     let has_named_targets = simulator.system().program.is_some();
     match TARGETS.into_iter().find(|target| has_named_targets && name == target.name) {

@@ -1,5 +1,7 @@
 //! The scenarios that come with the program, and their index.
 
+pub(crate) mod former_names;
+
 use super::model::HoldsFor;
 use super::parse;
 use std::fmt::Write;
