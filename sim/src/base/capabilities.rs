@@ -95,22 +95,6 @@ pub enum Feature {
     InitialLogs,
 }
 
-impl Shows {
-    pub(crate) fn is_enough_for(self, property: Property) -> bool {
-        use Property::*;
-        match property {
-            Property::NODE_AVAILABILITY => self != Self::Answers,
-            Property::CATCH_UP | Property::ELECTION_PROGRESS | Property::APPENDS_IN_TERM => {
-                self == Self::RaftState
-            }
-            Linearizability | StaleReads | Liveness | NoPanic | BoundedResources | Custom(_) => true,
-            DeterministicApplication | CompleteEncoding => true,
-            Durability | StateMachineSafety | ReplicasAgree | ExactlyOnce | Order => self != Self::Answers,
-            _ => self == Self::RaftState,
-        }
-    }
-}
-
 impl Capabilities {
     /// A fixed set of nodes that apply entries in one order, and survive all faults of links, clocks and hosts.
     pub const BASIC: Self = Self {

@@ -2,7 +2,7 @@
 
 use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::node_role::NodeRoles;
-use crate::base::property::Property;
+use crate::base::property::{Need, Property};
 
 /// How clients send a request that changes the state. They repeat a read in every case.
 ///
@@ -35,23 +35,16 @@ pub(crate) struct Contract {
 impl Contract {
     /// Whether a property can be checked for a system with this contract and these capabilities.
     pub(crate) fn applies(&self, capabilities: &Capabilities, property: Property) -> bool {
-        self.includes(property)
-            && capabilities.shows.is_enough_for(property)
-            && (property != Property::NODE_AVAILABILITY || capabilities.has(Feature::FollowerReads))
-    }
-
-    /// False for the properties of guarantees that the system does not give.
-    pub(crate) fn includes(&self, property: Property) -> bool {
-        match property {
-            Property::CONVERGENCE | Property::NO_LOST_UPDATES => self.converges,
-            Property::READ_YOUR_WRITES => self.read_your_writes,
-            Property::MONOTONIC_READS => self.monotonic_reads,
-            Property::Linearizability
-            | Property::StaleReads
-            | Property::DeterministicApplication
-            | Property::CompleteEncoding => !self.converges,
-            _ => true,
-        }
+        let has = |need: &Need| match need {
+            Need::AppliedEntries => capabilities.shows != Shows::Answers,
+            Need::RaftState => capabilities.shows_raft_state(),
+            Need::FollowerReads => capabilities.has(Feature::FollowerReads),
+            Need::Linearizability => !self.converges,
+            Need::Convergence => self.converges,
+            Need::ReadYourWrites => self.read_your_writes,
+            Need::MonotonicReads => self.monotonic_reads,
+        };
+        property.definition().is_none_or(|row| row.needs.iter().all(has))
     }
 
     pub(crate) fn has_sessions(&self, shows: Shows) -> bool {

@@ -17,8 +17,7 @@
 //! - `world/apply_action.rs`: its effect.
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Deserializer, Serialize};
-use std::collections::BTreeMap;
+use serde::{Deserialize, Serialize};
 
 /// The properties of a fault, which are the columns of its table.
 #[derive(Clone, Copy, Debug)]

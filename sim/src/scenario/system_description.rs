@@ -102,7 +102,7 @@ impl SystemDescription {
 
     /// When a custom property or one of convergence is checked; `None` for all others.
     pub(crate) fn when(&self, property: Property) -> Option<When> {
-        if matches!(property, Property::CONVERGENCE | Property::NO_LOST_UPDATES) {
+        if property.definition().is_some_and(|row| row.is_eventual) {
             return Some(When::Eventually);
         }
         self.properties.iter().find(|(other, _)| *other == property).map(|(_, when)| *when)
@@ -112,6 +112,14 @@ impl SystemDescription {
     pub fn checks(&self, property: Property) -> bool {
         let unchecked = Unchecked([self.capabilities.unchecked, &self.unchecked].concat());
         self.contract.applies(&self.capabilities, property) && !unchecked.contains(property)
+    }
+
+    /// The properties that are checked: the built-in ones, and then the custom ones.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn checked_properties(&self) -> impl Iterator<Item = Property> {
+        let built_in = crate::base::property::TABLE.iter().map(|row| row.property);
+        let custom = self.properties.iter().map(|(property, _)| *property);
+        built_in.chain(custom).filter(|property| self.checks(*property))
     }
 
     /// The injected bug with this name.

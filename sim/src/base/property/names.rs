@@ -1,127 +1,22 @@
 //! How a [`Property`] is written in files: `"catch_up"` if it is built in, and `{"custom": "its name"}` otherwise.
 
+use super::table::{TABLE, VARIANTS};
 use super::{Property, PropertyName};
 use serde::de::{EnumAccess, Error, VariantAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 
-/// The built-in properties that are variants.
-const VARIANTS: [(Property, &str); 31] = [
-    (Property::ElectionSafety, "election_safety"),
-    (Property::VoteOnce, "vote_once"),
-    (Property::LeaderQuorum, "leader_quorum"),
-    (Property::LeaderAppendOnly, "leader_append_only"),
-    (Property::LogMatching, "log_matching"),
-    (Property::LeaderCompleteness, "leader_completeness"),
-    (Property::StateMachineSafety, "state_machine_safety"),
-    (Property::CommitJustified, "commit_justified"),
-    (Property::Monotonicity, "monotonicity"),
-    (Property::Order, "order"),
-    (Property::PersistBeforeSend, "persist_before_send"),
-    (Property::MatchSoundness, "match_soundness"),
-    (Property::CrashConsistency, "crash_consistency"),
-    (Property::Durability, "durability"),
-    (Property::ExactlyOnce, "exactly_once"),
-    (Property::SessionLifetime, "session_lifetime"),
-    (Property::ReplicasAgree, "replicas_agree"),
-    (Property::LostDisks, "lost_disks"),
-    (Property::MembershipSafety, "membership_safety"),
-    (Property::SnapshotMatchesLog, "snapshot_matches_log"),
-    (Property::LeaseExclusivity, "lease_exclusivity"),
-    (Property::BoundedResources, "bounded_resources"),
-    (Property::Linearizability, "linearizability"),
-    (Property::StaleReads, "stale_reads"),
-    (Property::Liveness, "liveness"),
-    (Property::Availability, "availability"),
-    (Property::LeaderStability, "leader_stability"),
-    (Property::NoPanic, "no_panic"),
-    (Property::ProcessProtocol, "process_protocol"),
-    (Property::DeterministicApplication, "deterministic_application"),
-    (Property::CompleteEncoding, "complete_encoding"),
-];
-
-/// The built-in properties that are constants, with their descriptions for the schema.
-const CONSTANTS: [(Property, &str, &str); 8] = [
-    (
-        Property::NODE_AVAILABILITY,
-        "node_availability",
-        "In a healthy cluster, each follower and learner that keeps up with the log answers reads (thesis §6.4). Only for a \
-         system with the feature `follower_reads`.",
-    ),
-    (
-        Property::CATCH_UP,
-        "catch_up",
-        "While clients write, a healthy member that reaches its leader gets the entries that it lacks, and does not need \
-         one slow snapshot after another (thesis §4.2.1, §5.1).",
-    ),
-    (
-        Property::ELECTION_PROGRESS,
-        "election_progress",
-        "While faults last, a healthy majority of the committed configuration elects a leader, whatever configurations its \
-         other members still use, and however their election timeouts differ (Raft §5.2, thesis §4.1).",
-    ),
-    (
-        Property::APPENDS_IN_TERM,
-        "appends_in_term",
-        "A node that has moved to a later term no longer sends entries, heartbeats or snapshots as the leader of an \
-         earlier one (Raft §5.1).",
-    ),
-    (
-        Property::CONVERGENCE,
-        "convergence",
-        "After the last fault, all nodes of a convergent system soon have the same updates and the same value (Shapiro et \
-         al. 2011).",
-    ),
-    (
-        Property::NO_LOST_UPDATES,
-        "no_lost_updates",
-        "A convergent system keeps each update that it has acknowledged, unless a later update overrides it.",
-    ),
-    (
-        Property::READ_YOUR_WRITES,
-        "read_your_writes",
-        "A read reflects the earlier updates of its client (Terry et al. 1994). Only for a system that promises it.",
-    ),
-    (
-        Property::MONOTONIC_READS,
-        "monotonic_reads",
-        "A read reflects the updates that earlier reads of its client have reflected (Terry et al. 1994). Only for a \
-         system that promises it.",
-    ),
-];
-
 const CUSTOM: &str = "custom";
 
 fn built_in() -> impl Iterator<Item = (Property, &'static str)> {
-    VARIANTS.into_iter().chain(CONSTANTS.map(|(property, name, _)| (property, name)))
-}
-
-/// The name of a built-in property, or else that of a custom one.
-pub(super) fn name(property: Property) -> Result<&'static str, &'static str> {
-    match (built_in().find(|(known, _)| *known == property), property) {
-        (Some((_, name)), _) => Ok(name),
-        (None, Property::Custom(name)) => Err(name.0),
-        (None, _) => unreachable!("{property:?} has no name"),
-    }
-}
-
-/// Adds the constants to the schema of the variants, before that of custom properties.
-pub(super) fn describe_constants(schema: &mut schemars::Schema) {
-    let choices = schema.get_mut("oneOf").and_then(serde_json::Value::as_array_mut);
-    let choices = choices.expect("an enum with documentation is a choice");
-    for (_, name, description) in CONSTANTS {
-        let choice = serde_json::json!({"const": name, "description": description, "type": "string"});
-        choices.insert(choices.len() - 1, choice);
-    }
+    TABLE.iter().map(|row| (row.property, row.name))
 }
 
 impl Serialize for Property {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match name(*self) {
-            Ok(built_in) => serializer.serialize_str(built_in),
-            Err(name) => {
-                serializer.serialize_newtype_variant("Property", VARIANTS.len() as u32, CUSTOM, name)
-            }
+        match self.custom_name() {
+            None => serializer.serialize_str(self.name()),
+            Some(name) => serializer.serialize_newtype_variant("Property", VARIANTS as u32, CUSTOM, name),
         }
     }
 }
@@ -171,7 +66,7 @@ mod tests {
             assert_eq!(from_value::<Property>(Value::from(name)).unwrap(), property);
             assert_eq!((property.to_string(), property.custom_name()), (name.to_owned(), None));
         }
-        for (property, name) in VARIANTS {
+        for (property, name) in built_in().take(VARIANTS) {
             assert_eq!(format!("{property:?}").to_lowercase(), name.replace('_', ""));
         }
     }

@@ -48,7 +48,8 @@ impl<R: Replica> Convergence<R> {
         if !(contract.converges || contract.read_your_writes || contract.monotonic_reads) {
             return None;
         }
-        let is_checked = |property| contract.includes(property) && !unchecked.contains(property);
+        let is_checked =
+            |property| contract.applies(&R::CAPABILITIES, property) && !unchecked.contains(property);
         let mut guarantees = R::guarantees();
         guarantees.update_id.take_if(|_| !is_checked(Property::NO_LOST_UPDATES));
         let sessions = SessionGuarantees::new(

@@ -3,7 +3,6 @@
 use crate::base::nearest_name::nearest;
 use crate::base::property::Property;
 use crate::engine::run::Simulator;
-use crate::frontend::cli::commands::list;
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
 use crate::scenario::SystemDescription;
@@ -55,8 +54,7 @@ impl WithoutArguments {
 fn find_property(system: &SystemDescription, name: &str) -> Result<Property, Error> {
     let custom = Some(Property::custom(name)).filter(|custom| system.when(*custom).is_some());
     custom.or_else(|| serde_json::from_value(Value::from(name)).ok()).ok_or_else(|| {
-        let all = list::properties(system);
-        let right = match nearest(name, all.iter().map(|entry| entry.name.as_str())) {
+        let right = match nearest(name, system.checked_properties().map(Property::name)) {
             Some(near) => format!("did you mean {near:?}?"),
             None => "`list properties` shows the names".to_owned(),
         };

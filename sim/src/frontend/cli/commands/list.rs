@@ -12,7 +12,6 @@ use crate::output::explanation::statement_for;
 use crate::scenario::SystemDescription;
 use crate::search::swarm::RandomScenarios;
 use crate::search::sweep::{Source, SourceError, built_in_names};
-use serde::Deserialize;
 use std::io;
 
 /// What is listed without arguments.
@@ -95,25 +94,17 @@ pub(crate) fn bugs(system: &SystemDescription) -> Vec<Entry> {
         .collect()
 }
 
-/// The properties that are checked: the built-in ones with their documentation, and then the custom ones.
-pub(crate) fn properties(system: &SystemDescription) -> Vec<Entry> {
-    let schema = schemars::schema_for!(Property).to_value();
-    let variants = schema["oneOf"].as_array().expect("an enum with documentation is a choice");
-    let built_in = variants.iter().filter_map(|variant| {
-        Some((Property::deserialize(&variant["const"]).ok()?, variant["description"].as_str()?))
-    });
-    let custom = system.properties.iter().map(|&(property, when)| match when {
-        When::Always => (property, "Holds after every step."),
-        When::Eventually => (property, "Holds at some step after the last fault."),
-        When::AtEnd => (property, "Holds at the end of a run."),
-    });
-    let entry = |(property, description): (Property, &str)| Entry {
+/// The properties that are checked.
+pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
+    let entry = |property: Property| Entry {
         kind: "property",
-        name: property.custom_name().map_or_else(|| property.to_string(), str::to_owned),
-        description: match property.custom_name() {
-            None if !system.capabilities.shows_raft_state() => statement_for(property, false),
-            _ => description.replace('\n', " "),
+        name: property.name().to_owned(),
+        description: match property.custom_name().and(system.when(property)) {
+            None => statement_for(property, system.capabilities.shows_raft_state()),
+            Some(When::Always) => "Holds after every step.".into(),
+            Some(When::Eventually) => "Holds at some step after the last fault.".into(),
+            Some(When::AtEnd) => "Holds at the end of a run.".into(),
         },
     };
-    built_in.chain(custom).filter(|(property, _)| system.checks(*property)).map(entry).collect()
+    system.checked_properties().map(entry).collect()
 }

@@ -12,7 +12,7 @@ mod keep;
 mod check;
 #[cfg(feature = "process")]
 mod process;
-pub(super) mod list;
+mod list;
 mod explain;
 mod file_generators;
 mod new_system_crate;
