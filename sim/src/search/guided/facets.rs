@@ -2,11 +2,11 @@
 //!
 //! Each is counted on its own. Their product would make nearly every run a new one.
 
+use super::mutation::{Aim, Moment};
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::trace::Record;
 use crate::interface::replica::MessageFacts;
-use crate::search::swarm::mutation::{Aim, Moment};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use xxhash_rust::xxh3::xxh3_64_with_seed;

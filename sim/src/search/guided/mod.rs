@@ -2,6 +2,8 @@
 //! turn. This module runs an input, and makes the next one: a mutant of the offered one, or a new random scenario.
 
 mod facets;
+mod continuation;
+mod mutation;
 
 #[cfg(test)]
 mod tests;
@@ -15,8 +17,8 @@ use crate::engine::run::Simulator;
 use crate::engine::trace::Record;
 use crate::output::artifact::FuzzInput;
 use crate::scenario::Diagnostics;
-use crate::search::swarm::mutation::{Moment, calm, is_mutable, mutate};
 use crate::search::sweep::Mix;
+use mutation::{Moment, calm, is_mutable, mutate};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// The step limit of a run. Hardly any random scenario reaches it.

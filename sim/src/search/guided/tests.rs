@@ -1,10 +1,10 @@
+use super::mutation::Mutant;
 use super::*;
 use crate::base::capabilities::Capabilities;
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
 use crate::scenario::SystemDescription;
-use crate::search::swarm::mutation::Mutant;
 
 fn search(injected: Option<&str>, starts_calm: bool) -> GuidedSearch {
     GuidedSearch::new(Simulator::default(), Options { injected: injected.map(Into::into), starts_calm })

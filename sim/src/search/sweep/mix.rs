@@ -3,7 +3,7 @@
 use super::Source;
 use super::scenario_source::kind_of;
 use crate::scenario::{Scenario, SystemDescription};
-use crate::search::swarm::patterns::Pattern;
+use crate::search::generators::Pattern;
 use crate::search::swarm::{random_message_order, transitions};
 use std::ops::Range;
 

@@ -5,8 +5,9 @@ use super::scenario_names::{
 };
 use crate::scenario::model::Expectation;
 use crate::scenario::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
-use crate::search::swarm::patterns::Pattern;
-use crate::search::swarm::{self, RandomScenarios};
+use crate::search::generators::Pattern;
+use crate::search::generators::language::claim::describe_for;
+use crate::search::swarm::RandomScenarios;
 use std::borrow::Cow;
 use std::path::Path;
 
@@ -372,7 +373,7 @@ fn generate_for(
     if adapted == drawn && system.capabilities.shows_raft_state() {
         return Some(drawn);
     }
-    let claim = format!("All properties hold with {}.", swarm::describe_for(system, &adapted));
+    let claim = format!("All properties hold with {}.", describe_for(system, &adapted));
     Some(Scenario { name: drawn.name, claim, ..adapted })
 }
 

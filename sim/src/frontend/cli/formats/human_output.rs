@@ -7,7 +7,7 @@ use crate::engine::trace::TraceLine;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet, is_raft};
 use crate::output::artifact::Difference;
 use crate::scenario::{Scenario, SystemDescription};
-use crate::search::swarm::describe_for;
+use crate::search::generators::language::claim::describe_for;
 use crate::search::sweep::{Summary, Tally};
 use anstyle::Style;
 use comfy_table::presets::NOTHING;

@@ -1,0 +1,54 @@
+//! The random choices of a generator.
+
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::time::Span;
+use crate::scenario::scalar::Ppm;
+
+pub(crate) struct Draw {
+    random: Randomness,
+}
+
+impl Draw {
+    pub(crate) fn seeded(seed: u64) -> Self {
+        Self { random: Randomness::seeded(seed) }
+    }
+
+    pub(crate) fn below(&mut self, bound: u64) -> u64 {
+        self.random.below(Stream::Swarm, bound)
+    }
+
+    pub(crate) fn between(&mut self, min: u64, max: u64) -> u64 {
+        self.random.between(Stream::Swarm, min, max)
+    }
+
+    /// `true` with a probability of 1 in `count`.
+    pub(crate) fn one_in(&mut self, count: u64) -> bool {
+        self.below(count) == count - 1
+    }
+
+    /// One of the values, with a probability in proportion to its weight.
+    pub(crate) fn of<T: Copy>(&mut self, weighted: &[(T, u32)]) -> T {
+        let weights = weighted.iter().map(|(_, weight)| *weight).collect::<Vec<_>>();
+        weighted[self.random.weighted(Stream::Swarm, &weights)].0
+    }
+
+    pub(crate) fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
+        values[self.below(values.len() as u64) as usize]
+    }
+
+    /// A number from 1 to 2 to the power of `bits`. Each order of magnitude is equally likely.
+    pub(crate) fn any_magnitude(&mut self, bits: u64) -> u64 {
+        let least = 1 << self.below(bits);
+        self.between(least, 2 * least)
+    }
+
+    /// A probability from 0.1 % to `percent`, in steps of 0.1 %.
+    pub(crate) fn percent(&mut self, percent: u64) -> Ppm {
+        Ppm::new(self.between(1, percent * 10) as u32 * 1_000)
+    }
+}
+
+/// `span` in whole microseconds, at least one, so that scenarios are easier to read.
+pub(crate) fn whole_micros(span: Span) -> Span {
+    Span::micros((span.0 / 1_000).max(1))
+}

@@ -1,0 +1,327 @@
+//! A timeline and its rules, written from the start to the end. Faults that last are begun and released, and become actions
+//! and rules at the end, when their lengths are known.
+
+use crate::base::capabilities::Capabilities;
+use crate::base::fault::FaultKind;
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
+use crate::scenario::model::{Action, Distribution, ReadModeName, Rule, TimelineEvent, Verdict};
+use crate::scenario::scalar::Target;
+
+/// How long a sync takes on a disk that is not slow.
+pub(crate) const SYNC: Span = Span::millis(1);
+
+/// The most clients of a schedule. Later operations wait for those of the same client.
+const CLIENTS: u32 = 100;
+
+/// The number of the first of them. Lower ones are left to a workload.
+const FIRST_CLIENT: u32 = 10;
+
+/// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
+const APPENDS_MAX: u32 = 6;
+
+pub(crate) struct Schedule<'a> {
+    system: &'a Capabilities,
+    pub(crate) now: Span,
+    events: Vec<TimelineEvent>,
+    impairments: Vec<Period>,
+    operations: u32,
+    appends: u32,
+}
+
+#[derive(Clone, Copy)]
+struct Period {
+    impairment: Impairment,
+    start: Span,
+    /// `None` until it is released.
+    end: Option<Span>,
+}
+
+/// Some of the messages between nodes.
+#[derive(Clone, Copy)]
+pub(crate) struct Messages {
+    /// `None` for all senders.
+    pub(crate) from: Option<u64>,
+    /// `None` for all receivers.
+    pub(crate) to: Option<u64>,
+    pub(crate) kind: Option<MessageKind>,
+    /// Only those that are sent within this time after the impairment begins. Otherwise those until it ends.
+    pub(crate) within: Option<Span>,
+}
+
+/// A fault that lasts until it is released.
+#[derive(Clone, Copy)]
+pub(crate) enum Impairment {
+    Drop(Messages),
+    /// The messages arrive from the release on.
+    Hold(Messages),
+    /// The messages arrive as usual, and again from the release on.
+    Repeat(Messages),
+    /// All messages from and to a node wait in their order.
+    Clog(u64),
+    /// Each sync of a node takes this long.
+    SlowDisk(u64, Span),
+    /// The writes of a node do not become durable before the release.
+    StallDisk(u64),
+    /// The same, but at the release the node crashes and restarts, and may have lost them.
+    LoseWrites(u64),
+    Down(u64),
+    Pause(u64),
+    /// Two nodes, which may be the same, reach only each other. The release ends all separations.
+    Separate(u64, u64),
+}
+
+impl Messages {
+    pub(crate) fn of_link(from: u64, to: u64) -> Self {
+        Self { from: Some(from), ..Self::to(to) }
+    }
+
+    pub(crate) fn to(node: u64) -> Self {
+        Self { from: None, to: Some(node), kind: None, within: None }
+    }
+
+    pub(crate) fn from(node: u64) -> Self {
+        Self { from: Some(node), to: None, kind: None, within: None }
+    }
+
+    /// When the last of them is sent, if an impairment lasts from `start` to `end`.
+    fn sent_before(self, start: Span, end: Span) -> Span {
+        self.within.map_or(end, |within| Span(start.0 + within.0))
+    }
+}
+
+impl Impairment {
+    fn delays_messages(self) -> bool {
+        matches!(self, Self::Hold(_) | Self::Repeat(_) | Self::Clog(_))
+    }
+
+    fn is_supported(self, system: &Capabilities) -> bool {
+        let all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
+        let reorders = !system.assumes_ordered_links;
+        match self {
+            // In a small cluster, one node may have two roles.
+            Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.from == link.to => false,
+            Self::Drop(_) => all(&[FaultKind::Rule, FaultKind::Drop]),
+            Self::Hold(messages) => (reorders || messages.kind.is_none()) && all(&[FaultKind::Rule]),
+            Self::Repeat(_) => reorders && all(&[FaultKind::Rule, FaultKind::Duplicate]),
+            Self::Clog(_) => all(&[FaultKind::Clog]),
+            Self::SlowDisk(..) | Self::StallDisk(_) => all(&[FaultKind::SlowDisk]),
+            Self::LoseWrites(_) => all(&[FaultKind::SlowDisk, FaultKind::Crash]),
+            Self::Down(_) => all(&[FaultKind::Crash]),
+            Self::Pause(_) => all(&[FaultKind::Pause]),
+            Self::Separate(..) => all(&[FaultKind::Partition]),
+        }
+    }
+}
+
+impl<'a> Schedule<'a> {
+    pub(crate) fn new(system: &'a Capabilities) -> Self {
+        Self {
+            system,
+            now: Span::ZERO,
+            events: Vec::new(),
+            impairments: Vec::new(),
+            operations: 0,
+            appends: 0,
+        }
+    }
+
+    /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
+    pub(crate) fn within(system: &'a Capabilities, timeline: &[TimelineEvent], now: Span) -> Self {
+        let operations =
+            timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
+        Self { now, operations: operations as u32, ..Self::new(system) }
+    }
+
+    /// A new client issues a command, and asks `node` first.
+    pub(crate) fn ask(&mut self, command: String, node: Target) {
+        self.invoke(self.operations + 1, command, node, None);
+    }
+
+    pub(crate) fn wait(&mut self, span: Span) {
+        self.now.0 += span.0;
+    }
+
+    /// Adds an action, unless the system does not support it.
+    pub(crate) fn act(&mut self, action: Action) {
+        if action.fault_kind().is_none_or(|kind| self.system.supports(kind)) {
+            self.events.push(TimelineEvent { at: self.now, action });
+        }
+    }
+
+    /// A new client writes a new value, and asks `node` first.
+    pub(crate) fn write(&mut self, node: Target) {
+        self.write_as(self.operations + 1, node);
+    }
+
+    /// The same by a client that may have a session already, so that its first entry is the write itself.
+    pub(crate) fn write_as(&mut self, client: u32, node: Target) {
+        self.invoke(client, format!("SET a0 v{}", self.operations + 1), node, None);
+    }
+
+    /// A new client appends to the value, so that every later read shows whether the write is lost.
+    pub(crate) fn append(&mut self, node: Target) {
+        self.appends += 1;
+        if self.appends <= APPENDS_MAX {
+            self.ask(format!("APPEND a0 v{}", self.operations + 1), node);
+        } else {
+            self.write_other_key(node);
+        }
+    }
+
+    /// A new client writes a key of its own.
+    pub(crate) fn write_other_key(&mut self, node: Target) {
+        self.ask(format!("SET a{0} v{0}", self.operations + 1), node);
+    }
+
+    /// A new client reads the value, and asks `node` first.
+    pub(crate) fn read(&mut self, node: Target, mode: ReadModeName) {
+        self.read_key("a0", node, mode);
+    }
+
+    pub(crate) fn read_key(&mut self, key: &str, node: Target, mode: ReadModeName) {
+        self.invoke(self.operations + 1, format!("GET {key}"), node, Some(mode));
+    }
+
+    /// Begins the first of these impairments that the system supports.
+    pub(crate) fn impair(&mut self, choices: &[Impairment]) {
+        let supported = choices.iter().find(|impairment| impairment.is_supported(self.system));
+        let period = |impairment: &Impairment| Period { impairment: *impairment, start: self.now, end: None };
+        self.impairments.extend(supported.map(period));
+    }
+
+    /// The same for an impairment that needs no release. Its `length` is also the delay of the messages that it holds.
+    pub(crate) fn impair_for(&mut self, choices: &[Impairment], length: Span) {
+        let count = self.impairments.len();
+        self.impair(choices);
+        self.impairments[count..]
+            .iter_mut()
+            .for_each(|period| period.end = Some(Span(period.start.0 + length.0)));
+    }
+
+    /// These nodes hear no other node, and none hears them.
+    pub(crate) fn cut_off(&mut self, nodes: &[u64]) {
+        for node in nodes {
+            self.impair(&[Impairment::Drop(Messages::to(*node)), Impairment::Down(*node)]);
+            self.impair(&[Impairment::Drop(Messages::from(*node))]);
+        }
+    }
+
+    /// Ends each open impairment for which `ends` says so.
+    pub(crate) fn release(&mut self, ends: &mut dyn FnMut(&Impairment) -> bool) {
+        // No impairment is empty.
+        self.wait(Span::millis(1));
+        for period in self.impairments.iter_mut().filter(|period| period.end.is_none()) {
+            if ends(&period.impairment) {
+                period.end_at(self.now);
+            }
+        }
+    }
+
+    /// Releases the messages that are held or repeated.
+    pub(crate) fn release_messages(&mut self) {
+        self.release(&mut |impairment| impairment.delays_messages());
+    }
+
+    pub(crate) fn release_all_but_messages(&mut self) {
+        self.release(&mut |impairment| !impairment.delays_messages());
+    }
+
+    pub(crate) fn release_drops_from(&mut self, node: u64) {
+        self.release(
+            &mut |impairment| matches!(impairment, Impairment::Drop(messages) if messages.from == Some(node)),
+        );
+    }
+
+    /// Waits until the messages that were released have arrived.
+    pub(crate) fn wait_for_released(&mut self) {
+        for Period { impairment, start, end } in &self.impairments {
+            if let (Impairment::Hold(messages) | Impairment::Repeat(messages), Some(end)) = (impairment, end)
+            {
+                self.now = self.now.max(Span(messages.sent_before(*start, *end).0 + end.0 - start.0));
+            }
+        }
+    }
+
+    /// The timeline in its order, the rules, and the time of the end, which releases all impairments.
+    pub(crate) fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
+        self.release(&mut |_| true);
+        let mut rules: Vec<Rule> = Vec::new();
+        let mut events = Vec::new();
+        // The first rule that matches decides, so the latest impairment comes first.
+        for rule in self.impairments.iter().rev().filter_map(|period| period.rule(self.now)) {
+            if !rules.iter().any(|earlier| earlier.covers(&rule)) {
+                rules.push(rule);
+            }
+        }
+        self.impairments.iter().for_each(|period| period.add_actions(self.now, &mut events));
+        events.append(&mut self.events);
+        events.sort_shared_by_key(|event| event.at);
+        (events, rules, self.now)
+    }
+
+    fn invoke(&mut self, client: u32, command: String, node: Target, read: Option<ReadModeName>) {
+        self.operations += 1;
+        let client = FIRST_CLIENT + client % CLIENTS;
+        self.act(Action::Invoke { client, command, node: Some(node), stay: false, read });
+    }
+}
+
+impl Period {
+    /// No message that is sent from then on is affected.
+    fn end_at(&mut self, end: Span) {
+        self.end = Some(end);
+        if let Impairment::Drop(messages) | Impairment::Hold(messages) | Impairment::Repeat(messages) =
+            &mut self.impairment
+        {
+            messages.within = messages.within.map(|within| within.min(Span(end.0 - self.start.0)));
+        }
+    }
+
+    /// The rule of an impairment of messages.
+    fn rule(&self, last: Span) -> Option<Rule> {
+        let end = self.end.unwrap_or(last);
+        let length = Span(end.0 - self.start.0);
+        let (messages, verdict) = match self.impairment {
+            Impairment::Drop(messages) => (messages, Verdict::Drop),
+            Impairment::Hold(messages) => (messages, Verdict::Delay(length)),
+            Impairment::Repeat(messages) => (messages, Verdict::Duplicate(length)),
+            _ => return None,
+        };
+        let Messages { from, to, kind, .. } = messages;
+        let (after, before) = (Some(self.start), Some(messages.sent_before(self.start, end)));
+        Some(Rule { from, to, kind, term: None, with_entries: None, nth: None, after, before, verdict })
+    }
+
+    /// Adds the actions that begin and end any other impairment.
+    fn add_actions(&self, last: Span, events: &mut Vec<TimelineEvent>) {
+        let end = self.end.unwrap_or(last);
+        let slow_disk =
+            |node, sync| Action::SlowDisk { node: Target::Node(node), sync: Distribution::Constant(sync) };
+        // The end of the impairment shortens the sync in progress.
+        let stall = |node| slow_disk(node, Span(end.0 - self.start.0 + SYNC.0));
+        let nodes = |node| vec![Target::Node(node)];
+        let (begin, ending) = match self.impairment {
+            Impairment::Drop(_) | Impairment::Hold(_) | Impairment::Repeat(_) => return,
+            Impairment::Clog(node) => (Action::Clog(Target::Node(node)), vec![Action::Unclog {}]),
+            Impairment::SlowDisk(node, sync) => (slow_disk(node, sync), vec![slow_disk(node, SYNC)]),
+            Impairment::StallDisk(node) => (stall(node), vec![slow_disk(node, SYNC)]),
+            Impairment::LoseWrites(node) => (
+                stall(node),
+                vec![Action::Crash(nodes(node)), slow_disk(node, SYNC), Action::Restart(nodes(node))],
+            ),
+            Impairment::Down(node) => (Action::Crash(nodes(node)), vec![Action::Restart(nodes(node))]),
+            Impairment::Pause(node) => {
+                (Action::Pause(Target::Node(node)), vec![Action::Resume(Target::Node(node))])
+            }
+            Impairment::Separate(one, other) => {
+                let mut group = [one, other].map(Target::Node).to_vec();
+                group.dedup();
+                (Action::Partition { groups: vec![group] }, vec![Action::Heal {}])
+            }
+        };
+        events.push(TimelineEvent { at: self.start, action: begin });
+        events.extend(ending.into_iter().map(|action| TimelineEvent { at: end, action }));
+    }
+}

@@ -1,0 +1,138 @@
+//! Changes of the membership, of which some nodes learn late or never. Then only a quorum survives, whose members may disagree
+//! on who has a vote, or the old and the new quorum are separated.
+
+use super::language::draw::Draw;
+use super::language::moves::Act;
+use super::language::schedule::{Impairment, Messages};
+use super::language::script::{ROUNDS, Script};
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::time::Span;
+use crate::scenario::model::Action;
+use crate::scenario::scalar::Target;
+
+pub(super) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
+    if system.has(Feature::MembershipChanges) && system.min_voters <= 3 && draw.one_in(6) {
+        return disjoint_quorums(draw, system);
+    }
+    let nodes = draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
+    let mut cluster = draw.cluster_for(system, nodes, Span::millis(100));
+    cluster.check_quorum |= draw.one_in(2);
+    if nodes == 3 && system.has(Feature::Learners) && system.min_voters < nodes && draw.one_in(3) {
+        cluster.learners = vec![nodes];
+    }
+    if cluster.learners.is_empty() && system.has(Feature::MembershipChanges) && nodes < 5 {
+        cluster.spares = draw.of(&[(0, 1), (1, if nodes < 4 { 3 } else { 1 })]);
+    }
+    let mut script = Script::new(draw, system, cluster);
+    if 1 < script.voters.len() && script.draw.one_in(2) {
+        script.victim = script.draw.any_of(&script.voters[1..]);
+    }
+    script.scenario.liveness.surviving_quorum = system.has(Feature::MinorityDown) && !script.draw.one_in(4);
+    script.start();
+    script.schedule.wait(Span(2 * ROUNDS.0));
+    let changes = script.draw.of(&[(1, 3), (2, 2), (3, 2)]);
+    let missed_from = script.draw.of(&[(0, 2), (changes - 1, 1)]);
+    for number in 0..changes {
+        let is_last = number + 1 == changes;
+        let once = is_last && script.draw.one_in(2);
+        // An entry may be missed, or only that it is committed.
+        let misses_entry = !script.draw.one_in(3);
+        if number == missed_from && misses_entry {
+            script.cut_off(is_last);
+        }
+        if is_last && missed_from < number && !script.scenario.cluster.pre_vote && script.draw.one_in(2) {
+            // The term of a node that campaigns alone rises far above the others.
+            script.schedule.wait(script.timeouts(8));
+        }
+        let voters = script.voters.len();
+        script.change_membership(once);
+        if number == missed_from && !misses_entry {
+            script.wait_up_to(2);
+            script.cut_off(is_last);
+        }
+        // An operator looks once per timeout. A new voter takes two changes, and a removed leader an election.
+        let steps =
+            1 + u64::from(voters < script.voters.len()) + u64::from(!script.voters.contains(&script.leader));
+        let done = Span(script.timeouts(steps).0 + ROUNDS.0);
+        if is_last {
+            script.wait_one_of(&[Span::millis(3), ROUNDS, done])
+        } else {
+            script.schedule.wait(done)
+        }
+    }
+    for _ in 0..script.draw.below(3) {
+        match script.draw.below(6) {
+            0 | 1 => script.restart(Target::Node(script.leader)),
+            2 => script.act(Act::Campaign),
+            3 => {
+                let node = script.any_node();
+                script.schedule.impair(&[Impairment::Pause(node)]);
+                script.schedule.wait(script.timeouts(3));
+            }
+            _ => script.acts(1, 1),
+        }
+    }
+    if script.draw.one_in(4) {
+        script.recover();
+    }
+    script
+}
+
+/// The cluster grows from three voters to five, or shrinks from five to three, while the victim is away. It may learn a part of
+/// that. Then it campaigns among a majority of the first voters, while the others take a write.
+fn disjoint_quorums(mut draw: Draw, system: &Capabilities) -> Script<'_> {
+    let grows = !draw.one_in(3);
+    let mut cluster = draw.cluster_for(system, 5, Span::millis(600));
+    (cluster.learners, cluster.check_quorum, cluster.lease_drift) = (Vec::new(), false, None);
+    match (grows, system.has(Feature::Learners)) {
+        (true, true) => cluster.learners = vec![4, 5],
+        (true, false) => (cluster.nodes, cluster.spares) = (3, 2),
+        (false, _) => {}
+    }
+    let mut script = Script::new(draw, system, cluster);
+    let old_quorum = if grows { &[2, 3][..] } else { &[3, 4, 5] };
+    let victim = old_quorum[0];
+    script.victim = victim;
+    script.start();
+    script.settle();
+    script.cut_off(false);
+    for node in [4, 5] {
+        let changed = vec![Target::Node(node)];
+        let (add, remove) = if grows { (changed, Vec::new()) } else { (Vec::new(), changed) };
+        let node = Some(Target::Node(script.leader));
+        script.schedule.act(Action::ChangeMembership { add, learn: Vec::new(), remove, node });
+        script.wait_one_of(&[ROUNDS, ROUNDS, script.heartbeat()]);
+    }
+    script.release(100);
+    if !script.draw.one_in(4) {
+        script.impair_disk(victim);
+        script.schedule.wait(script.heartbeat());
+        script.release(100);
+    }
+    for (from, to) in (1..=5).flat_map(|from| (1..=5).map(move |to| (from, to))) {
+        if old_quorum.contains(&from) != old_quorum.contains(&to) {
+            script.schedule.impair(&[Impairment::Drop(Messages::of_link(from, to))]);
+        }
+    }
+    script.write();
+    script.wait_one_of(&[Span::ZERO, ROUNDS]);
+    let old = script.leader;
+    script.wait_for_election(victim);
+    script.probe(old);
+    script
+}
+
+impl Script<'_> {
+    /// The victim, or before the last change perhaps all nodes but the leader, no longer learn of its entries.
+    fn cut_off(&mut self, is_last: bool) {
+        let (leader, victim) = (self.leader, self.victim);
+        match self.draw.below(if is_last { 8 } else { 4 }) {
+            0 | 1 => self.schedule.impair(&[Impairment::Separate(victim, victim), Impairment::Down(victim)]),
+            2 => self.schedule.impair(&[Impairment::Drop(Messages::of_link(leader, victim))]),
+            3 => self.impair(),
+            4 => self.limit_reach(),
+            5 => self.impair_disk(victim),
+            _ => self.schedule.impair(&[Impairment::Separate(leader, leader)]),
+        }
+    }
+}

@@ -1,0 +1,346 @@
+//! The staged pattern: impair a node or a link; act; change the leader; write at the new one and read at the old one; release
+//! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
+//! which a client looks.
+//!
+//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of five plots, each of which
+//! leads to a situation that every protocol with a leader has to handle.
+
+use super::language::draw::Draw;
+use super::language::moves::Act;
+use super::language::schedule::{Impairment, Messages};
+use super::language::script::{LEASE_DRIFT, ROUNDS, Script};
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::time::Span;
+use crate::scenario::model::Action;
+use crate::scenario::scalar::Target;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Plot {
+    DeposedLeader,
+    LaggingFollower,
+    MinorityWrite,
+    ForgottenWrite,
+    TroubledTransfer,
+    Free,
+}
+
+pub(crate) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
+    let transfers = if system.has(Feature::LeadershipTransfer) { 3 } else { 0 };
+    let plot = draw.of(&[
+        (Plot::DeposedLeader, 3),
+        (Plot::LaggingFollower, 5),
+        (Plot::MinorityWrite, 4),
+        (Plot::ForgottenWrite, 4),
+        (Plot::TroubledTransfer, transfers),
+        (Plot::Free, 3),
+    ]);
+    let nodes = draw.of(match plot {
+        // A minority of two needs five nodes.
+        Plot::MinorityWrite => &[(3, 2), (5, 3)],
+        Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite => &[(3, 6), (4, 1), (5, 1)],
+        Plot::TroubledTransfer | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
+    });
+    // With the longer timeout, the leader mostly changes when the schedule says so.
+    let timeout = Span::millis(draw.of(&[(100, if plot == Plot::Free { 4 } else { 1 }), (600, 4)]));
+    let mut cluster = draw.cluster_for(system, nodes, timeout);
+    // A transfer is the one way to a new leader that does not wait for a lease to end.
+    if plot == Plot::TroubledTransfer && system.has(Feature::Leases) && draw.one_in(2) {
+        (cluster.check_quorum, cluster.lease_drift) = (true, Some(LEASE_DRIFT));
+    }
+    let mut script = Script::new(draw, system, cluster);
+    let is_diverged = matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.one_in(4);
+    if is_diverged {
+        script.diverge_logs();
+    }
+    if plot == Plot::ForgottenWrite && script.draw.one_in(4) {
+        // Even the first election may be forgotten.
+        script.forgotten_write(script.leader);
+        return script;
+    }
+    script.start();
+    // The first impairment hits the election, the first entry, or a settled cluster.
+    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite) && (is_diverged || script.draw.one_in(3)) {
+        script.wait_up_to(3);
+    } else {
+        script.settle();
+    }
+    match plot {
+        Plot::DeposedLeader => script.deposed_leader(),
+        Plot::LaggingFollower => script.lagging_follower(),
+        Plot::MinorityWrite => script.minority_write(),
+        Plot::ForgottenWrite => {
+            let next = if script.draw.one_in(2) { script.leader } else { script.bystander() };
+            if script.draw.one_in(2) {
+                // The victim has something to catch up with.
+                script.reach_only(next);
+                script.write();
+                script.schedule.wait(ROUNDS);
+                script.release(100);
+            }
+            script.forgotten_write(next);
+        }
+        Plot::TroubledTransfer => script.troubled_transfer(),
+        Plot::Free => script.free_stages(),
+    }
+    script
+}
+
+impl Script<'_> {
+    /// A leader is replaced without learning of it. While clients still ask it, it hears what was sent in its own time.
+    pub(crate) fn deposed_leader(&mut self) {
+        if !self.draw.one_in(8) {
+            let from = self.draw.of(&[(Some(self.victim), 2), (None, 1)]);
+            self.delay(Messages { from, ..Messages::to(self.leader) }, self.victim);
+        }
+        for act in [Act::Read, Act::Write] {
+            if !self.draw.one_in(4) {
+                self.act(act);
+            }
+        }
+        self.wait_one_of(&[Span(ROUNDS.0 / 4), ROUNDS, ROUNDS, self.heartbeat()]);
+        let old = self.leader;
+        let next = self.bystander();
+        self.depose(next);
+        self.probe(old);
+        self.schedule.release_messages();
+        self.schedule.wait_for_released();
+        if self.draw.one_in(3) {
+            self.recover();
+        }
+    }
+
+    /// A node falls behind, or keeps entries that no other has. The others go on and compact their logs. It returns, and is
+    /// disturbed while it catches up.
+    pub(crate) fn lagging_follower(&mut self) {
+        match self.draw.below(8) {
+            0 | 1 => {
+                // It has led, and taken writes to the last.
+                let old = self.leader;
+                let next = self.bystander();
+                self.schedule.wait(ROUNDS);
+                self.schedule.impair(&[Impairment::Separate(old, old)]);
+                (0..self.draw.of(&[(1, 1), (3, 1), (10, 2)]))
+                    .for_each(|_| self.schedule.write(Target::Node(old)));
+                self.wait_for_election(next);
+                self.victim = old;
+            }
+            // The leader only takes it to be behind.
+            2 | 3 => self.impair_messages(Messages::of_link(self.victim, self.leader), self.victim),
+            4 => self.impair_disk(self.victim),
+            _ => self.impair_victim(),
+        }
+        self.schedule.wait(ROUNDS);
+        self.write();
+        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+        self.act(Act::Snapshot);
+        self.wait_up_to(2);
+        self.acts(0, 1);
+        if self.draw.one_in(4) {
+            let next = self.bystander();
+            self.change_leader(next);
+        }
+        self.release(100);
+        if self.draw.one_in(2) {
+            self.wait_up_to(3);
+            match self.draw.below(4) {
+                0 => self.impair(),
+                1 => self.impair_disk(self.victim),
+                _ => self.delay(
+                    Messages {
+                        within: Some(self.heartbeat()),
+                        ..Messages::of_link(self.leader, self.victim)
+                    },
+                    self.victim,
+                ),
+            }
+            // Perhaps long enough for retries.
+            self.wait_one_of(&[ROUNDS, self.heartbeat(), self.timeouts(2), self.timeouts(4)]);
+            self.write();
+            self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+        }
+        self.recover();
+    }
+
+    /// An entry reaches only one follower, whose write or acknowledgement ends under a later leader.
+    pub(crate) fn minority_write(&mut self) {
+        let (old, victim) = (self.leader, self.victim);
+        self.reach_only(victim);
+        if self.draw.one_in(2) {
+            self.impair_disk(victim);
+        } else {
+            self.delay(Messages::of_link(victim, old), victim);
+        }
+        (0..self.draw.between(1, 3)).for_each(|_| self.write());
+        self.wait_up_to(2);
+        self.schedule.wait(Span(ROUNDS.0 / 5));
+        let next = self.bystander();
+        if self.draw.one_in(2) {
+            self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, victim))]);
+        }
+        if self.draw.one_in(3) {
+            // The old leader goes on with the victim, unaware of the election.
+            self.schedule.impair(&[Impairment::Drop(Messages::of_link(next, old))]);
+            self.wait_for_election(next);
+            return self.recover();
+        }
+        self.schedule.release_drops_from(old);
+        self.elect(next);
+        if self.draw.one_in(2) {
+            self.write();
+            self.wait_up_to(6);
+        }
+        self.act(Act::Read);
+        if self.draw.one_in(2) {
+            // The same node leads again, with another log.
+            self.schedule.wait(ROUNDS);
+            if !self.system.shows_raft_state() && self.draw.one_in(2) {
+                // Where leaders take turns, all others come first.
+                for _ in 2..self.voters.len() {
+                    let next = self.bystander();
+                    self.elect(next);
+                }
+            }
+            self.elect(old);
+            if self.draw.one_in(2) {
+                let reached = self.draw.any_of(&[old, victim, next]);
+                self.reach_only(reached);
+            }
+            self.write();
+            self.wait_up_to(3);
+            if self.draw.one_in(2) {
+                self.schedule.release_messages();
+                self.schedule.wait_for_released();
+                self.schedule.wait(ROUNDS);
+                let next = self.bystander();
+                self.change_leader(next);
+            }
+        }
+        self.recover();
+    }
+
+    /// `first` is elected and takes a write, with a bare majority. A member of that crashes before its writes are durable. It
+    /// is the only member that the next majority has in common with this one.
+    pub(crate) fn forgotten_write(&mut self, first: u64) {
+        let is_new = first != self.leader || self.schedule.now == Span::ZERO;
+        self.make_leader(first);
+        let forgetful = self.draw.of(&[(self.victim, 3), (first, 2)]);
+        let mut others = self.voters.clone();
+        others.retain(|node| ![first, self.victim].contains(node));
+        let spare = (self.voters.len().max(1) - 1) / 2;
+        let mut majority = others.split_off(spare.min(others.len()));
+        majority.extend([first, self.victim]);
+        if !self.draw.one_in(4) {
+            self.schedule.cut_off(&others);
+        }
+        // The disk stalls before the election, during it, or after it.
+        let stalls_first = self.draw.one_in(2);
+        if is_new && !stalls_first {
+            self.schedule.act(Action::Campaign(Target::Node(first)));
+            self.wait_up_to(6);
+        }
+        self.schedule.impair(&[Impairment::LoseWrites(forgetful), Impairment::Down(forgetful)]);
+        if is_new && stalls_first {
+            self.campaign(first);
+        }
+        self.schedule.wait(ROUNDS);
+        if forgetful == first && self.draw.one_in(2) {
+            self.limit_reach();
+        }
+        self.write();
+        self.wait_one_of(&[Span(ROUNDS.0 / 4), ROUNDS, ROUNDS]);
+        self.release(100);
+        majority.retain(|node| *node != forgetful);
+        if !self.draw.one_in(4) {
+            self.schedule.cut_off(&majority);
+        }
+        others.push(forgetful);
+        let next = self.draw.any_of(&others);
+        self.wait_for_election(next);
+        self.probe(first);
+        self.recover();
+    }
+
+    /// A transfer of leadership meets a slow target, a rival, or another transfer. Later the first leader may lead again.
+    pub(crate) fn troubled_transfer(&mut self) {
+        let old = self.leader;
+        match self.draw.below(7) {
+            0 => self.impair_victim(),
+            1 | 2 => self
+                .delay(Messages { within: Some(ROUNDS), ..Messages::of_link(old, self.victim) }, self.victim),
+            3 | 4 => self.impair_replies(),
+            _ => {}
+        }
+        if self.draw.one_in(2) {
+            self.write();
+            self.wait_up_to(5);
+        }
+        self.act(Act::Transfer);
+        match self.draw.below(5) {
+            0 | 4 => {
+                let rival = self.bystander();
+                self.schedule.act(Action::Campaign(Target::Node(rival)));
+                if !self.draw.one_in(3) {
+                    // The old leader hears the candidates only when their election is over.
+                    for candidate in [rival, self.victim] {
+                        self.schedule.impair(&[Impairment::Hold(Messages::of_link(candidate, old))]);
+                    }
+                    self.schedule.wait(self.heartbeat());
+                    self.schedule.release_messages();
+                }
+            }
+            1 => {
+                self.wait_one_of(&[ROUNDS, Span(self.timeouts(1).0 + ROUNDS.0)]);
+                self.act(Act::Transfer);
+            }
+            2 => {
+                self.wait_up_to(2);
+                self.acts(1, 1);
+            }
+            _ => {}
+        }
+        self.wait_one_of(&[Span::ZERO, ROUNDS, self.timeouts(2)]);
+        if self.draw.one_in(2) {
+            if self.draw.one_in(2) {
+                let next = self.bystander();
+                self.change_leader(next);
+            }
+            self.schedule.release_all_but_messages();
+            self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+            self.elect(old);
+            self.schedule.wait(ROUNDS);
+            self.schedule.release_messages();
+            if self.draw.one_in(2) {
+                self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
+                self.schedule.wait_for_released();
+                self.make_leader(self.victim);
+                self.probe(old);
+            }
+        }
+    }
+
+    /// The stages with every move drawn freely.
+    pub(crate) fn free_stages(&mut self) {
+        self.impair();
+        self.wait_one_of(&[Span::ZERO, Span::ZERO, ROUNDS]);
+        self.acts(1, 3);
+        if self.draw.one_in(4) {
+            // The victim is impaired again while it recovers.
+            self.release(70);
+            self.wait_up_to(3);
+            self.impair();
+            self.acts(1, 2);
+        }
+        if !self.draw.one_in(3) {
+            let old = self.leader;
+            let next = if self.draw.one_in(5) { self.victim } else { self.bystander() };
+            self.change_leader(next);
+            self.probe(old);
+        }
+        if self.draw.one_in(6) {
+            // Long enough for timeouts and retries.
+            self.wait_one_of(&[self.timeouts(2), self.timeouts(4)]);
+            self.acts(1, 1);
+        }
+        self.recover();
+    }
+}

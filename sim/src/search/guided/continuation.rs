@@ -1,0 +1,195 @@
+//! Moves that begin in the middle of a run, and aim at the leader and at one other node of that moment.
+
+use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::time::Span;
+use crate::scenario::Scenario;
+use crate::scenario::model::{Action, CRASH_POINTS, Rule, TimelineEvent};
+use crate::scenario::scalar::Target;
+use crate::search::generators::language::draw::Draw;
+use crate::search::generators::language::moves::Act;
+use crate::search::generators::language::schedule::{Impairment, Messages, Schedule};
+use crate::search::generators::language::script::{ROUNDS, Script};
+use crate::search::generators::leader_changes::BY_CAMPAIGN;
+
+/// Where moves begin.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Aim {
+    pub(crate) at: Span,
+    pub(crate) leader: u64,
+    /// The node that takes a step at this time.
+    pub(crate) node: u64,
+}
+
+/// Actions and rules between [`Aim::at`] and `end`. Each fault among them has ended by then.
+pub(crate) struct Moves {
+    pub(crate) timeline: Vec<TimelineEvent>,
+    pub(crate) rules: Vec<Rule>,
+    pub(crate) end: Span,
+}
+
+/// The commands of the key-value store, each with the number of arguments after its key.
+const COMMANDS: [(&str, usize); 14] = [
+    ("SET a", 1),
+    ("GET a", 0),
+    ("DEL a", 0),
+    ("CAS a", 2),
+    ("APPEND a", 1),
+    ("EXISTS a", 0),
+    ("HSET h", 2),
+    ("HGET h", 1),
+    ("HDEL h", 1),
+    ("HGETALL h", 0),
+    ("SSET s", 1),
+    ("SHAS s", 1),
+    ("SDEL s", 1),
+    ("SMEMBERS s", 0),
+];
+
+/// One move, a few, or a whole plot, for a run of `scenario`. Its commands are those of the key-value store.
+pub(crate) fn moves(seed: u64, system: &Capabilities, scenario: &Scenario, aim: Aim) -> Moves {
+    let mut draw = Draw::seeded(seed);
+    let cluster = scenario.cluster.clone();
+    let other = (aim.leader + draw.below(cluster.nodes.max(2) - 1)) % cluster.nodes + 1;
+    let mut script = Script {
+        draw,
+        system,
+        schedule: Schedule::within(system, &scenario.timeline, aim.at),
+        leader: aim.leader,
+        victim: if aim.node == aim.leader { other } else { aim.node },
+        voters: voters_at(scenario, aim.at),
+        scenario: Scenario { cluster, ..Scenario::named("", "") },
+    };
+    if script.draw.one_in(4) {
+        script.plot();
+    } else {
+        for _ in 0..script.draw.of(&[(1, 4), (2, 2), (3, 1)]) {
+            script.single_move(aim.node, scenario.disk.files);
+        }
+    }
+    let (timeline, rules, end) = script.schedule.finish();
+    Moves { timeline, rules, end }
+}
+
+/// A cluster that elects a leader and takes a write, without any fault.
+pub(crate) fn calm(seed: u64, system: &Capabilities) -> Scenario {
+    let mut draw = Draw::seeded(seed);
+    let (nodes, timeout) = (draw.of(&[(2, 1), (3, 6), (4, 1), (5, 2)]), draw.any_of(&[100, 600]));
+    let cluster = draw.cluster_for(system, nodes, Span::millis(timeout));
+    let mut script = Script::new(draw, system, cluster);
+    script.start();
+    script.settle();
+    script.finish("calm", seed)
+}
+
+/// The voters at a time, if all changes on the timeline have succeeded by then.
+fn voters_at(Scenario { cluster, timeline, .. }: &Scenario, at: Span) -> Vec<u64> {
+    let mut voters = Vec::from_iter((1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)));
+    for event in timeline.iter().filter(|event| event.at <= at) {
+        if let Action::ChangeMembership { add, learn, remove, .. } = &event.action {
+            voters.retain(|node| {
+                ![add, learn, remove].iter().any(|nodes| nodes.contains(&Target::Node(*node)))
+            });
+            voters.extend((1..=cluster.servers()).filter(|node| add.contains(&Target::Node(*node))));
+        }
+    }
+    voters
+}
+
+impl Script<'_> {
+    fn plot(&mut self) {
+        let next = self.bystander();
+        match self.draw.below(7) {
+            0 => self.deposed_leader(),
+            1 => self.lagging_follower(),
+            2 => self.minority_write(),
+            3 => {
+                let first = self.draw.any_of(&[self.leader, next]);
+                self.forgotten_write(first);
+            }
+            4 if self.system.has(Feature::LeadershipTransfer) => self.troubled_transfer(),
+            4 | 5 => {
+                let count = self.draw.between(1, 3);
+                self.rounds(next, count, BY_CAMPAIGN);
+            }
+            _ => self.free_stages(),
+        }
+    }
+
+    /// One move, mostly at `node`, and a wait.
+    fn single_move(&mut self, node: u64, has_files: bool) {
+        let any = self.any_node();
+        let node = self.draw.of(&[(node, 4), (self.leader, 1), (any, 1)]);
+        match self.draw.below(16) {
+            0 | 1 => self.impair(),
+            2 => {
+                let messages = self.draw.any_of(&[Messages::to(node), Messages::from(node)]);
+                self.impair_messages(messages, node);
+            }
+            3 => self.impair_disk(node),
+            4 | 5 => self.restart(Target::Node(node)),
+            6 => self.interrupt(node, has_files),
+            7 => {
+                self.schedule.impair(&[self.draw.any_of(&[Impairment::Down(node), Impairment::Pause(node)])])
+            }
+            8 | 9 => {
+                let (old, bystander) = (self.leader, self.bystander());
+                let next = self.draw.any_of(&[self.victim, bystander]);
+                self.change_leader(next);
+                self.probe(old);
+            }
+            10 | 11 => self.many_writes(),
+            12 => self.any_command(),
+            13 => self.act(Act::Read),
+            _ => self.acts(1, 2),
+        }
+        match self.draw.below(8) {
+            0..3 => self.wait_up_to(2),
+            3..7 => self.wait_one_of(&[ROUNDS, self.heartbeat()]),
+            _ => {
+                let timeouts = self.draw.between(1, 3);
+                self.schedule.wait(self.timeouts(timeouts));
+            }
+        }
+    }
+
+    /// A node crashes inside its next step or operation on a file, and restarts.
+    fn interrupt(&mut self, node: u64, has_files: bool) {
+        let (node, point) = (Target::Node(node), self.draw.any_of(&CRASH_POINTS));
+        let crashes =
+            [Action::CrashMidStep(node), Action::CrashAt { node, point }, Action::KillAt { node, point }];
+        self.schedule.act(crashes[self.draw.below(if has_files { 3 } else { 1 }) as usize].clone());
+        self.wait_one_of(&[Span::millis(1), ROUNDS]);
+        self.schedule.act(Action::Restart(vec![node]));
+    }
+
+    /// Up to 64 writes at the leader: all at once, one per millisecond or two, or each after the answer to the last.
+    fn many_writes(&mut self) {
+        let (count, leader) = (self.draw.any_magnitude(6), Target::Node(self.leader));
+        let pause = self.draw.any_of(&[Some(0), Some(0), Some(1), Some(2), None]);
+        for number in 0..count {
+            match pause {
+                Some(pause) => {
+                    // The search for an order of the writes to one key takes time that is exponential in their number.
+                    self.schedule.ask(format!("SET a{} w{number}", number / 4), leader);
+                    self.schedule.wait(Span::millis(pause));
+                }
+                None => {
+                    self.schedule.write_as(0, leader);
+                    self.schedule.wait(Span(ROUNDS.0 / 2));
+                }
+            }
+        }
+    }
+
+    fn any_command(&mut self) {
+        let (beginning, arguments) = self.draw.any_of(&COMMANDS);
+        let mut command = format!("{beginning}{}", self.draw.below(2));
+        for _ in 0..arguments {
+            let length = if self.draw.one_in(3) { self.draw.any_magnitude(10) } else { 1 };
+            command = format!("{command} {}", self.draw.any_of(&["x", "y"]).repeat(length as usize));
+        }
+        let any = self.any_node();
+        let node = self.draw.any_of(&[self.leader, any]);
+        self.schedule.ask(command, Target::Node(node));
+    }
+}
