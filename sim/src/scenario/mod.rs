@@ -37,8 +37,8 @@ pub(crate) use reading::unused::{Unused, UnusedPart, instead_of};
 pub(crate) use system_description::CommandText;
 pub use system_description::SystemDescription;
 pub use template::{name_for, schema_for, template, template_for_any_system};
-pub(crate) use validation::MAX_CLIENT;
 pub use validation::validate;
+pub(crate) use validation::{MAX_CLIENT, MAX_NODES};
 
 #[doc(hidden)]
 #[deprecated = "use `evaluate_expectations`"]

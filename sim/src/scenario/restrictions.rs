@@ -15,6 +15,20 @@ pub(super) struct Unsupported {
     pub(super) needs: String,
 }
 
+impl Capabilities {
+    pub(crate) fn supports_action(&self, action: &Action) -> bool {
+        action.fault_kind().is_none_or(|kind| self.supports(kind))
+    }
+
+    pub(crate) fn supports_nemesis(&self, fault: Fault) -> bool {
+        fault.properties().counted_as.iter().all(|kind| self.supports(*kind))
+    }
+
+    pub(crate) fn supports_rule(&self, rule: &Rule) -> bool {
+        rule_needs(self, rule).is_none()
+    }
+}
+
 /// Removes the parts of a scenario that a system does not support, and returns them.
 pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Capabilities) -> Vec<Unsupported> {
     let mut remover = Remover { system, removed: Vec::new() };
@@ -44,7 +58,7 @@ pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Capabilities)
     remover.removed
 }
 
-/// Changes a random scenario so that it suits a system. The result may be invalid.
+/// Changes a scenario that was not drawn for a system so that it suits it. The result may be invalid.
 pub(super) fn restrict(scenario: &mut Scenario, system: &Capabilities) {
     remove_unsupported(scenario, system);
     scenario.disk.files &= system.has(Feature::Files);

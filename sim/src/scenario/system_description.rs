@@ -2,8 +2,9 @@
 
 use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent, Workload};
 use super::restrictions::restrict;
-use crate::base::capabilities::Capabilities;
+use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::contract::Contract;
+use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::{Property, Unchecked};
@@ -122,6 +123,22 @@ impl SystemDescription {
         built_in.chain(custom).filter(|property| self.checks(*property))
     }
 
+    pub(crate) fn has(&self, feature: Feature) -> bool {
+        self.capabilities.has(feature)
+    }
+
+    pub(crate) fn supports(&self, fault: FaultKind) -> bool {
+        self.capabilities.supports(fault)
+    }
+
+    pub(crate) fn shows_raft_state(&self) -> bool {
+        self.capabilities.shows_raft_state()
+    }
+
+    pub(crate) fn min_voters(&self) -> u64 {
+        self.capabilities.min_voters
+    }
+
     /// The injected bug with this name.
     pub(crate) fn bug(&self, name: &str) -> Option<&InjectedBug> {
         self.bugs.iter().find(|bug| bug.has_name(name))
@@ -153,17 +170,22 @@ impl SystemDescription {
             && !self.unchecked.iter().any(|property| scenario.expects_violation_of(*property))
     }
 
-    /// Takes from a random scenario what this system does not support, and switches on the fault points of `seed`.
+    /// Makes a scenario suit this system that was not drawn for it: that of a user's function, or of a fuzzer's bytes.
     /// `None` if the result is not valid.
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.capabilities);
+        self.add_commands_and_fault_points(&mut scenario, seed);
+        self.validate(&scenario).is_ok().then_some(scenario)
+    }
+
+    /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.
+    pub(crate) fn add_commands_and_fault_points(&self, scenario: &mut Scenario, seed: u64) {
         self.adapt_commands(&mut scenario.timeline, seed);
-        self.reset_fields_of_the_store(&mut scenario);
+        self.reset_fields_of_the_store(scenario);
         if scenario.fault_points.is_empty() {
             let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
             scenario.fault_points.extend(rules);
         }
-        self.validate(&scenario).is_ok().then_some(scenario)
     }
 
     /// Gives their defaults to the fields that only the key-value store reads, if this system has commands of its own.
@@ -173,14 +195,19 @@ impl SystemDescription {
         }
     }
 
-    /// Replaces the commands of the key-value store by those of this system's application.
-    pub(crate) fn adapt_commands(&self, timeline: &mut [TimelineEvent], seed: u64) {
-        for (number, event) in (0_u64..).zip(timeline) {
+    /// Replaces the commands of the key-value store by those of this system's application. Leaves out an operation whose text
+    /// cannot be read back, such as JSON with a number that is not finite.
+    pub(crate) fn adapt_commands(&self, timeline: &mut Vec<TimelineEvent>, seed: u64) {
+        for (number, mut event) in (0_u64..).zip(std::mem::take(timeline)) {
             if let Action::Invoke { command, .. } = &mut event.action
                 && let Some(own) = self.commands.instead_of(command, seed ^ number << 32)
             {
+                if self.commands.check(&own).is_err() {
+                    continue;
+                }
                 *command = own;
             }
+            timeline.push(event);
         }
     }
 }

@@ -1,5 +1,89 @@
-//! Random scenarios for a Raft with all features.
+//! The public form of the generators: their scenarios for a Raft with all features.
 
 pub use super::generators::language::claim::describe;
-pub use super::generators::swarm::{fault_classes, generate};
-pub use super::generators::{RandomScenarios, message_orders as random_message_order, transitions};
+use super::generators::{GENERATORS, Generator, SWARM};
+use crate::base::capabilities::Capabilities;
+use crate::scenario::Scenario;
+
+/// A kind of random scenarios.
+#[derive(Clone, Copy)]
+pub struct RandomScenarios {
+    /// The argument that selects them. The part before a slash is their topic, as for bundled scenarios.
+    pub argument: &'static str,
+    /// One sentence for `seaworthy list`.
+    pub description: &'static str,
+    /// The scenario of a seed.
+    pub generate: fn(u64) -> Scenario,
+    /// Whether a system is meant to survive them.
+    pub applies_to: fn(&Capabilities) -> bool,
+}
+
+impl RandomScenarios {
+    const fn of(&Generator { name, description, for_full_raft, applies_to, .. }: &Generator) -> Self {
+        Self { argument: name, description, generate: for_full_raft, applies_to }
+    }
+
+    /// All kinds.
+    pub fn all() -> impl Iterator<Item = Self> {
+        GENERATORS.iter().map(Self::of)
+    }
+
+    /// The kind that `argument` selects.
+    pub fn find(argument: &str) -> Option<Self> {
+        Generator::named(argument).map(Self::of)
+    }
+}
+
+/// The scenario of `seed`, valid and named `swarm-<seed>`. The run draws from other streams of randomness, so the same
+/// seed can be used for both.
+pub fn generate(seed: u64) -> Scenario {
+    (SWARM.for_full_raft)(seed)
+}
+
+/// Small scenarios in which messages arrive in any order.
+pub mod random_message_order {
+    use crate::scenario::Scenario;
+    use crate::search::generators::MESSAGE_ORDERS;
+
+    /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
+    pub const PER_SWARM_SEED: u64 = MESSAGE_ORDERS.shares.raft;
+
+    /// The scenario of `seed`, valid and named `message-orders-<seed>`.
+    pub fn generate(seed: u64) -> Scenario {
+        (MESSAGE_ORDERS.for_full_raft)(seed)
+    }
+}
+
+/// Small scenarios with faults while a node catches up or the leader changes.
+pub mod transitions {
+    use crate::scenario::Scenario;
+    use crate::search::generators::TRANSITIONS;
+
+    /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
+    pub const PER_SWARM_SEED: u64 = TRANSITIONS.shares.raft;
+
+    /// The scenario of `seed`, valid and named `transitions-<seed>`.
+    pub fn generate(seed: u64) -> Scenario {
+        (TRANSITIONS.for_full_raft)(seed)
+    }
+}
+
+/// The scenarios of the crash test: random clusters and clients under one class of faults each.
+pub mod fault_classes {
+    use super::RandomScenarios;
+    use crate::search::generators;
+
+    /// The columns of the crash test.
+    pub const FAULT_CLASSES: [RandomScenarios; 10] = [
+        RandomScenarios::of(&generators::LOSS),
+        RandomScenarios::of(&generators::REORDERING),
+        RandomScenarios::of(&generators::DUPLICATES),
+        RandomScenarios::of(&generators::PARTIAL_PARTITIONS),
+        RandomScenarios::of(&generators::CRASHES),
+        RandomScenarios::of(&generators::DISKS),
+        RandomScenarios::of(&generators::CLOCKS),
+        RandomScenarios::of(&generators::MEMBERSHIP),
+        RandomScenarios::of(&generators::SNAPSHOTS),
+        RandomScenarios::of(&generators::TRANSFERS),
+    ];
+}

@@ -7,7 +7,7 @@ use crate::scenario::scalar::Ppm;
 use std::collections::BTreeSet;
 
 /// The most nodes, including the spares.
-pub(super) const MAX_NODES: u64 = 15;
+pub(crate) const MAX_NODES: u64 = 15;
 
 /// The most entries in an initial log.
 const MAX_LOG: usize = 10_000;

@@ -17,7 +17,7 @@ use super::restrictions::remove_unsupported;
 use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use cluster::MAX_NODES;
+pub(crate) use cluster::MAX_NODES;
 use std::collections::BTreeSet;
 
 /// The longest name of a scenario, in characters: it becomes part of file names.

@@ -7,12 +7,13 @@
 //! A scenario has only a few kinds of [`Trouble`], but those in many rounds: most bugs need two or three kinds at once, and
 //! are hidden by the others.
 
-use super::language::draw::Draw;
+use super::language::draw::Odds::{Never, OneIn};
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{FIRST_LEADER, LATENCY, Script};
-use crate::base::capabilities::{Capabilities, Feature};
+use super::language::settings::Setting::*;
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Cluster, ReadModeName};
+use crate::scenario::model::{Action, ReadModeName};
 use crate::scenario::scalar::Target;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -91,27 +92,20 @@ struct Round {
     troubles: Vec<Trouble>,
 }
 
-pub(crate) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
-    let by_timeout = !system.shows_raft_state() && draw.one_in(5);
+pub(super) fn write(script: &mut Script<'_>) {
+    let by_timeout = !script.system.shows_raft_state() && script.draw.one_in(5);
     let (layout, timeout, heartbeat) = match by_timeout {
         true => (BY_TIMEOUT, 60, 20),
-        false => (BY_CAMPAIGN, 600, draw.of(&[(BY_CAMPAIGN.end / 2, 1), (2 * BY_CAMPAIGN.end, 2)])),
+        false => (BY_CAMPAIGN, 600, script.draw.of(&[(BY_CAMPAIGN.end / 2, 1), (2 * BY_CAMPAIGN.end, 2)])),
     };
-    let nodes = draw.of(&[(3, 16), (4, 1), (5, 2)]);
-    let drawn = draw.cluster_for(system, nodes, Span::millis(timeout));
+    let nodes = script.draw.of(&[(3, 16), (4, 1), (5, 2)]);
+    script.cluster_of(nodes, timeout);
     // Voters that hear a leader would ignore the campaigns.
-    let cluster = Cluster {
-        learners: Vec::new(),
-        check_quorum: false,
-        lease_drift: None,
-        pre_vote: draw.one_in(6),
-        heartbeat_interval: Span::millis(heartbeat),
-        ..drawn
-    };
-    let mut script = Script::new(draw, system, cluster);
+    script.choose(&[CheckQuorum(Never), Leases(Never)]);
+    script.choose(&[Learner(Never), PreVote(OneIn(6)), HeartbeatMillis(&[(heartbeat, 1)])]);
+    script.prepare_moves();
     let count = script.draw.between(3, 6);
     script.rounds(FIRST_LEADER, count, layout);
-    script
 }
 
 impl Script<'_> {

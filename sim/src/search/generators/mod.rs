@@ -1,147 +1,223 @@
-//! Random scenarios that are drawn for the capabilities of a system, as patterns of moves.
+//! The table of generators. A generator draws a scenario from a seed and the description of a system, by making moves of the
+//! [`language`].
 //!
-//! A deep bug needs three to six events in one order, which independent random times hardly ever give. A pattern fixes the
-//! order, and draws everything else.
+//! A deep bug needs three to six events in one order, which independent random times hardly ever give. So most generators fix
+//! the order of a few moves, and draw everything else. `CONTRIBUTING.md` in the repository has the steps to add one.
 
 pub(crate) mod language;
-pub(crate) mod swarm;
-pub mod message_orders;
-pub mod transitions;
 mod staged;
 pub(super) mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
 mod storms;
+mod message_orders;
+mod transitions;
+mod swarm;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use crate::base::capabilities::{Capabilities, Feature};
-use crate::scenario::Scenario;
-use language::draw::Draw;
+use crate::base::fault::FaultKind;
+use crate::engine::specification::TestedApplication;
+use crate::scenario::{Scenario, SystemDescription};
+use language::script::Script;
+use language::timed_runs;
+use seaworthy_core::kv::Store;
+use std::sync::{Arc, LazyLock};
+use swarm::fault_classes;
 
-/// A kind of random scenarios.
-#[derive(Clone, Copy)]
-pub struct RandomScenarios {
-    /// The argument that selects them. The part before a slash is their topic, as for bundled scenarios.
-    pub argument: &'static str,
+/// A row of the table.
+#[derive(Debug)]
+pub(crate) struct Generator {
+    /// The argument that selects it. The part before a slash is its topic, as for bundled scenarios.
+    pub(crate) name: &'static str,
     /// One sentence for `seaworthy list`.
-    pub description: &'static str,
-    /// The scenario of a seed.
-    pub generate: fn(u64) -> Scenario,
-    /// Whether a system is meant to survive them.
-    pub applies_to: fn(&Capabilities) -> bool,
+    pub(crate) description: &'static str,
+    pub(crate) shares: Shares,
+    /// Whether a system is meant to survive its scenarios.
+    pub(crate) applies_to: fn(&Capabilities) -> bool,
+    /// Makes its moves on an empty script, which has the seed and the description of the system.
+    write: fn(&mut Script<'_>),
+    /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column.
+    pub(crate) for_full_raft: fn(u64) -> Scenario,
 }
 
-impl RandomScenarios {
-    pub(crate) const SWARM: Self = Self {
-        argument: "swarm",
+/// The runs of a generator per seed of the mix. Scripts rely on the sum for each system, so a new generator takes its share
+/// from others that apply to the same systems.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Shares {
+    /// For a system that shows Raft's state.
+    pub(crate) raft: u64,
+    /// For any other. There the checkers see less, so that a mistake must go all the way to a lost entry, which takes more
+    /// changes of leader.
+    other: u64,
+}
+
+/// Declares a constant for each row, and the list of all.
+macro_rules! generators {
+    ($($row:ident { $($column:ident: $value:expr,)* })*) => {
+        $(pub(crate) const $row: Generator =
+            Generator { $($column: $value,)* for_full_raft: |seed| $row.scenario(seed, &FULL_RAFT) };)*
+
+        /// All generators, in the order in which lists and sweeps have them.
+        pub(crate) static GENERATORS: &[Generator] = &[$($row),*];
+    };
+}
+
+generators! {
+    SWARM {
+        name: "swarm",
         description: "Random scenarios: each seed draws its own cluster, workload and faults.",
-        generate: swarm::generate,
+        shares: Shares { raft: 1, other: 1 },
         applies_to: |_| true,
-    };
-
-    pub(crate) const MESSAGE_ORDERS: Self = Self {
-        argument: "message-orders",
+        write: swarm::write,
+    }
+    MESSAGE_ORDERS {
+        name: "message-orders",
         description: "Small random scenarios, in which messages arrive in any order.",
-        generate: message_orders::generate,
-        applies_to: |_| true,
-    };
-
-    pub(crate) const TRANSITIONS: Self = Self {
-        argument: "transitions",
+        shares: Shares { raft: 5, other: 5 },
+        applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
+        write: message_orders::write,
+    }
+    TRANSITIONS {
+        name: "transitions",
         description: "Small random scenarios, with faults while a node catches up or the leader changes.",
-        generate: transitions::generate,
+        shares: Shares { raft: 6, other: 6 },
+        applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
+        write: transitions::write,
+    }
+    STAGED {
+        name: "staged",
+        description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
+        shares: Shares { raft: 56, other: 30 },
         applies_to: |_| true,
-    };
-
-    /// All kinds.
-    pub fn all() -> impl Iterator<Item = Self> {
-        [Self::SWARM, Self::MESSAGE_ORDERS, Self::TRANSITIONS]
-            .into_iter()
-            .chain(Pattern::ALL.map(Pattern::random_scenarios))
-            .chain(swarm::fault_classes::FAULT_CLASSES)
+        write: staged::write,
     }
-
-    /// The kind that `argument` selects.
-    pub fn find(argument: &str) -> Option<Self> {
-        Self::all().find(|random| random.argument == argument)
+    LEADER_CHANGES {
+        name: "leader-changes",
+        description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
+        shares: Shares { raft: 12, other: 42 },
+        applies_to: |_| true,
+        write: leader_changes::write,
+    }
+    RECONFIGURATIONS {
+        name: "reconfigurations",
+        description: "Small random scenarios, in which nodes miss changes of the membership.",
+        shares: Shares { raft: 17, other: 4 },
+        applies_to: |system| system.has(Feature::MembershipChanges),
+        write: reconfigurations::write,
+    }
+    AFTERMATHS {
+        name: "aftermaths",
+        description: "Random scenarios of few nodes, in which one fault lasts until a standstill is noticed.",
+        shares: Shares { raft: 2, other: 1 },
+        applies_to: |_| true,
+        write: aftermaths::write,
+    }
+    STORMS {
+        name: "storms",
+        description: "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
+        shares: Shares { raft: 1, other: 11 },
+        applies_to: |_| true,
+        write: storms::write,
+    }
+    LOSS {
+        name: "crash-test/loss",
+        description: "Random scenarios with lost messages.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::Drop),
+        write: fault_classes::loss,
+    }
+    REORDERING {
+        name: "crash-test/reordering",
+        description: "Random scenarios with messages that overtake each other.",
+        shares: Shares::NONE,
+        applies_to: |system| !system.assumes_ordered_links,
+        write: fault_classes::reordering,
+    }
+    DUPLICATES {
+        name: "crash-test/duplicates",
+        description: "Random scenarios with messages that arrive twice.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::Duplicate),
+        write: fault_classes::duplicates,
+    }
+    PARTIAL_PARTITIONS {
+        name: "crash-test/partial-partitions",
+        description: "Random scenarios with nodes that reach only some others.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::Sever),
+        write: fault_classes::partial_partitions,
+    }
+    CRASHES {
+        name: "crash-test/crashes",
+        description: "Random scenarios with crashes and restarts.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::Crash),
+        write: fault_classes::crashes,
+    }
+    DISKS {
+        name: "crash-test/disks",
+        description: "Random scenarios with faults of disks.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::SlowDisk),
+        write: fault_classes::disks,
+    }
+    CLOCKS {
+        name: "crash-test/clocks",
+        description: "Random scenarios with errors of clocks.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::ClockJump),
+        write: fault_classes::clocks,
+    }
+    MEMBERSHIP {
+        name: "crash-test/membership",
+        description: "Random scenarios with membership changes.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::ChangeMembership),
+        write: fault_classes::membership,
+    }
+    SNAPSHOTS {
+        name: "crash-test/snapshots",
+        description: "Random scenarios with snapshots.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::TakeSnapshot),
+        write: fault_classes::snapshots,
+    }
+    TRANSFERS {
+        name: "crash-test/transfers",
+        description: "Random scenarios with leadership transfers.",
+        shares: Shares::NONE,
+        applies_to: |system| system.supports(FaultKind::TransferLeadership),
+        write: fault_classes::transfers,
     }
 }
 
-/// A kind of random scenarios that needs nothing taken from it for any system.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Pattern {
-    Staged,
-    LeaderChanges,
-    Reconfigurations,
-    Aftermaths,
-    Storms,
+/// The system for which scenarios are drawn if a program names none.
+static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
+    let commands = Arc::new(Store::specification());
+    SystemDescription::new("a Raft with all features".into(), Capabilities::FULL_RAFT, Vec::new(), commands)
+});
+
+impl Generator {
+    pub(crate) fn named(name: &str) -> Option<&'static Self> {
+        GENERATORS.iter().find(|generator| generator.name == name)
+    }
+
+    /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
+    pub(crate) fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
+        let mut script = Script::new(seed, system);
+        (self.write)(&mut script);
+        script.finish(self.name.rsplit_once('/').map_or(self.name, |(_, name)| name))
+    }
 }
 
-impl Pattern {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Staged, Self::LeaderChanges, Self::Reconfigurations, Self::Aftermaths, Self::Storms];
+impl Shares {
+    /// Those of a generator that runs only where it is named.
+    const NONE: Self = Self { raft: 0, other: 0 };
 
-    /// Its name and description, and its scenarios for a Raft with all features.
-    pub(crate) const fn random_scenarios(self) -> RandomScenarios {
-        const fn kind(
-            argument: &'static str,
-            description: &'static str,
-            generate: fn(u64) -> Scenario,
-        ) -> RandomScenarios {
-            RandomScenarios { argument, description, generate, applies_to: |_| true }
-        }
-        match self {
-            Self::Staged => kind(
-                "staged",
-                "Small random scenarios, in which messages and writes are held until the leader has changed.",
-                |seed| Self::Staged.for_full_raft(seed),
-            ),
-            Self::LeaderChanges => kind(
-                "leader-changes",
-                "Small random scenarios, in which one leader after the other has a quorum of its own.",
-                |seed| Self::LeaderChanges.for_full_raft(seed),
-            ),
-            Self::Reconfigurations => RandomScenarios {
-                applies_to: |system| system.has(Feature::MembershipChanges),
-                ..kind(
-                    "reconfigurations",
-                    "Small random scenarios, in which nodes miss changes of the membership.",
-                    |seed| Self::Reconfigurations.for_full_raft(seed),
-                )
-            },
-            Self::Aftermaths => kind(
-                "aftermaths",
-                "Random scenarios of few nodes, in which one fault lasts until a standstill is noticed.",
-                |seed| Self::Aftermaths.for_full_raft(seed),
-            ),
-            Self::Storms => kind(
-                "storms",
-                "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
-                |seed| Self::Storms.for_full_raft(seed),
-            ),
-        }
-    }
-
-    /// The pattern that `argument` names.
-    pub(crate) fn find(argument: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|pattern| pattern.random_scenarios().argument == argument)
-    }
-
-    /// The scenario of `seed`, named after the pattern and the seed.
-    pub(crate) fn generate(self, seed: u64, system: &Capabilities) -> Scenario {
-        let (name, draw) = (self.random_scenarios().argument, Draw::seeded(seed));
-        match self {
-            Self::Staged => staged::script(draw, system).finish(name, seed),
-            Self::LeaderChanges => leader_changes::script(draw, system).finish(name, seed),
-            Self::Reconfigurations => reconfigurations::script(draw, system).finish(name, seed),
-            Self::Aftermaths => aftermaths::script(draw, system).finish(name, seed),
-            Self::Storms => storms::generate(name, seed, system),
-        }
-    }
-
-    fn for_full_raft(self, seed: u64) -> Scenario {
-        self.generate(seed, &Capabilities::FULL_RAFT)
+    pub(crate) fn of(self, system: &SystemDescription) -> u64 {
+        if system.shows_raft_state() { self.raft } else { self.other }
     }
 }

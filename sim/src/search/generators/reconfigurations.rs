@@ -1,33 +1,35 @@
 //! Changes of the membership, of which some nodes learn late or never. Then only a quorum survives, whose members may disagree
 //! on who has a vote, or the old and the new quorum are separated.
 
-use super::language::draw::Draw;
+use super::language::draw::Odds::{AllButOneIn, Always, Never};
 use super::language::moves::Act;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{ROUNDS, Script};
-use crate::base::capabilities::{Capabilities, Feature};
+use super::language::settings::Setting::*;
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 
-pub(super) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
-    if system.has(Feature::MembershipChanges) && system.min_voters <= 3 && draw.one_in(6) {
-        return disjoint_quorums(draw, system);
+pub(super) fn write(script: &mut Script<'_>) {
+    let system = script.system;
+    if system.has(Feature::MembershipChanges) && system.min_voters() <= 3 && script.draw.one_in(6) {
+        return disjoint_quorums(script);
     }
-    let nodes = draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
-    let mut cluster = draw.cluster_for(system, nodes, Span::millis(100));
-    cluster.check_quorum |= draw.one_in(2);
-    if nodes == 3 && system.has(Feature::Learners) && system.min_voters < nodes && draw.one_in(3) {
-        cluster.learners = vec![nodes];
+    let nodes = script.draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
+    script.cluster_of(nodes, 100);
+    script.scenario.cluster.check_quorum |= script.draw.one_in(2);
+    if nodes == 3 && system.has(Feature::Learners) && system.min_voters() < nodes && script.draw.one_in(3) {
+        script.choose(&[Learner(Always)]);
     }
-    if cluster.learners.is_empty() && system.has(Feature::MembershipChanges) && nodes < 5 {
-        cluster.spares = draw.of(&[(0, 1), (1, if nodes < 4 { 3 } else { 1 })]);
+    if script.scenario.cluster.learners.is_empty() && system.has(Feature::MembershipChanges) && nodes < 5 {
+        script.choose(&[Spares(&[(0, 1), (1, if nodes < 4 { 3 } else { 1 })])]);
     }
-    let mut script = Script::new(draw, system, cluster);
+    script.prepare_moves();
     if 1 < script.voters.len() && script.draw.one_in(2) {
         script.victim = script.draw.any_of(&script.voters[1..]);
     }
-    script.scenario.liveness.surviving_quorum = system.has(Feature::MinorityDown) && !script.draw.one_in(4);
+    script.choose(&[SurvivingQuorum(AllButOneIn(4).only_if(system.has(Feature::MinorityDown)))]);
     script.start();
     script.schedule.wait(Span(2 * ROUNDS.0));
     let changes = script.draw.of(&[(1, 3), (2, 2), (3, 2)]);
@@ -75,21 +77,21 @@ pub(super) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
     if script.draw.one_in(4) {
         script.recover();
     }
-    script
 }
 
 /// The cluster grows from three voters to five, or shrinks from five to three, while the victim is away. It may learn a part of
 /// that. Then it campaigns among a majority of the first voters, while the others take a write.
-fn disjoint_quorums(mut draw: Draw, system: &Capabilities) -> Script<'_> {
-    let grows = !draw.one_in(3);
-    let mut cluster = draw.cluster_for(system, 5, Span::millis(600));
-    (cluster.learners, cluster.check_quorum, cluster.lease_drift) = (Vec::new(), false, None);
+fn disjoint_quorums(script: &mut Script<'_>) {
+    let system = script.system;
+    let grows = !script.draw.one_in(3);
+    script.cluster_of(5, 600);
+    script.choose(&[Learner(Never), CheckQuorum(Never), Leases(Never)]);
     match (grows, system.has(Feature::Learners)) {
-        (true, true) => cluster.learners = vec![4, 5],
-        (true, false) => (cluster.nodes, cluster.spares) = (3, 2),
+        (true, true) => script.scenario.cluster.learners = vec![4, 5],
+        (true, false) => script.choose(&[Nodes(&[(3, 1)]), Spares(&[(2, 1)])]),
         (false, _) => {}
     }
-    let mut script = Script::new(draw, system, cluster);
+    script.prepare_moves();
     let old_quorum = if grows { &[2, 3][..] } else { &[3, 4, 5] };
     let victim = old_quorum[0];
     script.victim = victim;
@@ -119,7 +121,6 @@ fn disjoint_quorums(mut draw: Draw, system: &Capabilities) -> Script<'_> {
     let old = script.leader;
     script.wait_for_election(victim);
     script.probe(old);
-    script
 }
 
 impl Script<'_> {
@@ -127,7 +128,7 @@ impl Script<'_> {
     fn cut_off(&mut self, is_last: bool) {
         let (leader, victim) = (self.leader, self.victim);
         match self.draw.below(if is_last { 8 } else { 4 }) {
-            0 | 1 => self.schedule.impair(&[Impairment::Separate(victim, victim), Impairment::Down(victim)]),
+            0 | 1 => self.isolate_victim(),
             2 => self.schedule.impair(&[Impairment::Drop(Messages::of_link(leader, victim))]),
             3 => self.impair(),
             4 => self.limit_reach(),

@@ -1,15 +1,16 @@
-//! The staged pattern: impair a node or a link; act; change the leader; write at the new one and read at the old one; release
+//! Runs in stages: impair a node or a link; act; change the leader; write at the new one and read at the old one; release
 //! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
 //! which a client looks.
 //!
 //! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of five plots, each of which
 //! leads to a situation that every protocol with a leader has to handle.
 
-use super::language::draw::Draw;
+use super::language::draw::Odds::Always;
 use super::language::moves::Act;
 use super::language::schedule::{Impairment, Messages};
-use super::language::script::{LEASE_DRIFT, ROUNDS, Script};
-use crate::base::capabilities::{Capabilities, Feature};
+use super::language::script::{ROUNDS, Script};
+use super::language::settings::Setting::*;
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
@@ -24,9 +25,10 @@ enum Plot {
     Free,
 }
 
-pub(crate) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
+pub(super) fn write(script: &mut Script<'_>) {
+    let system = script.system;
     let transfers = if system.has(Feature::LeadershipTransfer) { 3 } else { 0 };
-    let plot = draw.of(&[
+    let plot = script.draw.of(&[
         (Plot::DeposedLeader, 3),
         (Plot::LaggingFollower, 5),
         (Plot::MinorityWrite, 4),
@@ -34,20 +36,20 @@ pub(crate) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
         (Plot::TroubledTransfer, transfers),
         (Plot::Free, 3),
     ]);
-    let nodes = draw.of(match plot {
+    let nodes = script.draw.of(match plot {
         // A minority of two needs five nodes.
         Plot::MinorityWrite => &[(3, 2), (5, 3)],
         Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite => &[(3, 6), (4, 1), (5, 1)],
         Plot::TroubledTransfer | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
     });
     // With the longer timeout, the leader mostly changes when the schedule says so.
-    let timeout = Span::millis(draw.of(&[(100, if plot == Plot::Free { 4 } else { 1 }), (600, 4)]));
-    let mut cluster = draw.cluster_for(system, nodes, timeout);
+    let timeout = script.draw.of(&[(100, if plot == Plot::Free { 4 } else { 1 }), (600, 4)]);
+    script.cluster_of(nodes, timeout);
     // A transfer is the one way to a new leader that does not wait for a lease to end.
-    if plot == Plot::TroubledTransfer && system.has(Feature::Leases) && draw.one_in(2) {
-        (cluster.check_quorum, cluster.lease_drift) = (true, Some(LEASE_DRIFT));
+    if plot == Plot::TroubledTransfer && system.has(Feature::Leases) && script.draw.one_in(2) {
+        script.choose(&[CheckQuorum(Always), Leases(Always)]);
     }
-    let mut script = Script::new(draw, system, cluster);
+    script.prepare_moves();
     let is_diverged = matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.one_in(4);
     if is_diverged {
         script.diverge_logs();
@@ -55,7 +57,7 @@ pub(crate) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
     if plot == Plot::ForgottenWrite && script.draw.one_in(4) {
         // Even the first election may be forgotten.
         script.forgotten_write(script.leader);
-        return script;
+        return;
     }
     script.start();
     // The first impairment hits the election, the first entry, or a settled cluster.
@@ -82,7 +84,6 @@ pub(crate) fn script(mut draw: Draw, system: &Capabilities) -> Script<'_> {
         Plot::TroubledTransfer => script.troubled_transfer(),
         Plot::Free => script.free_stages(),
     }
-    script
 }
 
 impl Script<'_> {
@@ -112,23 +113,7 @@ impl Script<'_> {
     /// A node falls behind, or keeps entries that no other has. The others go on and compact their logs. It returns, and is
     /// disturbed while it catches up.
     pub(crate) fn lagging_follower(&mut self) {
-        match self.draw.below(8) {
-            0 | 1 => {
-                // It has led, and taken writes to the last.
-                let old = self.leader;
-                let next = self.bystander();
-                self.schedule.wait(ROUNDS);
-                self.schedule.impair(&[Impairment::Separate(old, old)]);
-                (0..self.draw.of(&[(1, 1), (3, 1), (10, 2)]))
-                    .for_each(|_| self.schedule.write(Target::Node(old)));
-                self.wait_for_election(next);
-                self.victim = old;
-            }
-            // The leader only takes it to be behind.
-            2 | 3 => self.impair_messages(Messages::of_link(self.victim, self.leader), self.victim),
-            4 => self.impair_disk(self.victim),
-            _ => self.impair_victim(),
-        }
+        self.fall_behind();
         self.schedule.wait(ROUNDS);
         self.write();
         self.wait_one_of(&[ROUNDS, self.heartbeat()]);

@@ -1,41 +1,119 @@
 use super::*;
-use crate::base::fault::FaultKind;
+use crate::base::capabilities::Shows;
+use crate::base::fault::FAULT_KINDS;
 use crate::engine::report::{RunReport, Verdict};
 use crate::run::run;
-use crate::scenario::SystemDescription;
+use crate::scenario::CommandText;
+use crate::scenario::model::Action;
+use language::draw::Draw;
 
-/// Nothing has to be taken from them, or drawn again.
-#[test]
-fn each_pattern_is_valid_as_it_is_drawn() {
+fn system_with(capabilities: Capabilities) -> SystemDescription {
+    let mut system = FULL_RAFT.clone();
+    system.capabilities = capabilities;
+    system
+}
+
+/// Five typical systems, and 200 with random capabilities.
+pub(crate) fn systems() -> impl Iterator<Item = SystemDescription> {
     let over_tcp =
         Capabilities { assumes_ordered_links: true, assumes_no_duplicates: true, ..Capabilities::FULL_RAFT };
     let fragile =
         &[FaultKind::Crash, FaultKind::Drop, FaultKind::Partition, FaultKind::SlowDisk, FaultKind::Clog];
     let large = Capabilities { min_voters: 6, unsupported_faults: fragile, ..Capabilities::BASIC };
     let without_rules = Capabilities { unsupported_faults: &[FaultKind::Rule], ..Capabilities::FULL_RAFT };
-    for capabilities in [Capabilities::FULL_RAFT, Capabilities::BASIC, over_tcp, large, without_rules] {
-        let system = SystemDescription { capabilities, ..SystemDescription::default() };
-        for (pattern, seed) in
-            Pattern::ALL.into_iter().flat_map(|pattern| (0..2_000).map(move |seed| (pattern, seed)))
-        {
-            let scenario = pattern.generate(seed, &capabilities);
-            assert_eq!(system.validate(&scenario), Ok(()), "{pattern:?} {seed} for {capabilities:?}");
-            assert_eq!(system.adapt(scenario.clone(), seed), Some(scenario));
+    let features = Capabilities::FULL_RAFT.features;
+    let random = (0..200).map(Draw::seeded).map(|mut draw| Capabilities {
+        shows: draw.any_of(&[Shows::Answers, Shows::AppliedEntries, Shows::RaftState]),
+        assumes_ordered_links: draw.one_in(3),
+        assumes_no_duplicates: draw.one_in(3),
+        min_voters: draw.any_of(&[1, 1, 2, 2, 3, 3, 4, 5, 6, 8, 15]),
+        features: Vec::from_iter(features.iter().copied().filter(|_| draw.one_in(2))).leak(),
+        unsupported_faults: Vec::from_iter(FAULT_KINDS.iter().copied().filter(|_| draw.one_in(8))).leak(),
+        ..Capabilities::BASIC
+    });
+    [Capabilities::FULL_RAFT, Capabilities::BASIC, over_tcp, large, without_rules]
+        .into_iter()
+        .chain(random)
+        .map(system_with)
+}
+
+/// Nothing has to be taken from them, or drawn again.
+#[test]
+fn each_scenario_is_valid_as_it_is_drawn() {
+    for (number, system) in (0..).zip(systems()) {
+        for generator in GENERATORS {
+            let count = if number < 5 && 0 < generator.shares.raft { 2_000 } else { 10 };
+            for seed in number * count..(number + 1) * count {
+                let scenario = generator.scenario(seed, &system);
+                assert_eq!(
+                    system.validate(&scenario),
+                    Ok(()),
+                    "{} for {:?}",
+                    scenario.name,
+                    system.capabilities
+                );
+                assert_eq!(system.adapt(scenario.clone(), seed), Some(scenario));
+            }
         }
     }
 }
 
 #[test]
+fn each_generator_has_its_own_name() {
+    for generator in GENERATORS {
+        assert!(std::ptr::eq(Generator::named(generator.name).unwrap(), generator), "{}", generator.name);
+    }
+}
+
+#[test]
+fn a_seed_gives_all_systems_the_same_actions_as_far_as_they_support_them() {
+    let basic = system_with(Capabilities::BASIC);
+    for generator in [SWARM, MESSAGE_ORDERS, TRANSITIONS] {
+        for seed in 0..300 {
+            let mut supported = (generator.for_full_raft)(seed).timeline;
+            supported.retain(|event| basic.capabilities.supports_action(&event.action));
+            assert_eq!(generator.scenario(seed, &basic).timeline, supported, "{} {seed}", generator.name);
+        }
+    }
+}
+
+#[test]
+fn an_operation_whose_text_cannot_be_read_back_is_left_out() {
+    struct OnlyReads;
+    impl CommandText for OnlyReads {
+        fn check(&self, text: &str) -> Result<(), String> {
+            if text == "GET" { Ok(()) } else { Err(self.help()) }
+        }
+        fn help(&self) -> String {
+            "write GET".into()
+        }
+        fn are_of_the_store(&self) -> bool {
+            false
+        }
+        fn instead_of(&self, command: &str, _: u64) -> Option<String> {
+            Some(command[..3].into())
+        }
+    }
+    let mut system = FULL_RAFT.clone();
+    system.commands = Arc::new(OnlyReads);
+    let events = (0..20).flat_map(|seed| STAGED.scenario(seed, &system).timeline);
+    let mut commands = Vec::from_iter(events.filter_map(|event| match event.action {
+        Action::Invoke { command, .. } => Some(command),
+        _ => None,
+    }));
+    commands.dedup();
+    assert_eq!(commands, ["GET"]);
+}
+
+#[test]
 fn leaders_change_and_clients_are_answered() {
-    for pattern in Pattern::ALL {
-        let reports = Vec::from_iter((0..40).map(|seed| run(&pattern.for_full_raft(seed), seed)));
+    for Generator { name, for_full_raft, .. } in
+        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, AFTERMATHS, STORMS]
+    {
+        let reports = Vec::from_iter((0..40).map(|seed| run(&for_full_raft(seed), seed)));
         let count = |holds: fn(&RunReport) -> bool| reports.iter().filter(|report| holds(report)).count();
-        assert_eq!(
-            count(|report| report.verdict == Verdict::Ok && 0 < report.operations.ok),
-            40,
-            "{pattern:?}"
-        );
-        assert!(12 <= count(|report| 2 <= report.elections), "{pattern:?}");
+        assert_eq!(count(|report| report.verdict == Verdict::Ok && 0 < report.operations.ok), 40, "{name}");
+        assert!(12 <= count(|report| 2 <= report.elections), "{name}");
     }
 }
 
@@ -43,7 +121,7 @@ fn leaders_change_and_clients_are_answered() {
 fn messages_are_held_on_ordered_links_too() {
     let over_tcp = Capabilities { assumes_ordered_links: true, ..Capabilities::BASIC };
     let holds = |seed: &u64| {
-        let rules = Pattern::Staged.generate(*seed, &over_tcp).rules;
+        let rules = STAGED.scenario(*seed, &system_with(over_tcp)).rules;
         rules.iter().any(|rule| matches!(rule.verdict, crate::scenario::model::Verdict::Delay(_)))
     };
     assert!(20 <= (0..100).filter(holds).count());

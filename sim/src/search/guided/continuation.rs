@@ -1,11 +1,10 @@
 //! Moves that begin in the middle of a run, and aim at the leader and at one other node of that moment.
 
-use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::Scenario;
 use crate::scenario::model::{Action, CRASH_POINTS, Rule, TimelineEvent};
 use crate::scenario::scalar::Target;
-use crate::search::generators::language::draw::Draw;
+use crate::scenario::{Scenario, SystemDescription};
 use crate::search::generators::language::moves::Act;
 use crate::search::generators::language::schedule::{Impairment, Messages, Schedule};
 use crate::search::generators::language::script::{ROUNDS, Script};
@@ -46,19 +45,15 @@ const COMMANDS: [(&str, usize); 14] = [
 ];
 
 /// One move, a few, or a whole plot, for a run of `scenario`. Its commands are those of the key-value store.
-pub(crate) fn moves(seed: u64, system: &Capabilities, scenario: &Scenario, aim: Aim) -> Moves {
-    let mut draw = Draw::seeded(seed);
-    let cluster = scenario.cluster.clone();
-    let other = (aim.leader + draw.below(cluster.nodes.max(2) - 1)) % cluster.nodes + 1;
-    let mut script = Script {
-        draw,
-        system,
-        schedule: Schedule::within(system, &scenario.timeline, aim.at),
-        leader: aim.leader,
-        victim: if aim.node == aim.leader { other } else { aim.node },
-        voters: voters_at(scenario, aim.at),
-        scenario: Scenario { cluster, ..Scenario::named("", "") },
-    };
+pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
+    let mut script = Script::new(seed, system);
+    let nodes = scenario.cluster.nodes;
+    let other = (aim.leader + script.draw.below(nodes.max(2) - 1)) % nodes + 1;
+    script.scenario.cluster = scenario.cluster.clone();
+    script.schedule = Schedule::within(&system.capabilities, &scenario.timeline, aim.at);
+    script.leader = aim.leader;
+    script.victim = if aim.node == aim.leader { other } else { aim.node };
+    script.voters = voters_at(scenario, aim.at);
     if script.draw.one_in(4) {
         script.plot();
     } else {
@@ -71,14 +66,15 @@ pub(crate) fn moves(seed: u64, system: &Capabilities, scenario: &Scenario, aim: 
 }
 
 /// A cluster that elects a leader and takes a write, without any fault.
-pub(crate) fn calm(seed: u64, system: &Capabilities) -> Scenario {
-    let mut draw = Draw::seeded(seed);
-    let (nodes, timeout) = (draw.of(&[(2, 1), (3, 6), (4, 1), (5, 2)]), draw.any_of(&[100, 600]));
-    let cluster = draw.cluster_for(system, nodes, Span::millis(timeout));
-    let mut script = Script::new(draw, system, cluster);
+pub(crate) fn calm(seed: u64, system: &SystemDescription) -> Scenario {
+    let mut script = Script::new(seed, system);
+    let (nodes, timeout) =
+        (script.draw.of(&[(2, 1), (3, 6), (4, 1), (5, 2)]), script.draw.any_of(&[100, 600]));
+    script.cluster_of(nodes, timeout);
+    script.prepare_moves();
     script.start();
     script.settle();
-    script.finish("calm", seed)
+    script.finish("calm")
 }
 
 /// The voters at a time, if all changes on the timeline have succeeded by then.

@@ -200,7 +200,7 @@ impl GuidedSearch {
         let system = self.simulator.system();
         if self.options.starts_calm {
             let seed = seed >> 32;
-            return Some(FuzzInput { scenario: system.adapt(calm(seed, &system.capabilities), seed)?, seed });
+            return Some(FuzzInput { scenario: calm(seed, system), seed });
         }
         let (first_seed, number) = self.drawn.get_or_insert((seed >> 32, 0));
         let (source, seed) = self.mix.locate(*first_seed, *number);

@@ -71,7 +71,7 @@ fn most_mutations_suit_a_system_that_supports_little() {
         ..Capabilities::FULL_RAFT
     };
     let system = SystemDescription { capabilities, ..SystemDescription::default() };
-    let scenario = system.adapt(calm(1, &capabilities), 1).unwrap();
+    let scenario = calm(1, &system);
     let Parent { input, moments, .. } = search.examine(FuzzInput { scenario, seed: 1 });
     let mutants =
         Vec::from_iter((0..300).filter_map(|seed| mutate(&input.scenario, &moments, &system, seed)));

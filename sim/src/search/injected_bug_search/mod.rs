@@ -13,7 +13,7 @@ use crate::engine::run::Simulator;
 use crate::engine::world::Options;
 use crate::interface::replica::InjectedBug;
 use crate::scenario::Scenario;
-use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
+use crate::search::sweep::{Mix, Panic, SWARM, Selection, Source, SourceError, catch_panic};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -124,12 +124,12 @@ impl BugSearch {
     /// Where it is searched for: `"swarm"` for all kinds of random scenarios, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
         match self.first_source() {
-            Source::Fixed { argument, .. } => argument,
-            Source::Generated { .. } => SWARM,
+            Selection::Fixed { argument, .. } => argument,
+            Selection::Random(_) => SWARM,
         }
     }
 
-    fn first_source(&self) -> &Source {
+    fn first_source(&self) -> &Selection {
         self.mix.sources().next().expect("a mix has a source")
     }
 
@@ -140,7 +140,7 @@ impl BugSearch {
         self.inject(named.unwrap_or(self.first_source()), seed)
     }
 
-    fn inject(&self, source: &Source, seed: u64) -> Scenario {
+    fn inject(&self, source: &Selection, seed: u64) -> Scenario {
         Scenario { injected: vec![self.bug.name.into()], ..source.scenario(seed).into_owned() }
     }
 
@@ -227,7 +227,7 @@ impl BugSearch {
     }
 
     /// Runs one seed. `None` if it finds nothing.
-    fn check_seed(&self, simulator: &Simulator, source: &Source, seed: u64) -> Option<SearchEnd> {
+    fn check_seed(&self, simulator: &Simulator, source: &Selection, seed: u64) -> Option<SearchEnd> {
         let run = |scenario: &Scenario| run_within_limit(simulator, scenario, seed);
         let end = catch_panic(|| {
             let scenario = self.inject(source, seed);

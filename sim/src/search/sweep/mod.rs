@@ -5,9 +5,12 @@
 
 mod parallel;
 mod seeds_and_shards;
+mod selection;
 mod scenario_source;
 mod scenario_names;
+mod source_lookup;
 mod failing_run;
+mod turns;
 mod mix;
 mod summary;
 mod reached;
@@ -28,9 +31,11 @@ pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;
 pub use plan::{Plan, PlannedBatch};
 pub use scenario_names::built_in_names;
-pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source, SourceError, bundled_sources, find_sources};
+pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
+pub(crate) use selection::Selection;
 pub use shard_result::ShardResult;
+pub use source_lookup::{SourceError, bundled_sources, find_sources};
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,
     verify_command,
@@ -41,6 +46,7 @@ use crate::scenario::Scenario;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
+use turns::Turns;
 
 /// The function that runs a scenario with a seed: [`crate::run::run`], or a stub in tests.
 pub type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
@@ -104,7 +110,8 @@ pub fn sweep(
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
-    sweep_by(locate, batches, options, runner, consume);
+    let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
+    sweep_by(&|index| locate(batches, index), runs(batches), &sources, options, runner, consume);
 }
 
 /// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
@@ -114,28 +121,45 @@ pub fn sweep_in_turns(
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
-    sweep_by(locate_in_turns, batches, options, runner, consume);
+    let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
+    let (turns, lengths) =
+        (Turns::of(&sources), Vec::from_iter(batches.iter().map(|batch| batch.seeds.len())));
+    let locate = |index| {
+        let (batch, number) = turns.locate_within(&lengths, index);
+        (batch, batches[batch].seeds.at(number))
+    };
+    sweep_by(&locate, runs(batches), &sources, options, runner, consume);
 }
 
 fn sweep_by(
-    locate: fn(&[Batch], u64) -> (usize, u64),
-    batches: &[Batch],
+    locate: &(dyn Fn(u64) -> (usize, u64) + Sync),
+    runs: u64,
+    sources: &[Selection],
     options: Options<'_>,
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
     let attempt = |index| {
-        let (batch, seed) = locate(batches, index);
-        run_seed(&batches[batch].source, seed, options.second_run, runner)
+        let (batch, seed) = locate(index);
+        run_selected(&sources[batch], seed, options.second_run, runner)
     };
-    run_parallel_ordered(runs(batches), options.jobs, options.interrupt, &attempt, &mut |index, outcome| {
-        let (batch, seed) = locate(batches, index);
+    run_parallel_ordered(runs, options.jobs, options.interrupt, &attempt, &mut |index, outcome| {
+        let (batch, seed) = locate(index);
         consume(batch, seed, outcome)
     });
 }
 
 /// Runs one seed with `runner`, and compares the report with that of `second_run`.
 pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runner: Runner<'_>) -> Outcome {
+    run_selected(&source.selection(), seed, second_run, runner)
+}
+
+fn run_selected(
+    source: &Selection,
+    seed: u64,
+    second_run: Option<Runner<'_>>,
+    runner: Runner<'_>,
+) -> Outcome {
     let result = catch_panic(|| {
         let scenario = source.scenario(seed);
         let first = runner(&scenario, seed);
@@ -161,26 +185,6 @@ fn locate(batches: &[Batch], mut index: u64) -> (usize, u64) {
         index -= length;
     }
     unreachable!("only numbers below the total are handed out")
-}
-
-/// As [`locate`], in rounds. A round has one seed of each fixed scenario. Random scenarios find more, so it has a seed of
-/// their mix for every four fixed ones.
-fn locate_in_turns(batches: &[Batch], index: u64) -> (usize, u64) {
-    let is_fixed = |batch: &Batch| matches!(batch.source, Source::Fixed { .. });
-    let mixes = batches.iter().filter(|batch| is_fixed(batch)).count().div_ceil(4).max(1) as u64;
-    let per_round = |batch: &Batch| if is_fixed(batch) { 1 } else { mixes * Mix::share_of(&batch.source) };
-    let done = |batch: &Batch, rounds: u64| rounds.saturating_mul(per_round(batch)).min(batch.seeds.len());
-    let all_done = |rounds| batches.iter().map(|batch| done(batch, rounds)).fold(0, u64::saturating_add);
-    // Rounds become shorter as batches end, so the round of `index` is found by bisection.
-    let (mut round, mut later) = (0, index + 1);
-    while round + 1 < later {
-        let middle = u64::midpoint(round, later);
-        if all_done(middle) <= index { round = middle } else { later = middle }
-    }
-    let mut turns = batches.iter().enumerate().flat_map(|(position, batch)| {
-        (done(batch, round)..done(batch, round + 1)).map(move |at| (position, batch.seeds.at(at)))
-    });
-    turns.nth((index - all_done(round)) as usize).expect("only numbers below the total are handed out")
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::base::program::program;
 use crate::base::shared_sort::SharedSort;
 use crate::output::artifact::{RESULT, shell_quoted};
 use crate::scenario::{Bundled, SystemDescription, bundled};
-use crate::search::swarm::RandomScenarios;
+use crate::search::generators::{GENERATORS, Generator};
 use std::path::{Path, PathBuf};
 
 /// Whether a system supports a bundled scenario, and must pass it.
@@ -14,13 +14,14 @@ pub(super) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
 
 /// The names of the random and the bundled scenarios that are wanted.
 pub(super) fn names_where(
-    is_wanted_random: impl Fn(&RandomScenarios) -> bool,
+    is_wanted_random: impl Fn(&Generator) -> bool,
     is_wanted_bundled: impl Fn(&Bundled) -> bool,
 ) -> impl Iterator<Item = &'static str> {
     let fixed = bundled().iter().filter(move |entry| is_wanted_bundled(entry));
-    RandomScenarios::all()
-        .filter(is_wanted_random)
-        .map(|random| random.argument)
+    GENERATORS
+        .iter()
+        .filter(move |random| is_wanted_random(random))
+        .map(|random| random.name)
         .chain(fixed.map(|entry| bare(entry.path)))
 }
 
@@ -34,7 +35,7 @@ pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Opti
     let wanted = Some(topic(argument)).filter(|topic| !topic.is_empty())?;
     names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
     let names = names_where(
-        |random| topic_of(random.argument) == wanted && (random.applies_to)(&system.capabilities),
+        |random| topic_of(random.name) == wanted && (random.applies_to)(&system.capabilities),
         |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
     );
     Some(names.collect())

@@ -10,7 +10,7 @@ use crate::frontend::cli::{Error, Exit, Output};
 use crate::interface::custom_property::When;
 use crate::output::explanation::statement_for;
 use crate::scenario::SystemDescription;
-use crate::search::swarm::RandomScenarios;
+use crate::search::generators::Generator;
 use crate::search::sweep::{Source, SourceError, built_in_names};
 use std::io;
 
@@ -78,8 +78,8 @@ fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, Source
 }
 
 fn scenario(source: Source) -> Entry {
-    let description = match RandomScenarios::find(source.argument()) {
-        Some(random) => random.description.to_owned(),
+    let description = match Generator::named(source.argument()) {
+        Some(generator) => generator.description.to_owned(),
         None => source.scenario(0).claim.clone(),
     };
     Entry { kind: "scenario", name: source.argument().to_owned(), description }

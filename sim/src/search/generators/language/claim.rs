@@ -1,4 +1,4 @@
-//! Describes a scenario by its features.
+//! The claim of a random scenario, which lists its features.
 
 use crate::base::capabilities::Feature;
 use crate::base::serialized_name::serialized_name;
@@ -7,6 +7,10 @@ use crate::scenario::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdi
 use crate::scenario::scalar::Ppm;
 use crate::scenario::{Scenario, SystemDescription};
 use std::fmt::Write;
+
+pub(crate) fn claim(system: &SystemDescription, scenario: &Scenario) -> String {
+    format!("All properties hold with {}.", describe_for(system, scenario))
+}
 
 /// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
 /// crash, one_way`.

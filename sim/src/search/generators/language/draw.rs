@@ -4,6 +4,22 @@ use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenario::scalar::Ppm;
 
+/// How likely a choice is. A certain one takes no random number.
+#[derive(Clone, Copy)]
+pub(crate) enum Odds {
+    Never,
+    OneIn(u64),
+    AllButOneIn(u64),
+    Always,
+}
+
+impl Odds {
+    pub(crate) fn only_if(self, condition: bool) -> Self {
+        if condition { self } else { Self::Never }
+    }
+}
+
+/// The random numbers of a scenario. A run draws from other streams, so the same seed can be used for both.
 pub(crate) struct Draw {
     random: Randomness,
 }
@@ -26,10 +42,32 @@ impl Draw {
         self.below(count) == count - 1
     }
 
+    pub(crate) fn happens(&mut self, odds: Odds) -> bool {
+        match odds {
+            Odds::Never => false,
+            Odds::OneIn(count) => self.one_in(count),
+            Odds::AllButOneIn(count) => !self.one_in(count),
+            Odds::Always => true,
+        }
+    }
+
     /// One of the values, with a probability in proportion to its weight.
     pub(crate) fn of<T: Copy>(&mut self, weighted: &[(T, u32)]) -> T {
         let weights = weighted.iter().map(|(_, weight)| *weight).collect::<Vec<_>>();
         weighted[self.random.weighted(Stream::Swarm, &weights)].0
+    }
+
+    /// The same among the values that are allowed; `None` if none is. It agrees with [`Self::of`] wherever that gives an
+    /// allowed value, so that systems with different limits get the same scenario for most seeds.
+    pub(crate) fn of_allowed(
+        &mut self,
+        weighted: &[(u64, u32)],
+        is_allowed: impl Fn(u64) -> bool,
+    ) -> Option<u64> {
+        Some(self.of(weighted)).filter(|value| is_allowed(*value)).or_else(|| {
+            let allowed = Vec::from_iter(weighted.iter().copied().filter(|(value, _)| is_allowed(*value)));
+            (!allowed.is_empty()).then(|| self.of(&allowed))
+        })
     }
 
     pub(crate) fn any_of<T: Copy>(&mut self, values: &[T]) -> T {

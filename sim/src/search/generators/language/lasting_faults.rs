@@ -1,55 +1,100 @@
-//! Draws faults that last until the end of the run: partial partitions, and disks that hang. A cluster that stands still
+//! Faults that last until the end of the run, and that a cluster must tolerate. A cluster that stands still
 //! as long as a fault lasts recovers in every other run, where faults are short.
 
+use super::absences::Absence;
 use super::draw::Draw;
+use super::schedule::Impairment;
+use super::script::Script;
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Action, Cluster, Distribution, TimelineEvent};
+use crate::scenario::model::{Action, Cluster, Distribution};
 use crate::scenario::scalar::Target;
 
 /// The time without a change after which a cluster that stands still is noticed, in longest election timeouts.
-pub(crate) const NOTICED_AFTER: u64 = 20;
+const NOTICED_AFTER: u64 = 20;
+
+/// A fault of a minority of the voters.
+#[derive(Clone, Copy)]
+pub(crate) enum LastingFault {
+    HangingDisks,
+    /// Only for a cluster without learners.
+    SingleLink,
+    MinorityDown,
+    PartialPartition,
+}
+
+impl Script<'_> {
+    /// The time after which a cluster that stands still is noticed, plus a `margin` in longest election timeouts.
+    pub(crate) fn time_to_notice(&self, margin: u64) -> Span {
+        Span((NOTICED_AFTER + margin) * self.scenario.cluster.election_timeout_max.0)
+    }
+
+    /// Begins a fault of any minority. Returns its first action; `None` for a partial partition that spares all links.
+    pub(crate) fn lasting_fault(&mut self, fault: LastingFault) -> Option<Action> {
+        let actions = match fault {
+            LastingFault::HangingDisks => self.draw.hanging_disks(&self.scenario.cluster, &self.voters),
+            LastingFault::SingleLink => single_link(self.scenario.cluster.nodes),
+            LastingFault::MinorityDown => vec![Action::Crash(vec![Target::AMinority])],
+            LastingFault::PartialPartition => self.draw.partial_partition(&self.voters),
+        };
+        let first = actions.first().cloned();
+        actions.into_iter().for_each(|action| self.schedule.act(action));
+        first
+    }
+
+    /// A fault of a minority, which mostly hits the leader and spares the victim.
+    pub(crate) fn lasting_fault_of_leader(&mut self) {
+        let mut others = self.voters.clone();
+        let mut minority = Vec::new();
+        others.retain(|node| *node != self.victim);
+        for number in 0..(self.voters.len().max(1) - 1) / 2 {
+            let leader = others.iter().position(|node| *node == self.leader);
+            let any = self.draw.below(others.len() as u64) as usize;
+            minority.push(
+                others.swap_remove(leader.filter(|_| 0 < number || !self.draw.one_in(5)).unwrap_or(any)),
+            );
+        }
+        let Some(&first) = minority.first().filter(|_| self.system.has(Feature::MinorityDown)) else {
+            return;
+        };
+        match self.draw.below(10) {
+            0 => {}
+            1..5 => minority.iter().for_each(|node| self.schedule.impair(&[Impairment::Down(*node)])),
+            5 | 6 => minority.iter().for_each(|node| self.schedule.impair(&[Impairment::StallDisk(*node)])),
+            7 => {
+                self.schedule.act(Action::TransferLeadership(Target::Node(first)));
+                self.schedule.impair(&[Impairment::Down(first)]);
+            }
+            _ => _ = self.lasting_fault(LastingFault::PartialPartition),
+        }
+    }
+
+    /// A fault of the leader or of an absent follower, which begins about when that returns.
+    pub(crate) fn lasting_fault_around_return(
+        &mut self,
+        Absence { node, until, catch_up_time, .. }: Absence,
+    ) {
+        self.schedule.at(until - self.draw.between(1, catch_up_time));
+        match self.draw.below(4) {
+            0 | 1 => self
+                .schedule
+                .act(Action::SlowDisk { node, sync: Distribution::Constant(self.scenario.duration) }),
+            2 => {
+                self.schedule.wait(Span::millis(self.draw.below(catch_up_time)));
+                self.schedule.act(Action::Crash(vec![Target::Leader]));
+            }
+            _ => {
+                self.schedule.act(Action::TransferLeadership(node));
+                self.schedule.at(until).act(Action::Crash(vec![node]));
+            }
+        }
+    }
+}
 
 impl Draw {
-    /// Replaces the faults of some scenarios by one lasting fault, if the run is long enough to judge the cluster under
-    /// it. These draws follow all others, so that the rest of the scenario of a seed stays the same.
-    pub(crate) fn add_lasting_fault(&mut self, scenario: &mut Scenario) {
-        let cluster = &scenario.cluster;
-        let room = scenario.duration.0.saturating_sub(NOTICED_AFTER * cluster.election_timeout_max.0);
-        let voters: Vec<u64> = (1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)).collect();
-        // Without CheckQuorum no cluster is expected to make progress under such a fault.
-        if !cluster.check_quorum || voters.len() < 3 || room == 0 || !self.one_in(4) {
-            return;
-        }
-        let at = Span::millis(self.below(room / 1_000_000 + 1));
-        let actions = if self.one_in(3) {
-            self.hanging_disks(cluster, &voters)
-        } else {
-            self.partial_partition(&voters)
-        };
-        scenario.timeline = actions.into_iter().map(|action| TimelineEvent { at, action }).collect();
-        scenario.nemesis.clear();
-        scenario.rules.clear();
-        scenario.network.capacity = None;
-        if let Some(workload) = &mut scenario.workload {
-            workload.stop = None;
-        }
-    }
-
-    /// One fault of a minority of the cluster, which has no learners.
-    pub(crate) fn lasting_fault(&mut self, cluster: &Cluster) -> Vec<Action> {
-        let voters: Vec<u64> = (1..=cluster.nodes).collect();
-        match self.below(9) {
-            0..3 => self.hanging_disks(cluster, &voters),
-            3..6 => single_link(cluster.nodes),
-            6 => vec![Action::Crash(vec![Target::AMinority])],
-            _ => self.partial_partition(&voters),
-        }
-    }
-
     /// A majority whose members reach each other. Each other voter has lost its links to a random part of the cluster,
     /// some of them in one direction only.
-    pub(crate) fn partial_partition(&mut self, voters: &[u64]) -> Vec<Action> {
+    fn partial_partition(&mut self, voters: &[u64]) -> Vec<Action> {
         let mut others = voters.to_vec();
         let majority: Vec<u64> = (0..voters.len() / 2 + 1)
             .map(|_| others.swap_remove(self.below(others.len() as u64) as usize))
@@ -71,7 +116,7 @@ impl Draw {
     }
 
     /// A minority whose disks hang: writes do not become durable any more.
-    pub(crate) fn hanging_disks(&mut self, cluster: &Cluster, voters: &[u64]) -> Vec<Action> {
+    fn hanging_disks(&mut self, cluster: &Cluster, voters: &[u64]) -> Vec<Action> {
         let mut healthy = voters.to_vec();
         let count = self.between(1, (voters.len() as u64 - 1) / 2);
         let sync = Distribution::Constant(Span(1_000 * cluster.election_timeout_max.0));

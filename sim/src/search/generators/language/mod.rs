@@ -1,8 +1,17 @@
-//! The language in which generators are written.
+//! The language in which generators are written. A generator makes moves on a [`Script`](script::Script):
+//! `script.depose(next); script.probe(old);`.
+//!
+//! Each move draws its details, and writes only what the system supports. The order of the draws decides what a seed stands
+//! for, so a new draw in a move changes the scenarios of all generators that use it.
 
 pub(crate) mod draw;
 pub(crate) mod schedule;
 pub(crate) mod script;
+pub(crate) mod settings;
+mod initial_logs;
 pub(crate) mod moves;
+pub(crate) mod absences;
 pub(crate) mod lasting_faults;
+pub(crate) mod timed_runs;
+mod contested_election;
 pub(crate) mod claim;

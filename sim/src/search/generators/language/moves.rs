@@ -1,4 +1,4 @@
-//! The moves of which patterns are made. Each draws its details, aims at the leader or the victim of a
+//! The moves that follow one another. Each draws its details, aims at the leader or the victim of a
 //! [`Script`], and does what the system supports.
 
 use super::schedule::{Impairment, Messages, SYNC};
@@ -187,7 +187,7 @@ impl Script<'_> {
         let cluster = &self.scenario.cluster;
         let newcomers = cluster.learners.iter().copied().chain(cluster.nodes + 1..=cluster.servers());
         let newcomer = newcomers.into_iter().find(|node| !self.voters.contains(node));
-        let may_shrink = self.system.min_voters < self.voters.len() as u64;
+        let may_shrink = self.system.min_voters() < self.voters.len() as u64;
         let (mut add, mut learn, mut remove) = (Vec::new(), Vec::new(), Vec::new());
         match newcomer {
             Some(node) if !may_shrink || !self.draw.one_in(5) => {

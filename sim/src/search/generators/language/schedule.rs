@@ -7,16 +7,19 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenario::model::{Action, Distribution, ReadModeName, Rule, TimelineEvent, Verdict};
-use crate::scenario::scalar::Target;
+use crate::scenario::scalar::{Ppm, Target};
 
 /// How long a sync takes on a disk that is not slow.
 pub(crate) const SYNC: Span = Span::millis(1);
+
+/// A release takes this long, so that no impairment is empty.
+const SHORTEST_IMPAIRMENT: Span = Span::millis(1);
 
 /// The most clients of a schedule. Later operations wait for those of the same client.
 const CLIENTS: u32 = 100;
 
 /// The number of the first of them. Lower ones are left to a workload.
-const FIRST_CLIENT: u32 = 10;
+pub(crate) const FIRST_CLIENT: u32 = 10;
 
 /// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
 const APPENDS_MAX: u32 = 6;
@@ -24,7 +27,10 @@ const APPENDS_MAX: u32 = 6;
 pub(crate) struct Schedule<'a> {
     system: &'a Capabilities,
     pub(crate) now: Span,
+    /// The end of the faults, if it is set in advance. Actions from then on are left out.
+    pub(super) end: Option<Span>,
     events: Vec<TimelineEvent>,
+    rules: Vec<Rule>,
     impairments: Vec<Period>,
     operations: u32,
     appends: u32,
@@ -120,7 +126,9 @@ impl<'a> Schedule<'a> {
         Self {
             system,
             now: Span::ZERO,
+            end: None,
             events: Vec::new(),
+            rules: Vec::new(),
             impairments: Vec::new(),
             operations: 0,
             appends: 0,
@@ -143,10 +151,30 @@ impl<'a> Schedule<'a> {
         self.now.0 += span.0;
     }
 
+    /// Goes to this time of the run, forward or back.
+    pub(crate) fn at(&mut self, millis: u64) -> &mut Self {
+        self.now = Span::millis(millis);
+        self
+    }
+
     /// Adds an action, unless the system does not support it.
     pub(crate) fn act(&mut self, action: Action) {
-        if action.fault_kind().is_none_or(|kind| self.system.supports(kind)) {
+        if self.system.supports_action(&action) && self.end.is_none_or(|end| self.now < end) {
             self.events.push(TimelineEvent { at: self.now, action });
+        }
+    }
+
+    /// Adds a fault, goes to a later time, and adds its repair.
+    pub(crate) fn act_until(&mut self, fault: Action, millis: u64) {
+        let repair = repair_of(&fault).expect("only a fault with a repair is given an end");
+        self.act(fault);
+        self.at(millis).act(repair);
+    }
+
+    /// Adds a rule, unless the system does not support it. It decides before those of the impairments.
+    pub(crate) fn add_rule(&mut self, rule: Rule) {
+        if self.system.supports_rule(&rule) {
+            self.rules.push(rule);
         }
     }
 
@@ -210,8 +238,7 @@ impl<'a> Schedule<'a> {
 
     /// Ends each open impairment for which `ends` says so.
     pub(crate) fn release(&mut self, ends: &mut dyn FnMut(&Impairment) -> bool) {
-        // No impairment is empty.
-        self.wait(Span::millis(1));
+        self.wait(SHORTEST_IMPAIRMENT);
         for period in self.impairments.iter_mut().filter(|period| period.end.is_none()) {
             if ends(&period.impairment) {
                 period.end_at(self.now);
@@ -246,8 +273,11 @@ impl<'a> Schedule<'a> {
 
     /// The timeline in its order, the rules, and the time of the end, which releases all impairments.
     pub(crate) fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
+        if let Some(end) = self.end {
+            self.now = Span(end.0 - SHORTEST_IMPAIRMENT.0);
+        }
         self.release(&mut |_| true);
-        let mut rules: Vec<Rule> = Vec::new();
+        let mut rules = self.rules;
         let mut events = Vec::new();
         // The first rule that matches decides, so the latest impairment comes first.
         for rule in self.impairments.iter().rev().filter_map(|period| period.rule(self.now)) {
@@ -256,6 +286,7 @@ impl<'a> Schedule<'a> {
             }
         }
         self.impairments.iter().for_each(|period| period.add_actions(self.now, &mut events));
+        events.retain(|event| self.system.supports_action(&event.action));
         events.append(&mut self.events);
         events.sort_shared_by_key(|event| event.at);
         (events, rules, self.now)
@@ -290,8 +321,13 @@ impl Period {
             _ => return None,
         };
         let Messages { from, to, kind, .. } = messages;
-        let (after, before) = (Some(self.start), Some(messages.sent_before(self.start, end)));
-        Some(Rule { from, to, kind, term: None, with_entries: None, nth: None, after, before, verdict })
+        Some(Rule {
+            from,
+            to,
+            kind,
+            after: Some(self.start),
+            ..rule_for_all(messages.sent_before(self.start, end), verdict)
+        })
     }
 
     /// Adds the actions that begin and end any other impairment.
@@ -324,4 +360,39 @@ impl Period {
         events.push(TimelineEvent { at: self.start, action: begin });
         events.extend(ending.into_iter().map(|action| TimelineEvent { at: end, action }));
     }
+}
+
+/// A rule for all messages that are sent before a time.
+pub(crate) fn rule_for_all(before: Span, verdict: Verdict) -> Rule {
+    let before = Some(before);
+    Rule {
+        from: None,
+        to: None,
+        kind: None,
+        term: None,
+        with_entries: None,
+        nth: None,
+        after: None,
+        before,
+        verdict,
+    }
+}
+
+/// The action that ends a fault, and others of its kind. `None` if it needs no repair, or lasts until all faults end.
+pub(crate) fn repair_of(fault: &Action) -> Option<Action> {
+    Some(match fault {
+        Action::Crash(_) | Action::CrashMidStep(_) | Action::CrashAt { .. } => {
+            Action::Restart(vec![Target::All])
+        }
+        Action::Isolate(_) | Action::Sever { .. } | Action::Cut { .. } => Action::Heal {},
+        Action::Clog(_) => Action::Unclog {},
+        Action::Pause(node) => Action::Resume(*node),
+        Action::Loss(_) => Action::Loss(Ppm::ZERO),
+        _ => return None,
+    })
+}
+
+/// The whole milliseconds of `span`.
+pub(crate) fn millis(span: Span) -> u64 {
+    span.0 / 1_000_000
 }

@@ -1,16 +1,12 @@
-//! A small scenario while it is being drawn: its settings, its schedule, and the roles that its nodes are meant to have.
+//! A scenario while it is being drawn: its settings, its schedule, and the roles that its nodes are meant to have.
 
-use super::claim::describe;
+use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule};
-use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::scenario::model::{
-    Action, Clock, Cluster, Disks, Distribution, InitialDisk, Liveness, Network, Workload,
-};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenario::model::{Action, Fault, Nemesis, Workload};
+use crate::scenario::scalar::Target;
+use crate::scenario::{MAX_NODES, Scenario, SystemDescription};
 
 /// The longest time that a message takes.
 pub(crate) const LATENCY: Span = Span::millis(5);
@@ -18,15 +14,13 @@ pub(crate) const LATENCY: Span = Span::millis(5);
 /// Enough for an election or a write: three round trips with their syncs.
 pub(crate) const ROUNDS: Span = Span::millis(35);
 
-/// No clock drifts where there are leases, so any bound holds.
-pub(crate) const LEASE_DRIFT: Ppm = Ppm::new(10_000);
-
 /// All nodes are alike at first, so a fixed number leaves out no schedule.
 pub(crate) const FIRST_LEADER: u64 = 1;
 
 pub(crate) struct Script<'a> {
+    seed: u64,
     pub(crate) draw: Draw,
-    pub(crate) system: &'a Capabilities,
+    pub(crate) system: &'a SystemDescription,
     /// The settings. The timeline, the rules and the duration come from the schedule.
     pub(crate) scenario: Scenario,
     pub(crate) schedule: Schedule<'a>,
@@ -36,90 +30,80 @@ pub(crate) struct Script<'a> {
     pub(crate) victim: u64,
     /// The nodes that are meant to have a vote.
     pub(crate) voters: Vec<u64>,
+    pub(crate) wanted: Wanted,
 }
 
-impl Draw {
-    /// A cluster of this size, or of the smallest that the system allows. It may have a learner, which is its last node.
-    pub(crate) fn cluster_for(&mut self, system: &Capabilities, nodes: u64, timeout: Span) -> Cluster {
-        let nodes = nodes.max(system.min_voters);
-        let has_learner = system.has(Feature::Learners) && system.min_voters < nodes && self.one_in(4);
-        let check_quorum = self.one_in(4);
-        Cluster {
-            nodes,
-            learners: has_learner.then_some(nodes).into_iter().collect(),
-            election_timeout_min: timeout,
-            election_timeout_max: Span(2 * timeout.0),
-            heartbeat_interval: Span(timeout.0 / self.of(&[(4, 2), (5, 1)])),
-            pre_vote: self.one_in(3),
-            check_quorum,
-            lease_drift: (check_quorum && system.has(Feature::Leases)).then_some(LEASE_DRIFT),
-            max_batch_entries: self.of(&[(1, 2), (2, 1), (64, 2)]),
-            max_inflight_messages: self.of(&[(64, 2), (1, 1)]),
-            snapshot_interval: self.of(&[(1_000, 6), (1, 1), (2, 1), (3, 1)]),
-            trailing_entries: self.of(&[(0, 4), (1, 2), (3, 1)]),
-            ..Cluster::default()
-        }
-    }
+/// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
+///
+/// A move that looks here, and not at the scenario, makes the same draws for every system. So a seed gives all systems the
+/// same faults at the same times, and their runs can be compared.
+#[derive(Default)]
+pub(crate) struct Wanted {
+    pub(crate) learner: Option<u64>,
+    pub(crate) spares: u64,
+    pub(crate) leases: bool,
+    pub(crate) ordered_links: bool,
+    pub(crate) files: bool,
+    pub(crate) surviving_quorum: bool,
+    pub(crate) lost_disk: bool,
 }
 
 impl<'a> Script<'a> {
-    pub(crate) fn new(mut draw: Draw, system: &'a Capabilities, cluster: Cluster) -> Self {
-        let learner = cluster.learners.first().copied().filter(|_| draw.one_in(2));
-        let victim = learner.unwrap_or_else(|| draw.between(2, cluster.nodes));
-        let voters = (1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)).collect();
-        let any_order = Distribution::Uniform { min: Span(LATENCY.0 / 10), max: LATENCY };
-        let network = Network {
-            latency: if draw.one_in(3) { any_order } else { Distribution::Constant(LATENCY) },
-            client_latency: Distribution::Constant(Span::millis(1)),
-            fifo: system.assumes_ordered_links || draw.one_in(3),
-            ..Network::default()
-        };
-        let disk = Disks { sync: Distribution::Constant(SYNC), files: false, ..Disks::default() };
-        let mut scenario = Scenario { cluster, network, disk, ..Scenario::named("", "") };
-        scenario.liveness.surviving_quorum = system.has(Feature::MinorityDown) && draw.one_in(3);
-        Self { draw, system, scenario, schedule: Schedule::new(system), leader: FIRST_LEADER, victim, voters }
-    }
-
-    /// Gives the nodes logs that earlier leaders have left, if the system can start from those. The first leader gets one
-    /// with which it can be elected.
-    pub(crate) fn diverge_logs(&mut self) {
-        let cluster = &mut self.scenario.cluster;
-        if !self.system.has(Feature::InitialLogs) || !cluster.learners.is_empty() {
-            return;
-        }
-        let mut disks = self.draw.diverged_logs(cluster);
-        let standing = |disk: &InitialDisk| (disk.log.last().copied(), disk.log.len());
-        let is_electable = |place: &usize| {
-            disks.len() / 2 < disks.iter().filter(|other| standing(other) <= standing(&disks[*place])).count()
-        };
-        let first = self.draw.any_of(&Vec::from_iter((0..disks.len()).filter(is_electable)));
-        disks.swap(0, first);
-        disks[0].term = disks.iter().map(|disk| disk.term).max().unwrap_or(0);
-        // A node with entries that the leader lacks has the most to do.
-        let conflicts = |place: &usize| !disks[0].log.starts_with(&disks[*place].log);
-        let conflicting = Vec::from_iter((0..disks.len()).filter(conflicts));
-        if !conflicting.is_empty() {
-            self.victim = self.draw.any_of(&conflicting) as u64 + 1;
-        }
-        cluster.initial =
-            disks.into_iter().zip(1..).map(|(disk, node)| InitialDisk { node, ..disk }).collect();
-    }
-
-    /// Makes the election timeouts of one node, mostly the victim, shorter than those of the others: its clock runs fast. To a
-    /// system, that is like many small jumps.
+    /// A script without moves, whose cluster is still to be chosen.
     ///
-    /// Not every Raft promises elections then. So of the checks of progress at elections only `election_progress` stays, which
-    /// can be switched off without losing the others.
-    pub(crate) fn hasten_a_clock(&mut self) {
-        if self.system.shows_raft_state() && self.system.supports(FaultKind::ClockJump) {
-            let any = self.any_node();
-            let (node, drift_ppm) =
-                (self.draw.of(&[(self.victim, 3), (any, 1)]), self.draw.of(&[(500_000, 1), (1_000_000, 3)]));
-            let Scenario { clocks, cluster, liveness, .. } = &mut self.scenario;
-            *clocks = vec![Clock { node, offset: Span::ZERO, drift_ppm }];
-            (cluster.check_quorum, cluster.lease_drift) = (false, None);
-            (liveness.check, liveness.surviving_quorum) = (false, false);
+    /// # Panics
+    /// If the system needs more nodes than a scenario can have.
+    pub(crate) fn new(seed: u64, system: &'a SystemDescription) -> Self {
+        assert!(
+            system.min_voters() <= MAX_NODES,
+            "no scenario suits the capabilities of {system:?}: a cluster has at most {MAX_NODES} nodes"
+        );
+        let mut scenario = Scenario::named("", "");
+        (scenario.network.fifo, scenario.disk.files) = (system.capabilities.assumes_ordered_links, false);
+        Self {
+            seed,
+            draw: Draw::seeded(seed),
+            system,
+            scenario,
+            schedule: Schedule::new(&system.capabilities),
+            leader: FIRST_LEADER,
+            victim: FIRST_LEADER + 1,
+            voters: Vec::new(),
+            wanted: Wanted::default(),
         }
+    }
+
+    /// Sets the end of the faults in advance. The generator then also chooses the clients and `liveness.within`. Otherwise the
+    /// faults end after the last move.
+    pub(crate) fn end_at(&mut self, end: Span) {
+        (self.scenario.duration, self.schedule.end) = (end, Some(end));
+    }
+
+    /// The next move happens at this time.
+    pub(crate) fn at(&mut self, millis: u64) -> &mut Self {
+        self.schedule.at(millis);
+        self
+    }
+
+    /// The next move happens in any millisecond from `first` to `last`.
+    pub(crate) fn at_any(&mut self, first: u64, last: u64) -> &mut Self {
+        self.schedule.at(self.draw.between(first, last));
+        self
+    }
+
+    /// Adds a fault at random times, unless the system does not support it.
+    pub(crate) fn add_nemesis(&mut self, nemesis: Nemesis) {
+        if self.system.capabilities.supports_nemesis(nemesis.fault)
+            && (nemesis.fault != Fault::Stragglers || self.allows_stragglers())
+        {
+            self.scenario.nemesis.push(nemesis);
+        }
+    }
+
+    /// Whether single messages may be very late. On links that are ordered only for the system's sake, they would hold up all
+    /// others for longer than the generator expects, so that a healed cluster could not make progress.
+    pub(crate) fn allows_stragglers(&self) -> bool {
+        self.wanted.ordered_links || !self.system.capabilities.assumes_ordered_links
     }
 
     /// Makes the first leader campaign.
@@ -139,19 +123,26 @@ impl<'a> Script<'a> {
         self.schedule.wait(ROUNDS);
     }
 
-    /// The scenario, named `<kind>-<seed>`.
-    pub(crate) fn finish(self, kind: &str, seed: u64) -> Scenario {
+    /// The scenario, named `<name>-<seed>`, with the commands and fault points of the system.
+    pub(crate) fn finish(self, name: &str) -> Scenario {
         let patience = self.timeouts(80);
-        let (timeline, rules, duration) = self.schedule.finish();
-        // Messages that were held arrive for as long as they were held.
-        let within = Span(duration.0 + patience.0 + Span::seconds(8).0);
-        let liveness = Liveness { within, ..self.scenario.liveness };
-        // Without other clients, one begins when the faults have ended, and insists on its answers.
-        let last_client = || Some(Workload { clients: 1, keys: 1, start: duration, ..Workload::default() });
-        let workload = self.scenario.workload.or_else(last_client);
-        let name = format!("{kind}-{seed}");
-        let scenario = Scenario { name, duration, workload, timeline, rules, liveness, ..self.scenario };
-        Scenario { claim: format!("All properties hold with {}.", describe(&scenario)), ..scenario }
+        let Self { seed, system, mut scenario, schedule, .. } = self;
+        let ends_after_last_move = schedule.end.is_none();
+        (scenario.timeline, scenario.rules, scenario.duration) = schedule.finish();
+        if ends_after_last_move {
+            let end = scenario.duration;
+            // Messages that were held arrive for as long as they were held.
+            scenario.liveness.within = Span(end.0 + patience.0 + Span::seconds(8).0);
+            // Without other clients, one begins when the faults have ended, and insists on its answers.
+            scenario.workload.get_or_insert_with(|| Workload {
+                clients: 1,
+                keys: 1,
+                start: end,
+                ..Workload::default()
+            });
+        }
+        system.add_commands_and_fault_points(&mut scenario, seed);
+        Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario), ..scenario }
     }
 
     /// This many of the shortest election timeouts.

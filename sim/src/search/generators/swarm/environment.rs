@@ -1,13 +1,86 @@
 //! Draws the environment of the nodes: network, disks and clocks.
 
-use super::{Draw, STEPS, whole_micros};
+use super::STEPS;
+use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, Network};
+use crate::scenario::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link};
 use crate::scenario::scalar::Ppm;
+use crate::search::generators::language::draw::Odds::OneIn;
+use crate::search::generators::language::draw::{Draw, whole_micros};
+use crate::search::generators::language::script::Script;
+use crate::search::generators::language::settings::Setting::*;
+
+impl Script<'_> {
+    /// The length of the run, and its network, disks and clocks.
+    pub(super) fn any_environment(&mut self) {
+        let cluster = &self.scenario.cluster.clone();
+        let duration = self.draw.duration(cluster);
+        self.end_at(duration);
+        // With so few entries in flight, a follower with a slower link or disk than the others would never catch up.
+        let narrow = cluster.max_batch_entries * cluster.max_inflight_messages < 8;
+        self.any_network(cluster, narrow);
+        self.scenario.disk = self.draw.disks(cluster, narrow);
+        self.scenario.clocks = self.draw.clocks(cluster);
+    }
+
+    /// No loss in half of the draws, and little or much loss in a quarter each; the same for duplicates. Higher rates
+    /// are left to nemeses, which end: these last for the whole run.
+    fn any_network(&mut self, cluster: &Cluster, narrow: bool) {
+        let timeout = cluster.election_timeout_min;
+        self.choose(&[OrderedLinks(OneIn(4))]);
+        // On an ordered link, one late message delays all that follow it.
+        let tail = if self.wanted.ordered_links {
+            Span(timeout.0 / 2)
+        } else {
+            Span(timeout.0 * self.draw.of(&[(1, 3), (5, 2), (30, 1)]))
+        };
+        self.scenario.network.latency = self.any_latency(Span(timeout.0 / 10), 6, tail);
+        // With few heartbeats per election timeout, losing some of them causes elections.
+        let lossy = if cluster.heartbeat_interval.0 * 5 <= timeout.0 { 20 } else { 5 };
+        self.scenario.network.loss = match self.draw.of(&[(0, 2), (1, 1), (2, 1)]) {
+            0 => Ppm::ZERO,
+            1 => self.rate_of(FaultKind::Drop, 2),
+            _ => self.rate_of(FaultKind::Drop, lossy),
+        };
+        self.scenario.network.duplicate = match self.draw.of(&[(0, 2), (1, 1), (2, 1)]) {
+            0 => Ppm::ZERO,
+            1 => self.rate_of(FaultKind::Duplicate, 5),
+            _ => self.rate_of(FaultKind::Duplicate, 30),
+        };
+        self.scenario.network.client_latency =
+            self.draw.random_distribution(Span(timeout.0 / 10), 6, timeout);
+        self.scenario.network.client_loss =
+            if self.draw.one_in(4) { self.rate_of(FaultKind::ClientDrop, 10) } else { Ppm::ZERO };
+        if !narrow && 1 < cluster.nodes && self.draw.one_in(6) {
+            self.bad_link(cluster, tail);
+        }
+    }
+
+    /// A link in one direction that is slower or loses more than the others, so that its receiver falls behind.
+    fn bad_link(&mut self, cluster: &Cluster, tail: Span) {
+        let from = self.draw.between(1, cluster.nodes);
+        let to = (from + self.draw.below(cluster.nodes - 1)) % cluster.nodes + 1;
+        let slow = self.draw.one_in(2);
+        let latency = slow.then(|| self.any_latency(Span(cluster.election_timeout_min.0 / 8), 1, tail));
+        let loss = if slow { None } else { Some(self.draw.percent(20)) };
+        if slow || self.system.supports(FaultKind::Drop) {
+            self.scenario.network.links.push(Link { from, to, latency, loss, duplicate: None });
+        }
+    }
+
+    fn any_latency(&mut self, most: Span, halvings: u64, tail: Span) -> Distribution {
+        match self.draw.random_distribution(most, halvings, tail) {
+            Distribution::HeavyTail { min, max, .. } if !self.allows_stragglers() => {
+                Distribution::Uniform { min, max }
+            }
+            latency => latency,
+        }
+    }
+}
 
 impl Draw {
     /// 20 to 80 election timeouts, between 3 and 10 seconds, and at most as long as heartbeats take half of the steps.
-    pub(super) fn duration(&mut self, cluster: &Cluster) -> Span {
+    fn duration(&mut self, cluster: &Cluster) -> Span {
         let timeouts = self.between(20, 80);
         let longest = STEPS / 2 * cluster.heartbeat_interval.0 / (2 * cluster.nodes);
         let wanted = Span(timeouts * cluster.election_timeout_min.0);
@@ -15,48 +88,9 @@ impl Draw {
         Span::millis(duration.0 / 1_000_000)
     }
 
-    /// No loss in half of the draws, and little or much loss in a quarter each; the same for duplicates. Higher rates
-    /// are left to nemeses, which end: these last for the whole run.
-    pub(super) fn network(&mut self, cluster: &Cluster, narrow: bool) -> Network {
-        let timeout = cluster.election_timeout_min;
-        let fifo = self.one_in(4);
-        // On an ordered link, one late message delays all that follow it.
-        let tail =
-            if fifo { Span(timeout.0 / 2) } else { Span(timeout.0 * self.of(&[(1, 3), (5, 2), (30, 1)])) };
-        let latency = self.random_distribution(Span(timeout.0 / 10), 6, tail);
-        // With few heartbeats per election timeout, losing some of them causes elections.
-        let lossy = if cluster.heartbeat_interval.0 * 5 <= timeout.0 { 20 } else { 5 };
-        let loss = match self.of(&[(0, 2), (1, 1), (2, 1)]) {
-            0 => Ppm::ZERO,
-            1 => self.percent(2),
-            _ => self.percent(lossy),
-        };
-        let duplicate = match self.of(&[(0, 2), (1, 1), (2, 1)]) {
-            0 => Ppm::ZERO,
-            1 => self.percent(5),
-            _ => self.percent(30),
-        };
-        let client_latency = self.random_distribution(Span(timeout.0 / 10), 6, timeout);
-        let client_loss = if self.one_in(4) { self.percent(10) } else { Ppm::ZERO };
-        let bad = !narrow && 1 < cluster.nodes && self.one_in(6);
-        let links = if bad { vec![self.link(cluster, tail)] } else { Vec::new() };
-        Network { latency, loss, duplicate, fifo, capacity: None, client_latency, client_loss, links }
-    }
-
-    /// A link in one direction that is slower or loses more than the others, so that its receiver falls behind.
-    fn link(&mut self, cluster: &Cluster, tail: Span) -> Link {
-        let from = self.between(1, cluster.nodes);
-        let to = (from + self.below(cluster.nodes - 1)) % cluster.nodes + 1;
-        let slow = self.one_in(2);
-        let latency =
-            slow.then(|| self.random_distribution(Span(cluster.election_timeout_min.0 / 8), 1, tail));
-        let loss = if slow { None } else { Some(self.percent(20)) };
-        Link { from, to, latency, loss, duplicate: None }
-    }
-
     /// Syncs take from microseconds, so that writes are durable before messages arrive, to more than a heartbeat, so
     /// that several messages wait for one sync. Sometimes a single node has a slower disk.
-    pub(super) fn disks(&mut self, cluster: &Cluster, narrow: bool) -> Disks {
+    fn disks(&mut self, cluster: &Cluster, narrow: bool) -> Disks {
         let timeout = cluster.election_timeout_min;
         let (most, tail) = (Span(timeout.0 / 6), Span(timeout.0 / 2));
         let sync = self.random_distribution(most, 10, tail);
@@ -71,8 +105,7 @@ impl Draw {
     }
 
     /// In a quarter of the draws work takes time: at most half of it at the busiest node. If snapshots are rare, the state
-    /// counts as so large that each takes a part of the election timeout. These draws follow all others, so that the
-    /// rest of the scenario of a seed stays the same.
+    /// counts as so large that each takes a part of the election timeout.
     pub(super) fn cpus(&mut self, cluster: &Cluster) -> Cpus {
         if !self.one_in(4) {
             return Cpus::default();

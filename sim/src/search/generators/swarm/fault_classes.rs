@@ -2,188 +2,129 @@
 //! which class a system does not survive. Every system gets the same scenario for a seed.
 
 use super::faults::{Intensity, nemesis_of};
-use super::{Draw, describe, liveness_limit, whole_micros};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Action, Cluster, Distribution, Fault, TimelineEvent, Workload};
-use crate::search::generators::RandomScenarios;
+use crate::scenario::model::{Distribution, Fault};
+use crate::search::generators::language::draw::Odds::{Always, Never};
+use crate::search::generators::language::draw::whole_micros;
+use crate::search::generators::language::lasting_faults::LastingFault;
+use crate::search::generators::language::script::Script;
+use crate::search::generators::language::settings::Setting::*;
 
-/// The columns of the crash test.
-pub const FAULT_CLASSES: [RandomScenarios; 10] = [
-    RandomScenarios {
-        argument: "crash-test/loss",
-        description: "Random scenarios with lost messages.",
-        generate: |seed| generate("loss", seed, Draw::add_loss),
-        applies_to: |system| system.supports(FaultKind::Drop),
-    },
-    RandomScenarios {
-        argument: "crash-test/reordering",
-        description: "Random scenarios with messages that overtake each other.",
-        generate: |seed| generate("reordering", seed, Draw::add_reordering),
-        applies_to: |system| !system.assumes_ordered_links,
-    },
-    RandomScenarios {
-        argument: "crash-test/duplicates",
-        description: "Random scenarios with messages that arrive twice.",
-        generate: |seed| generate("duplicates", seed, Draw::add_duplicates),
-        applies_to: |system| system.supports(FaultKind::Duplicate),
-    },
-    RandomScenarios {
-        argument: "crash-test/partial-partitions",
-        description: "Random scenarios with nodes that reach only some others.",
-        generate: |seed| generate("partial-partitions", seed, Draw::add_partial_partition),
-        applies_to: |system| system.supports(FaultKind::Sever),
-    },
-    RandomScenarios {
-        argument: "crash-test/crashes",
-        description: "Random scenarios with crashes and restarts.",
-        generate: |seed| generate("crashes", seed, Draw::add_crashes),
-        applies_to: |system| system.supports(FaultKind::Crash),
-    },
-    RandomScenarios {
-        argument: "crash-test/disks",
-        description: "Random scenarios with faults of disks.",
-        generate: |seed| generate("disks", seed, Draw::add_disk_faults),
-        applies_to: |system| system.supports(FaultKind::SlowDisk),
-    },
-    RandomScenarios {
-        argument: "crash-test/clocks",
-        description: "Random scenarios with errors of clocks.",
-        generate: |seed| generate("clocks", seed, Draw::add_clock_errors),
-        applies_to: |system| system.supports(FaultKind::ClockJump),
-    },
-    RandomScenarios {
-        argument: "crash-test/membership",
-        description: "Random scenarios with membership changes.",
-        generate: |seed| generate("membership", seed, Draw::add_membership_changes),
-        applies_to: |system| system.supports(FaultKind::ChangeMembership),
-    },
-    RandomScenarios {
-        argument: "crash-test/snapshots",
-        description: "Random scenarios with snapshots.",
-        generate: |seed| generate("snapshots", seed, Draw::add_snapshots),
-        applies_to: |system| system.supports(FaultKind::TakeSnapshot),
-    },
-    RandomScenarios {
-        argument: "crash-test/transfers",
-        description: "Random scenarios with leadership transfers.",
-        generate: |seed| generate("transfers", seed, Draw::add_transfers),
-        applies_to: |system| system.supports(FaultKind::TransferLeadership),
-    },
-];
-
-/// A cluster on ordered links without loss, to which `add_faults` adds those of a class. Half of the scenarios also isolate
-/// the leader now and then, because most bugs need a change of leader.
-fn generate(class: &str, seed: u64, add_faults: fn(&mut Draw, &mut Scenario)) -> Scenario {
-    let mut generator = Draw::seeded(seed);
-    let mut scenario = Scenario::named(&format!("{class}-{seed}"), "");
-    let nodes = generator.of(&[(3, 6), (4, 1), (5, 3)]);
-    scenario.cluster = Cluster { nodes, snapshot_interval: 0, ..generator.cluster() };
-    let timeout = scenario.cluster.election_timeout_min;
-    let up_to =
-        |max: u64| Distribution::Uniform { min: whole_micros(Span(max / 10)), max: whole_micros(Span(max)) };
-    scenario.duration = Span(30 * timeout.0);
-    scenario.network.fifo = true;
-    scenario.network.latency = up_to(timeout.0 / generator.of(&[(10, 1), (50, 1)]));
-    scenario.network.client_latency = scenario.network.latency.clone();
-    scenario.disk.sync = up_to(timeout.0 / generator.of(&[(6, 1), (30, 1), (500, 1)]));
-    let workload = generator.workload(&scenario.cluster, scenario.duration);
-    // About five operations per election timeout: short runs allow many seeds, also in a slow language.
-    let think_time = up_to(u64::from(workload.clients) * timeout.0 / 3);
-    let workload = Workload { think_time, stop: None, ..workload };
-    if generator.one_in(2) {
-        scenario.nemesis.push(nemesis_of(Fault::IsolateLeader, Intensity::Medium, timeout));
-    }
-    add_faults(&mut generator, &mut scenario);
-    scenario.liveness.within = liveness_limit(&scenario.cluster, scenario.duration, &workload);
-    scenario.workload = Some(workload);
-    Scenario { claim: format!("All properties hold with {}.", describe(&scenario)), ..scenario }
+pub(crate) fn loss(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.scenario.network.loss = script.rate_of(FaultKind::Drop, 5);
+    script.add_one_of(&[Fault::LossBurst]);
 }
 
-impl Draw {
-    fn add_loss(&mut self, scenario: &mut Scenario) {
-        scenario.network.loss = self.percent(5);
-        self.add_one_of(scenario, &[Fault::LossBurst]);
-    }
+pub(crate) fn reordering(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.choose(&[OrderedLinks(Never)]);
+    script.add_one_of(&[Fault::Stragglers, Fault::LatencyBurst]);
+}
 
-    fn add_reordering(&mut self, scenario: &mut Scenario) {
-        scenario.network.fifo = false;
-        self.add_one_of(scenario, &[Fault::Stragglers, Fault::LatencyBurst]);
-    }
+pub(crate) fn duplicates(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.scenario.network.duplicate = script.rate_of(FaultKind::Duplicate, 30);
+    script.add_one_of(&[Fault::DuplicateBurst]);
+}
 
-    fn add_duplicates(&mut self, scenario: &mut Scenario) {
-        scenario.network.duplicate = self.percent(30);
-        self.add_one_of(scenario, &[Fault::DuplicateBurst]);
-    }
+pub(crate) fn partial_partitions(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.only_fault(LastingFault::PartialPartition);
+}
 
-    fn add_partial_partition(&mut self, scenario: &mut Scenario) {
-        let voters = Vec::from_iter(1..=scenario.cluster.nodes);
-        let mut draws = std::iter::repeat_with(|| self.partial_partition(&voters));
-        let actions = draws.find(|actions| !actions.is_empty()).expect("the draws do not end");
-        make_lasting(scenario, actions);
-    }
+pub(crate) fn crashes(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.add_one_of(&[Fault::Crash, Fault::CrashLeader, Fault::CrashMajority, Fault::CrashAll]);
+    script.add_one_of(&[Fault::CrashMidStep]);
+}
 
-    fn add_crashes(&mut self, scenario: &mut Scenario) {
-        self.add_one_of(scenario, &[Fault::Crash, Fault::CrashLeader, Fault::CrashMajority, Fault::CrashAll]);
-        self.add_one_of(scenario, &[Fault::CrashMidStep]);
+pub(crate) fn disks(script: &mut Script<'_>) {
+    script.crash_test_base();
+    if script.draw.one_in(3) {
+        return script.only_fault(LastingFault::HangingDisks);
     }
+    script.add_one_of(&[Fault::SlowDisk, Fault::SlowLeaderDisk]);
+    // Only a system with files gets errors from its disk.
+    script.add_one_of(&[Fault::FailSync, Fault::FillDisk]);
+}
 
-    fn add_disk_faults(&mut self, scenario: &mut Scenario) {
-        if self.one_in(3) {
-            let actions = self.hanging_disks(&scenario.cluster, &Vec::from_iter(1..=scenario.cluster.nodes));
-            return make_lasting(scenario, actions);
+pub(crate) fn clocks(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.scenario.clocks = script.draw.clocks(&script.scenario.cluster);
+    script.add_one_of(&[Fault::JumpClock]);
+    script.add_one_of(&[Fault::Pause, Fault::PauseLeader]);
+}
+
+pub(crate) fn membership(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.choose(&[Spares(&[(1, 1), (2, 1), (3, 1)])]);
+    script.add_one_of(&[Fault::Reconfigure, Fault::ReconfigureAndIsolate]);
+}
+
+pub(crate) fn snapshots(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.choose(&[
+        SnapshotInterval(&[(3, 1), (10, 2)]),
+        TrailingEntries(&[(0, 2), (2, 1)]),
+        ChunkBytes(&[(65_536, 1), (256, 1)]),
+    ]);
+    // A node must fall behind to be sent a snapshot, and must restart to read one.
+    script.add_one_of(&[Fault::IsolateAny, Fault::Crash]);
+}
+
+pub(crate) fn transfers(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.add_one_of(&[Fault::TransferLeadership]);
+}
+
+impl Script<'_> {
+    /// A cluster and clients of the swarm, on ordered links without loss. Half of the scenarios also isolate the leader now and
+    /// then, because most bugs need a change of leader.
+    fn crash_test_base(&mut self) {
+        self.any_cluster_of(&[(3, 6), (4, 1), (5, 3)]);
+        self.choose(&[SnapshotInterval(&[(0, 1)]), OrderedLinks(Always), Files(Always)]);
+        self.end_at(self.timeouts(30));
+        let timeout = self.timeouts(1);
+        let up_to = |max: u64| Distribution::Uniform {
+            min: whole_micros(Span(max / 10)),
+            max: whole_micros(Span(max)),
+        };
+        self.scenario.network.latency = up_to(timeout.0 / self.draw.any_of(&[10, 50]));
+        self.scenario.network.client_latency = self.scenario.network.latency.clone();
+        self.scenario.disk.sync = up_to(timeout.0 / self.draw.any_of(&[6, 30, 500]));
+        self.any_workload();
+        let workload = self.workload();
+        // About five operations per election timeout: short runs allow many seeds, also in a slow language.
+        (workload.think_time, workload.stop) = (up_to(u64::from(workload.clients) * timeout.0 / 3), None);
+        if self.draw.one_in(2) {
+            self.add_nemesis(nemesis_of(Fault::IsolateLeader, Intensity::Medium, timeout));
         }
-        self.add_one_of(scenario, &[Fault::SlowDisk, Fault::SlowLeaderDisk]);
-        // Only a system with files gets errors from its disk.
-        self.add_one_of(scenario, &[Fault::FailSync, Fault::FillDisk]);
+        self.allow_long_recovery();
     }
 
-    fn add_clock_errors(&mut self, scenario: &mut Scenario) {
-        scenario.clocks = self.clocks(&scenario.cluster);
-        self.add_one_of(scenario, &[Fault::JumpClock]);
-        self.add_one_of(scenario, &[Fault::Pause, Fault::PauseLeader]);
+    fn add_one_of(&mut self, faults: &[Fault]) {
+        let fault = self.draw.any_of(faults);
+        let intensity = self.draw.of(&[(Intensity::Medium, 2), (Intensity::Heavy, 1)]);
+        self.add_nemesis(nemesis_of(fault, intensity, self.timeouts(1)));
     }
 
-    fn add_membership_changes(&mut self, scenario: &mut Scenario) {
-        scenario.cluster.spares = self.between(1, 3);
-        self.add_one_of(scenario, &[Fault::Reconfigure, Fault::ReconfigureAndIsolate]);
+    /// Makes `fault` the only one. It lasts long enough for `availability`, which needs CheckQuorum, to be judged.
+    fn only_fault(&mut self, fault: LastingFault) {
+        self.choose(&[PreVote(Always), CheckQuorum(Always)]);
+        self.scenario.nemesis.clear();
+        self.end_at(self.time_to_notice(2));
+        self.schedule.wait(Span(2 * self.scenario.cluster.election_timeout_max.0));
+        while self.lasting_fault(fault).is_none() {}
+        self.allow_long_recovery();
     }
-
-    fn add_snapshots(&mut self, scenario: &mut Scenario) {
-        scenario.cluster.snapshot_interval = self.of(&[(3, 1), (10, 2)]);
-        scenario.cluster.trailing_entries = self.of(&[(0, 2), (2, 1)]);
-        scenario.cluster.max_chunk_bytes = self.of(&[(65_536, 1), (256, 1)]);
-        // A node must fall behind to be sent a snapshot, and must restart to read one.
-        self.add_one_of(scenario, &[Fault::IsolateAny, Fault::Crash]);
-    }
-
-    fn add_transfers(&mut self, scenario: &mut Scenario) {
-        self.add_one_of(scenario, &[Fault::TransferLeadership]);
-    }
-
-    fn add_one_of(&mut self, scenario: &mut Scenario, faults: &[Fault]) {
-        let fault = faults[self.below(faults.len() as u64) as usize];
-        let intensity = self.of(&[(Intensity::Medium, 2), (Intensity::Heavy, 1)]);
-        scenario.nemesis.push(nemesis_of(fault, intensity, scenario.cluster.election_timeout_min));
-    }
-}
-
-/// Makes `actions` the only fault. It lasts long enough for `availability`, which needs CheckQuorum, to be judged.
-fn make_lasting(scenario: &mut Scenario, actions: Vec<Action>) {
-    let timeout = scenario.cluster.election_timeout_max;
-    (scenario.cluster.pre_vote, scenario.cluster.check_quorum) = (true, true);
-    scenario.nemesis.clear();
-    scenario.timeline =
-        actions.into_iter().map(|action| TimelineEvent { at: Span(2 * timeout.0), action }).collect();
-    scenario.duration =
-        Span((2 + crate::search::generators::language::lasting_faults::NOTICED_AFTER) * timeout.0);
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use crate::scenario::SystemDescription;
+    use crate::search::swarm::fault_classes::FAULT_CLASSES;
     use std::collections::BTreeSet;
 
     #[test]

@@ -3,8 +3,20 @@
 use crate::base::fault::{FAULTS, FaultProperties};
 use crate::base::time::Span;
 use crate::scenario::Scenario;
-use crate::scenario::model::{Cluster, Distribution, Fault, Nemesis};
+use crate::scenario::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
 use crate::search::generators::language::draw::Draw;
+use crate::search::generators::language::draw::Odds::AllButOneIn;
+use crate::search::generators::language::script::Script;
+use crate::search::generators::language::settings::Setting::*;
+
+/// The faults of a run, unless it gets one lasting fault instead.
+#[derive(Default)]
+pub(super) struct ShortFaults {
+    pub(super) nemeses: Vec<Nemesis>,
+    pub(super) rules: Vec<Rule>,
+    /// Each with its time in milliseconds.
+    pub(super) actions: Vec<(u64, Action)>,
+}
 
 /// How often a fault happens.
 #[derive(Clone, Copy)]
@@ -48,17 +60,18 @@ impl Draw {
         }
         nemeses
     }
+}
 
-    /// Draws the format of disks and their faults, after everything else, so that the rest of the scenario of a seed
-    /// stays the same. Three of four draws have files, whose size ranges from one batch to that of real servers. If the
-    /// scenario has faults, most of these draws add one or two faults of disks.
-    pub(super) fn extend_disks(&mut self, scenario: &mut Scenario) {
-        let Scenario { disk, cluster, nemesis, .. } = scenario;
-        disk.files = !self.one_in(4);
-        disk.sector_size = self.of(&[(512, 3), (4_096, 1)]);
-        disk.segment_size = self.of(&[(64 << 20, 3), (300, 2), (2_000, 2), (20_000, 1)]);
-        disk.torn_sectors = self.one_in(2);
-        if !disk.files || nemesis.is_empty() {
+impl Script<'_> {
+    /// The format of disks and their faults. Three of four draws have files, whose size ranges from one batch to that of real
+    /// servers. If the scenario has faults, most of these draws add one or two faults of disks.
+    pub(super) fn any_files(&mut self, ShortFaults { nemeses, .. }: &mut ShortFaults) {
+        self.choose(&[Files(AllButOneIn(4))]);
+        let Scenario { disk, cluster, .. } = &mut self.scenario;
+        disk.sector_size = self.draw.of(&[(512, 3), (4_096, 1)]);
+        disk.segment_size = self.draw.of(&[(64 << 20, 3), (300, 2), (2_000, 2), (20_000, 1)]);
+        disk.torn_sectors = self.draw.one_in(2);
+        if !self.wanted.files || nemeses.is_empty() {
             return;
         }
         let mut faults = FAULTS.to_vec();
@@ -66,11 +79,18 @@ impl Draw {
             let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
             needs_files && min_nodes <= cluster.nodes
         });
-        for _ in 0..self.of(&[(0, 2), (1, 2), (2, 1)]) {
-            let fault = faults.swap_remove(self.below(faults.len() as u64) as usize);
-            let intensity = self.of(&[(Intensity::Light, 2), (Intensity::Medium, 2), (Intensity::Heavy, 1)]);
-            nemesis.push(nemesis_of(fault, intensity, cluster.election_timeout_min));
+        for _ in 0..self.draw.of(&[(0, 2), (1, 2), (2, 1)]) {
+            let fault = faults.swap_remove(self.draw.below(faults.len() as u64) as usize);
+            let intensity =
+                self.draw.of(&[(Intensity::Light, 2), (Intensity::Medium, 2), (Intensity::Heavy, 1)]);
+            nemeses.push(nemesis_of(fault, intensity, cluster.election_timeout_min));
         }
+    }
+
+    pub(super) fn add_short_faults(&mut self, ShortFaults { nemeses, rules, actions }: ShortFaults) {
+        nemeses.into_iter().for_each(|nemesis| self.add_nemesis(nemesis));
+        rules.into_iter().for_each(|rule| self.schedule.add_rule(rule));
+        actions.into_iter().for_each(|(millis, action)| self.schedule.at(millis).act(action));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Draws a random scenario from a seed: its settings, its clients and its faults.
+//! Long runs, each with its own settings, clients and kinds of faults.
 //!
 //! Faults mask each other, so that one run with all kinds of faults finds fewer bugs than many runs with a few
 //! different kinds (swarm testing, Groce et al. 2012). Therefore most features are off in most scenarios, and some
@@ -17,71 +17,65 @@ mod environment;
 mod workload;
 mod faults;
 mod rare_conditions;
-pub mod fault_classes;
+pub(super) mod fault_classes;
 
 #[cfg(test)]
 mod tests;
 
-use super::language::claim::describe;
-use super::language::draw::{Draw, whole_micros};
+use super::language::lasting_faults::LastingFault;
+use super::language::schedule::millis;
+use super::language::script::Script;
+use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Cluster, Cpus, Liveness, Workload};
+use crate::scenario::model::Fault;
+use faults::ShortFaults;
 
 /// The approximate maximum of steps in a run.
 const STEPS: u64 = 60_000;
 
-/// The scenario of `seed`, valid and named `swarm-<seed>`. The run draws from other streams of randomness, so the same
-/// seed can be used for both.
-pub fn generate(seed: u64) -> Scenario {
-    let mut generator = Draw::seeded(seed);
-    let cluster = generator.cluster();
-    let duration = generator.duration(&cluster);
-    // With so few entries in flight, a follower with a slower link or disk than the others would never catch up.
-    let narrow = cluster.max_batch_entries * cluster.max_inflight_messages < 8;
-    let network = generator.network(&cluster, narrow);
-    let disk = generator.disks(&cluster, narrow);
-    let clocks = generator.clocks(&cluster);
-    let workload = generator.workload(&cluster, duration);
-    let nemesis = generator.nemeses(&cluster);
-    let within = liveness_limit(&cluster, duration, &workload);
-    let mut scenario = Scenario {
-        schema: None,
-        name: format!("swarm-{seed}"),
-        claim: String::new(),
-        holds_for: None,
-        needs_features: Vec::new(),
-        seeds: Vec::new(),
-        duration,
-        cluster,
-        network,
-        disk,
-        cpu: Cpus::default(),
-        clocks,
-        workload: Some(workload),
-        timeline: Vec::new(),
-        rules: Vec::new(),
-        nemesis,
-        liveness: Liveness { check: true, within, surviving_quorum: false, recovery_check: false },
-        expect: Vec::new(),
-        needs_properties: Vec::new(),
-        fault_points: Vec::new(),
-        injected: Vec::new(),
-    };
-    generator.extend(&mut scenario);
-    generator.extend_disks(&mut scenario);
-    generator.add_rare_conditions(&mut scenario);
-    // The recovery check needs more nodes than a quorum.
-    scenario.liveness.recovery_check = !scenario.liveness.surviving_quorum && generator.one_in(2);
-    generator.add_lasting_fault(&mut scenario);
-    scenario.cpu = generator.cpus(&scenario.cluster);
-    scenario.claim = format!("All properties hold with {}.", describe(&scenario));
-    scenario
+/// A new draw belongs at the end, where it leaves the rest of the scenario of each seed as it is.
+pub(super) fn write(script: &mut Script<'_>) {
+    script.any_cluster();
+    script.any_environment();
+    script.any_workload();
+    script.allow_long_recovery();
+    let mut faults =
+        ShortFaults { nemeses: script.draw.nemeses(&script.scenario.cluster), ..ShortFaults::default() };
+    script.any_members_and_limits();
+    script.any_sessions_and_reads();
+    // A jump of a clock exceeds any bound on the drift.
+    faults.nemeses.retain(|nemesis| !script.wanted.leases || nemesis.fault != Fault::JumpClock);
+    script.any_files(&mut faults);
+    script.rare_conditions(&mut faults);
+    script.perhaps_check_recovery();
+    if !script.perhaps_lasting_fault() {
+        script.add_short_faults(faults);
+    }
+    script.scenario.cpu = script.draw.cpus(&script.scenario.cluster);
 }
 
-/// A long limit costs nothing: a run ends when the cluster has converged. A node that was down for the whole run needs
-/// about as long to catch up; elections and operations may need several attempts.
-pub(super) fn liveness_limit(cluster: &Cluster, duration: Span, workload: &Workload) -> Span {
-    let timeouts = cluster.election_timeout_min.0 + cluster.election_timeout_max.0;
-    Span(4 * duration.0 + 40 * timeouts + 4 * workload.operation_timeout.0)
+impl Script<'_> {
+    fn perhaps_check_recovery(&mut self) {
+        let needs = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
+        // The check also needs more nodes than a quorum.
+        self.scenario.liveness.recovery_check = !self.wanted.surviving_quorum
+            && self.draw.one_in(2)
+            && needs.iter().all(|feature| self.system.has(*feature));
+    }
+
+    /// Gives one lasting fault to some of the runs that are long enough to judge the cluster under it. Returns whether it has.
+    fn perhaps_lasting_fault(&mut self) -> bool {
+        let room = Span(self.scenario.duration.0.saturating_sub(self.time_to_notice(0).0));
+        // Without CheckQuorum no cluster is expected to make progress under such a fault.
+        let is_possible = self.scenario.cluster.check_quorum && 3 <= self.voters.len() && Span::ZERO < room;
+        if !is_possible || !self.draw.one_in(4) {
+            return false;
+        }
+        self.at_any(0, millis(room));
+        let fault = self.draw.of(&[(LastingFault::PartialPartition, 2), (LastingFault::HangingDisks, 1)]);
+        self.lasting_fault(fault);
+        self.scenario.network.capacity = None;
+        self.workload().stop = None;
+        true
+    }
 }

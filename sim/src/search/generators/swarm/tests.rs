@@ -1,9 +1,10 @@
 use super::*;
 use crate::base::fault::FAULTS;
 use crate::interface::replica::MessageKind;
+use crate::scenario::Scenario;
 use crate::scenario::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
 use crate::scenario::scalar::Ppm;
-use crate::search::generators::{message_orders, transitions};
+use crate::search::swarm::{describe, generate, random_message_order, transitions};
 use std::collections::{BTreeMap, BTreeSet};
 
 const DRAWS: u64 = 2_000;
@@ -219,7 +220,7 @@ fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected
 #[test]
 fn runs_of_message_orders_are_short_and_each_fault_has_an_effect_in_some() {
     let faults = ["crash", "isolate", "sever", "pause", "wipe", "slow_disk", "campaign"];
-    assert_short_and_effective(message_orders::generate, 1_000, &faults);
+    assert_short_and_effective(random_message_order::generate, 1_000, &faults);
 }
 
 #[test]

@@ -1,16 +1,24 @@
 //! Draws the workload: the clients, their commands and their frequency.
 
-use super::{Draw, STEPS, whole_micros};
+use super::STEPS;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::scenario::model::{Cluster, CommandName, Distribution, Workload};
 use crate::scenario::scalar::Ppm;
+use crate::search::generators::language::draw::{Draw, whole_micros};
+use crate::search::generators::language::script::Script;
 use std::collections::BTreeMap;
+
+impl Script<'_> {
+    pub(super) fn any_workload(&mut self) {
+        self.scenario.workload = Some(self.draw.workload(&self.scenario.cluster, self.scenario.duration));
+    }
+}
 
 impl Draw {
     /// Few clients: the cost of the linearizability check grows with the number of concurrent operations, and more
     /// clients hardly find more bugs. Sticky readers find deposed leaders that still answer.
-    pub(super) fn workload(&mut self, cluster: &Cluster, duration: Span) -> Workload {
+    fn workload(&mut self, cluster: &Cluster, duration: Span) -> Workload {
         let timeout = cluster.election_timeout_min;
         let clients = self.of(&[(1, 1), (2, 2), (3, 4), (4, 4), (6, 2), (8, 1)]);
         let sticky_readers = self.of(&[(0, 5), (1, 3), (2, 2), (3, 1)]).min(clients - 1);

@@ -134,14 +134,14 @@ impl Mutation<'_> {
         Some(at)
     }
 
-    /// Adds moves of the patterns: beside what follows, before it, or instead of it.
+    /// Adds moves of the generators: beside what follows, before it, or instead of it.
     fn add_moves(&mut self, moments: &[Moment]) -> Option<Span> {
         let mut aim = self.moment(moments, |moment| moment.sent.is_none())?.aim;
         // An action comes before a step at the same time.
         aim.at.0 += self.draw.of(&[(0, 1), (1_000, 3)]);
         aim.at = aim.at.min(self.scenario.duration);
         let seed = self.draw.below(u64::MAX);
-        let Moves { mut timeline, rules, end } = moves(seed, &self.system.capabilities, &self.scenario, aim);
+        let Moves { mut timeline, rules, end } = moves(seed, self.system, &self.scenario, aim);
         match self.draw.below(4) {
             0 => times::cut(&mut self.scenario, aim.at),
             1 => times::insert(&mut self.scenario, aim.at, Span(end.0 - aim.at.0)),

@@ -90,7 +90,7 @@ fn search_for(
     arguments: &BugsArguments,
 ) -> Result<BugSearch, Error> {
     let mix = Mix::random(simulator.system());
-    let known = Vec::from_iter(mix.sources().map(Source::argument));
+    let known = Vec::from_iter(mix.sources().map(|source| source.argument()));
     if let Some(kind) = arguments.kinds.iter().find(|kind| !known.contains(&kind.as_str())) {
         let system = simulator.system().name();
         return Err(Error::Input(format!(

@@ -1,0 +1,154 @@
+//! A timed run in which everything happens around one change of leader.
+//!
+//! Leases, reads and uncommitted entries are at risk for a few round trips: while one node still leads and another is
+//! being elected. Events at independent times hardly ever meet there. So here a leader loses its links one after the
+//! other, a rival campaigns again and again, and operations and faults are drawn close to that moment.
+
+use super::draw::Odds::{Always, Never, OneIn};
+use super::schedule::{FIRST_CLIENT, millis};
+use super::script::Script;
+use super::settings::Setting::*;
+use super::timed_runs::Operations;
+use crate::base::time::Span;
+use crate::scenario::model::{Action, ReadModeName};
+use crate::scenario::scalar::Target;
+
+/// In milliseconds: from when the leader is established, when it loses its last link, and when the faults end.
+const ESTABLISHED: u64 = 250;
+const CHANGE: u64 = 600;
+const END: u64 = 1_000;
+
+/// All nodes are alike at first, so fixed numbers leave out no schedule.
+const LEADER: Target = Target::Node(1);
+const LAST_FOLLOWER: Target = Target::Node(2);
+const FIRST_CUT_OFF: Target = Target::Node(3);
+const NODES: u64 = 3;
+
+impl Script<'_> {
+    pub(crate) fn allows_contested_election(&self) -> bool {
+        self.system.min_voters() <= NODES
+    }
+
+    /// The whole run, with its settings.
+    pub(crate) fn contested_election(&mut self) {
+        if self.draw.one_in(2) {
+            self.choose(&[TimeoutMillis(120), HeartbeatMillis(&[(20, 1), (50, 2)]), CheckQuorum(Always)]);
+        } else {
+            self.choose(&[TimeoutMillis(3_000), HeartbeatMillis(&[(50, 1), (200, 1)]), CheckQuorum(Never)]);
+        }
+        self.choose(&[Nodes(&[(NODES, 1)])]);
+        self.small_limits(Always);
+        self.end_at(Span::millis(END));
+        self.start_from_any_logs(OneIn(3));
+        self.few_clients(Operations::One);
+        let latency = self.draw.of(&[(4, 2), (12, 2), (30, 2)]);
+        self.establish_leader(latency);
+        let rival = self.contest_leader(latency);
+        // A rival that has missed a write cannot win. With CheckQuorum it has to wait, and would miss every write.
+        if rival == LAST_FOLLOWER || !self.scenario.cluster.check_quorum {
+            self.operations_around_change(latency, rival);
+        }
+        for _ in 0..self.draw.below(3) {
+            self.fault_around_change(latency);
+        }
+        // The first messages of the last follower, which may have led then, arrive again around the change.
+        let delay = self.draw.between(CHANGE - ESTABLISHED, CHANGE - 50);
+        if !self.draw.one_in(3) {
+            self.at(ESTABLISHED).repeat_earlier_messages(Some(2), delay);
+        }
+        self.choose(&[SurvivingQuorum(OneIn(3))]);
+        self.prompt_network();
+        self.small_disks();
+    }
+
+    fn establish_leader(&mut self, latency: u64) {
+        // No node votes before the lease grant of its start has ended.
+        let start = if self.scenario.cluster.check_quorum { millis(self.timeouts(1)) } else { 0 };
+        self.schedule.at(start).act(Action::Campaign(self.draw.of(&[(LEADER, 1), (LAST_FOLLOWER, 2)])));
+        self.schedule.at(ESTABLISHED - 50).act(Action::TransferLeadership(LEADER));
+        self.at(ESTABLISHED).reorder_messages(latency);
+    }
+
+    /// The leader loses its links, and a rival campaigns. Returns the rival.
+    fn contest_leader(&mut self, latency: u64) -> Target {
+        self.at_any(ESTABLISHED, CHANGE).lose_link(FIRST_CUT_OFF);
+        let rival = self.draw.any_of(&[FIRST_CUT_OFF, LAST_FOLLOWER]);
+        // Without CheckQuorum a follower votes for the rival while it still hears the leader.
+        let keeps_link = rival == FIRST_CUT_OFF && !self.scenario.cluster.check_quorum || self.draw.one_in(4);
+        let later = if keeps_link { self.draw.below(300) } else { 0 };
+        self.at(CHANGE + later).lose_link(LAST_FOLLOWER);
+        self.campaign_repeatedly(rival, latency);
+        if self.draw.one_in(3) {
+            self.schedule
+                .at(CHANGE - self.draw.between(1, latency / 2))
+                .act(Action::TransferLeadership(rival));
+        }
+        rival
+    }
+
+    fn lose_link(&mut self, follower: Target) {
+        let (leader, follower) = (vec![LEADER], vec![follower]);
+        if self.draw.one_in(3) {
+            self.schedule.act(Action::Cut { from: leader, to: follower });
+        } else {
+            self.schedule.act(Action::Sever { between: leader, and: follower });
+        }
+    }
+
+    fn campaign_repeatedly(&mut self, rival: Target, mut latency: u64) {
+        // A lease is most at risk if it was granted over slow links, and the election uses fast ones.
+        if self.wanted.leases && !self.draw.one_in(3) {
+            self.at(CHANGE).set_latency(1);
+            latency = 3;
+        }
+        let first = CHANGE - latency + self.draw.below(3 * latency);
+        let pause = self.draw.between(2 * latency, 4 * latency);
+        let count = if self.scenario.cluster.check_quorum { 20 } else { self.draw.between(1, 4) };
+        self.at(first).campaigns(rival, count, pause);
+    }
+
+    fn campaigns(&mut self, node: Target, count: u64, pause: u64) {
+        for _ in 0..count {
+            self.schedule.act(Action::Campaign(node));
+            self.schedule.wait(Span::millis(pause));
+        }
+    }
+
+    /// Writes to the leader and to the rival, and reads at any node.
+    fn operations_around_change(&mut self, latency: u64, rival: Target) {
+        for number in 0..self.draw.between(4, 12) as u32 {
+            let after = CHANGE + self.draw.below(8 * latency);
+            let (at, node, read) = match self.draw.below(7) {
+                0 | 1 if rival == LAST_FOLLOWER => (CHANGE - self.draw.below(6 * latency), LEADER, None),
+                0 | 1 | 6 => (CHANGE + self.draw.below(4 * latency), LEADER, None),
+                2 => (after, rival, None),
+                3 => (after, Target::Any, Some(ReadModeName::Follower)),
+                _ => (after, rival, Some(ReadModeName::Leader)),
+            };
+            let (client, stay) = (FIRST_CLIENT + number, node == LEADER);
+            // Too many open writes to one key would leave linearizability undecided.
+            let key = if number < 8 { 0 } else { client };
+            let command = if read.is_some() { "GET a0".into() } else { format!("SET a{key} {client}") };
+            self.schedule.at(at).act(Action::Invoke { client, command, node: Some(node), stay, read });
+        }
+    }
+
+    fn fault_around_change(&mut self, latency: u64) {
+        let at = CHANGE - 2 * latency + self.draw.below(6 * latency);
+        let node = self.draw.of(&[(LEADER, 1), (LAST_FOLLOWER, 2), (FIRST_CUT_OFF, 1)]);
+        match self.draw.below(8) {
+            0 | 1 => {
+                self.schedule.at(at).act_until(Action::Crash(vec![node]), at + self.draw.below(2 * latency))
+            }
+            2 if self.may_lose_disk() => self.at(at).lose_disk(node),
+            3 => self.schedule.at(CHANGE + self.draw.below(300)).act(Action::Heal {}),
+            6 | 7 => {
+                // The former leader returns as a candidate, with the entries that only it holds.
+                self.at_any(CHANGE + 100, CHANGE + 299).restart(LEADER);
+                self.schedule.act(Action::Heal {});
+                self.campaigns(LEADER, 4, latency);
+            }
+            _ => self.at(at).operator_request(),
+        }
+    }
+}

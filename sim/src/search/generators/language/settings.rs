@@ -1,0 +1,202 @@
+//! The settings of a scenario. A generator lists the values that it wants with their weights, and a variant of it overrides
+//! a few.
+
+use super::draw::{Odds, whole_micros};
+use super::schedule::SYNC;
+use super::script::{LATENCY, Script};
+use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::scenario::MAX_NODES;
+use crate::scenario::Scenario;
+use crate::scenario::model::{Clock, Distribution, ReadModeName, Workload};
+use crate::scenario::scalar::Ppm;
+use Setting::*;
+
+/// No clock drifts where there are such leases, so any bound holds.
+const LEASE_DRIFT: Ppm = Ppm::new(10_000);
+
+/// Values with their weights.
+type Weighted<'a, T> = &'a [(T, u32)];
+
+/// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenario::model::Cluster).
+#[derive(Clone, Copy)]
+pub(crate) enum Setting<'a> {
+    /// One of the sizes that the system allows, or else its smallest.
+    Nodes(Weighted<'a, u64>),
+    /// Whether the last node is a learner, if that leaves enough voters.
+    Learner(Odds),
+    Spares(Weighted<'a, u64>),
+    /// The shortest election timeout. The longest is twice as long.
+    TimeoutMillis(u64),
+    HeartbeatMillis(Weighted<'a, u64>),
+    HeartbeatsPerTimeout(Weighted<'a, u64>),
+    PreVote(Odds),
+    CheckQuorum(Odds),
+    /// Without CheckQuorum there are none.
+    Leases(Odds),
+    BatchEntries(Weighted<'a, u32>),
+    BatchBytes(Weighted<'a, u32>),
+    InflightMessages(Weighted<'a, u32>),
+    InflightBytes(Weighted<'a, u32>),
+    UncommittedBytes(Weighted<'a, u32>),
+    ApplyEntries(Weighted<'a, u32>),
+    PendingReads(Weighted<'a, u32>),
+    SnapshotInterval(Weighted<'a, u64>),
+    TrailingEntries(Weighted<'a, u64>),
+    ChunkBytes(Weighted<'a, u32>),
+    /// They always are ordered if the system assumes it.
+    OrderedLinks(Odds),
+    Files(Odds),
+    /// Whether only a quorum is repaired when the faults end.
+    SurvivingQuorum(Odds),
+}
+
+impl Script<'_> {
+    /// Draws these settings, in their order.
+    pub(crate) fn choose(&mut self, settings: &[Setting<'_>]) {
+        settings.iter().for_each(|setting| self.choose_one(*setting));
+    }
+
+    fn choose_one(&mut self, setting: Setting<'_>) {
+        let Self {
+            draw, system, wanted, scenario: Scenario { cluster, network, disk, liveness, .. }, ..
+        } = self;
+        match setting {
+            Nodes(sizes) => {
+                let least = system.min_voters();
+                cluster.nodes = draw.of_allowed(sizes, |nodes| least <= nodes).unwrap_or(least);
+                self.voters = Vec::from_iter(1..=cluster.nodes);
+            }
+            Learner(odds) => {
+                let has_learners = system.has(Feature::Learners);
+                let is_needed_as_voter = has_learners && cluster.nodes <= system.min_voters();
+                wanted.learner = (draw.happens(odds) && !is_needed_as_voter).then_some(cluster.nodes);
+                cluster.learners = Vec::from_iter(wanted.learner.filter(|_| has_learners));
+                self.voters =
+                    Vec::from_iter((1..=cluster.nodes).filter(|node| Some(*node) != wanted.learner));
+            }
+            Spares(counts) => {
+                wanted.spares = draw.of(counts).min(MAX_NODES - cluster.nodes);
+                cluster.spares = if system.has(Feature::MembershipChanges) { wanted.spares } else { 0 };
+            }
+            TimeoutMillis(millis) => {
+                cluster.election_timeout_min = Span::millis(millis);
+                cluster.election_timeout_max = Span::millis(2 * millis);
+            }
+            HeartbeatMillis(millis) => cluster.heartbeat_interval = Span::millis(draw.of(millis)),
+            HeartbeatsPerTimeout(counts) => {
+                cluster.heartbeat_interval =
+                    whole_micros(Span(cluster.election_timeout_min.0 / draw.of(counts)));
+            }
+            PreVote(odds) => cluster.pre_vote = draw.happens(odds),
+            CheckQuorum(odds) => cluster.check_quorum = draw.happens(odds),
+            Leases(odds) => {
+                wanted.leases = cluster.check_quorum && draw.happens(odds);
+                cluster.lease_drift = (wanted.leases && system.has(Feature::Leases)).then_some(LEASE_DRIFT);
+            }
+            BatchEntries(limits) => cluster.max_batch_entries = draw.of(limits),
+            BatchBytes(limits) => cluster.max_batch_bytes = draw.of(limits),
+            InflightMessages(limits) => cluster.max_inflight_messages = draw.of(limits),
+            InflightBytes(limits) => cluster.max_inflight_bytes = draw.of(limits),
+            UncommittedBytes(limits) => cluster.max_uncommitted_bytes = draw.of(limits),
+            ApplyEntries(limits) => cluster.max_apply_entries = draw.of(limits),
+            PendingReads(limits) => cluster.max_pending_reads = draw.of(limits),
+            SnapshotInterval(intervals) => cluster.snapshot_interval = draw.of(intervals),
+            TrailingEntries(counts) => cluster.trailing_entries = draw.of(counts),
+            ChunkBytes(limits) => cluster.max_chunk_bytes = draw.of(limits),
+            OrderedLinks(odds) => {
+                wanted.ordered_links = draw.happens(odds);
+                network.fifo = wanted.ordered_links || system.capabilities.assumes_ordered_links;
+            }
+            Files(odds) => {
+                wanted.files = draw.happens(odds);
+                disk.files = wanted.files && system.has(Feature::Files);
+            }
+            SurvivingQuorum(odds) => {
+                wanted.surviving_quorum = draw.happens(odds);
+                liveness.surviving_quorum = wanted.surviving_quorum && system.has(Feature::MinorityDown);
+            }
+        }
+    }
+
+    /// A cluster of this size, or of the smallest that the system allows. It may have a learner.
+    pub(crate) fn cluster_of(&mut self, nodes: u64, timeout_millis: u64) {
+        let allows_learner = self.system.has(Feature::Learners) && self.system.min_voters() < nodes;
+        self.choose(&[
+            Nodes(&[(nodes, 1)]),
+            Learner(Odds::OneIn(4).only_if(allows_learner)),
+            CheckQuorum(Odds::OneIn(4)),
+            Leases(Odds::Always),
+            TimeoutMillis(timeout_millis),
+            HeartbeatsPerTimeout(&[(4, 2), (5, 1)]),
+            PreVote(Odds::OneIn(3)),
+            BatchEntries(&[(1, 2), (2, 1), (64, 2)]),
+            InflightMessages(&[(64, 2), (1, 1)]),
+            SnapshotInterval(&[(1_000, 6), (1, 1), (2, 1), (3, 1)]),
+            TrailingEntries(&[(0, 4), (1, 2), (3, 1)]),
+        ]);
+    }
+
+    /// Chooses the victim among the nodes of the cluster, and gives links and disks the speed for which moves wait.
+    pub(crate) fn prepare_moves(&mut self) {
+        let Scenario { cluster, network, disk, .. } = &mut self.scenario;
+        let learner = cluster.learners.first().copied().filter(|_| self.draw.one_in(2));
+        self.victim = learner.unwrap_or_else(|| self.draw.between(2, cluster.nodes));
+        self.voters = (1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)).collect();
+        let any_order = Distribution::Uniform { min: Span(LATENCY.0 / 10), max: LATENCY };
+        network.latency = if self.draw.one_in(3) { any_order } else { Distribution::Constant(LATENCY) };
+        network.client_latency = Distribution::Constant(Span::millis(1));
+        disk.sync = Distribution::Constant(SYNC);
+        self.choose(&[
+            OrderedLinks(Odds::OneIn(3).only_if(!self.system.capabilities.assumes_ordered_links)),
+            SurvivingQuorum(Odds::OneIn(3).only_if(self.system.has(Feature::MinorityDown))),
+        ]);
+    }
+
+    /// The probability of a fault, up to `percent`. Zero if the system does not support it.
+    pub(crate) fn rate_of(&mut self, fault: FaultKind, percent: u64) -> Ppm {
+        let rate = self.draw.percent(percent);
+        if self.system.supports(fault) { rate } else { Ppm::ZERO }
+    }
+
+    /// The clients that run beside the schedule. The first call adds them.
+    pub(crate) fn workload(&mut self) -> &mut Workload {
+        self.scenario.workload.get_or_insert_default()
+    }
+
+    /// If leases are wanted, most reads of the workload go to the leader, which answers on its lease if it has one.
+    pub(crate) fn read_on_leases(&mut self) {
+        if self.wanted.leases {
+            let mode =
+                if self.system.has(Feature::Leases) { ReadModeName::Lease } else { ReadModeName::Leader };
+            *self.workload().reads.entry(mode).or_default() += 4;
+        }
+    }
+
+    /// A long limit costs nothing: a run ends when the cluster has converged. A node that was down for the whole run needs
+    /// about as long to catch up; elections and operations may need several attempts.
+    pub(crate) fn allow_long_recovery(&mut self) {
+        let operation = self.workload().operation_timeout;
+        let Scenario { cluster, duration, liveness, .. } = &mut self.scenario;
+        let timeouts = cluster.election_timeout_min.0 + cluster.election_timeout_max.0;
+        liveness.within = Span(4 * duration.0 + 40 * timeouts + 4 * operation.0);
+    }
+
+    /// Makes the election timeouts of one node, mostly the victim, shorter than those of the others: its clock runs fast. To a
+    /// system, that is like many small jumps.
+    ///
+    /// Not every Raft promises elections then. So of the checks of progress at elections only `election_progress` stays, which
+    /// can be switched off without losing the others.
+    pub(crate) fn hasten_a_clock(&mut self) {
+        if self.system.shows_raft_state() && self.system.supports(FaultKind::ClockJump) {
+            let any = self.any_node();
+            let (node, drift_ppm) =
+                (self.draw.of(&[(self.victim, 3), (any, 1)]), self.draw.of(&[(500_000, 1), (1_000_000, 3)]));
+            let Scenario { clocks, cluster, liveness, .. } = &mut self.scenario;
+            *clocks = vec![Clock { node, offset: Span::ZERO, drift_ppm }];
+            (cluster.check_quorum, cluster.lease_drift) = (false, None);
+            (liveness.check, liveness.surviving_quorum) = (false, false);
+        }
+    }
+}

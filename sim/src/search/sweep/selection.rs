@@ -1,0 +1,104 @@
+//! The scenarios that an argument selects, in the form in which searches use them.
+
+use crate::scenario::{Scenario, SystemDescription};
+use crate::search::generators::Generator;
+use crate::search::generators::language::claim::claim;
+use std::borrow::Cow;
+
+/// How many scenarios of a user's function are tried for one seed.
+const ATTEMPTS: u64 = 1_000;
+
+/// The scenario for each seed. The public `Source` converts into this and back.
+#[derive(Clone, Debug)]
+pub(crate) enum Selection {
+    Fixed { argument: String, scenario: Box<Scenario> },
+    Random(RandomSelection),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct RandomSelection {
+    /// The argument that selects it again, with the injected bugs. It is only printed.
+    pub(super) argument: &'static str,
+    /// The generator of that name, if the table has one.
+    pub(super) generator: Option<&'static Generator>,
+    /// The scenarios for a Raft with all features: those of the generator, or a user's own.
+    pub(super) generate: fn(u64) -> Scenario,
+    /// `None` for a Raft with all features.
+    pub(super) system: Option<Box<SystemDescription>>,
+    pub(super) injected: Vec<&'static str>,
+}
+
+impl Selection {
+    pub(super) fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
+        Self::Random(RandomSelection {
+            argument: generator.name,
+            generator: Some(generator),
+            generate: generator.for_full_raft,
+            system: Some(Box::new(system.clone())),
+            injected: Vec::new(),
+        })
+    }
+
+    pub(crate) fn argument(&self) -> &str {
+        match self {
+            Self::Fixed { argument, .. } => argument,
+            Self::Random(random) => random.argument,
+        }
+    }
+
+    pub(crate) fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
+        match self {
+            Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
+            Self::Random(random) => {
+                let mut scenario = random.draw(seed);
+                random.injected.iter().for_each(|bug| inject(&mut scenario, bug));
+                Cow::Owned(scenario)
+            }
+        }
+    }
+}
+
+impl RandomSelection {
+    /// Its runs per seed of the mix; 1 if it is no part of that.
+    pub(super) fn share(&self) -> u64 {
+        let Some(Generator { shares, .. }) = self.generator else { return 1 };
+        self.system.as_ref().map_or(shares.raft, |system| shares.of(system)).max(1)
+    }
+
+    fn draw(&self, seed: u64) -> Scenario {
+        match (&self.system, self.generator) {
+            (None, _) => (self.generate)(seed),
+            (Some(system), Some(generator)) if self.is_drawn_by(generator, seed) => {
+                generator.scenario(seed, system)
+            }
+            (Some(system), _) => self.adapted_to(system, seed),
+        }
+    }
+
+    /// A user's function may have the name of a generator. Addresses alone cannot tell, because a function may have several.
+    fn is_drawn_by(&self, generator: &Generator, seed: u64) -> bool {
+        std::ptr::fn_addr_eq(self.generate, generator.for_full_raft)
+            || (self.generate)(seed) == (generator.for_full_raft)(seed)
+    }
+
+    /// A user's function knows no system. So its scenario loses what the system does not support, and if the rest is not valid,
+    /// as with too few nodes, another one is drawn.
+    fn adapted_to(&self, system: &SystemDescription, seed: u64) -> Scenario {
+        let drawn = (self.generate)(seed);
+        let again = |attempt: u64| system.adapt((self.generate)(seed ^ attempt << 48), seed);
+        let Some(adapted) = system.adapt(drawn.clone(), seed).or_else(|| (1..ATTEMPTS).find_map(again))
+        else {
+            panic!("no scenario of {} suits the capabilities of {system:?}", self.argument);
+        };
+        if adapted == drawn && system.shows_raft_state() {
+            return drawn;
+        }
+        Scenario { name: drawn.name, claim: claim(system, &adapted), ..adapted }
+    }
+}
+
+pub(super) fn inject(scenario: &mut Scenario, bug: &str) {
+    if !scenario.injected.iter().any(|name| name == bug) {
+        scenario.injected.push(bug.to_owned());
+    }
+}

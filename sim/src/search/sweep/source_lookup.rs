@@ -1,0 +1,250 @@
+//! Finds the scenarios that an argument names: those of a generator, of files, or bundled ones.
+
+use super::scenario_names::{
+    bare, folder, holds_for, names_in_topic, names_where, nearest, scenario_files, stem, topic_of,
+};
+use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
+use crate::scenario::model::Expectation;
+use crate::scenario::{Diagnostics, SystemDescription, bundled};
+use crate::search::generators::{GENERATORS, Generator};
+use std::path::Path;
+
+/// Why an argument selects no scenario.
+#[derive(Debug, thiserror::Error)]
+pub enum SourceError {
+    /// The scenario is not valid.
+    #[error(transparent)]
+    Invalid(#[from] Diagnostics),
+    /// No file and no bundled scenario has this name.
+    #[error("there is no file and no bundled scenario {argument:?}{}", suggestion(near.as_deref()))]
+    Unknown {
+        /// The argument.
+        argument: String,
+        /// The bundled scenario with the most similar name, if one is similar.
+        near: Option<String>,
+    },
+    /// The argument is a folder, of files or of bundled scenarios.
+    #[error("{argument:?} is a folder, not a scenario: {right}")]
+    Folder {
+        /// The argument.
+        argument: String,
+        /// What would be right.
+        right: String,
+    },
+    /// The system is not meant to survive this class of faults.
+    #[error(
+        "{system} does not support the faults of {argument}; {} runs those that it does",
+        supported_instead(argument)
+    )]
+    Unsupported {
+        /// The argument.
+        argument: &'static str,
+        /// The name of the system.
+        system: String,
+    },
+    /// The scenario has no injected bugs that could be left out.
+    #[error("{argument:?} has no injected bugs: name it without {WITHOUT_BUGS}")]
+    NoBugs {
+        /// The argument before `#without-bugs`.
+        argument: String,
+    },
+    /// Bundled scenarios in different folders have this name.
+    #[error("{argument:?} is ambiguous: write one of {}", .candidates.join(", "))]
+    Ambiguous {
+        /// The argument.
+        argument: String,
+        /// The unambiguous names.
+        candidates: Vec<String>,
+    },
+}
+
+fn suggestion(near: Option<&str>) -> String {
+    near.map_or_else(String::new, |near| format!("; did you mean {near:?}?"))
+}
+
+fn supported_instead(argument: &str) -> String {
+    match topic_of(argument) {
+        "" => "`sweep`".into(),
+        topic => format!("`sweep {topic}`"),
+    }
+}
+
+impl Source {
+    /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
+    /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs, and
+    /// `#inject=NAME` adds one. `-` is the standard input.
+    pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+        if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
+            let control = Self::find(argument, system)?.without_bugs();
+            return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
+        }
+        if let Some((argument, bug)) =
+            argument.rsplit_once(INJECT).filter(|(_, bug)| system.bug(bug).is_some())
+        {
+            return Ok(Self::find(argument, system)?.with_bug(bug));
+        }
+        if let Some(generator) = Generator::named(argument) {
+            if !(generator.applies_to)(&system.capabilities) {
+                return Err(SourceError::Unsupported {
+                    argument: generator.name,
+                    system: system.name.clone(),
+                });
+            }
+            return Ok(Self::random(generator).for_system(system));
+        }
+        let path = Path::new(argument);
+        let (parsed, file) = if argument == "-" {
+            (system.read("standard input", std::io::stdin())?, None)
+        } else if path.exists() && !path.is_dir() {
+            (system.load(path)?, Some(argument.to_owned()))
+        } else {
+            return Self::bundled(argument, system);
+        };
+        Ok(Self::parsed(argument, file, parsed))
+    }
+
+    /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
+    /// `elections` for those of its scenarios that the system must pass.
+    pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
+        // As in `find`, the names of random scenarios come before those of files.
+        let is_random =
+            GENERATORS.iter().any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
+        let files = if is_random { Vec::new() } else { scenario_files(Path::new(argument)) };
+        if !files.is_empty() {
+            return files.iter().map(|file| Self::find(&file.to_string_lossy(), system)).collect();
+        }
+        match names_in_topic(argument, system).as_deref() {
+            None | Some([]) => Ok(vec![Self::find(argument, system)?]),
+            Some(names) => names.iter().map(|name| Self::find(name, system)).collect(),
+        }
+    }
+
+    /// The bundled scenario that `argument` names.
+    pub fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+        let wanted = bare(argument);
+        let names = || bundled().iter().map(|entry| (bare(entry.path), entry));
+        let mut found: Vec<_> = names().filter(|(name, _)| *name == wanted).collect();
+        if found.is_empty() {
+            found = names().filter(|(name, _)| stem(name) == wanted).collect();
+        }
+        if found.is_empty() {
+            let current = crate::scenario::bundle::former_names::current(wanted);
+            found = names().filter(|(name, _)| Some(*name) == current).collect();
+        }
+        match found.as_slice() {
+            [(name, entry)] => {
+                let file = Some(format!("scenarios/{}", entry.path));
+                Ok(Self::parsed(name, file, system.parse(entry.path, entry.text)?))
+            }
+            [] => {
+                if let Some(right) = folder(argument, system) {
+                    return Err(SourceError::Folder { argument: argument.to_owned(), right });
+                }
+                let near = nearest(wanted, names_where(|_| true, |_| true));
+                Err(SourceError::Unknown { argument: argument.to_owned(), near })
+            }
+            several => {
+                let candidates = several.iter().map(|(name, _)| (*name).to_owned()).collect();
+                Err(SourceError::Ambiguous { argument: argument.to_owned(), candidates })
+            }
+        }
+    }
+
+    /// As [`Source::find`], but only among the generators.
+    pub(crate) fn find_generator(argument: &str, system: &SystemDescription) -> Result<Self, String> {
+        let name = argument.split_once(INJECT).map_or(argument, |(name, _)| name);
+        if Generator::named(name).is_none() {
+            let applying = GENERATORS.iter().filter(|generator| (generator.applies_to)(&system.capabilities));
+            let names = Vec::from_iter(applying.map(|generator| generator.name)).join(", ");
+            return Err(format!("there is no generator {name:?}; {} has: {names}", system.name));
+        }
+        Self::find(argument, system).map_err(|error| error.to_string())
+    }
+
+    /// Whether the scenario expects the checkers to find its injected bugs.
+    fn expects_violation(&self) -> bool {
+        matches!(self, Self::Fixed { scenario, .. } if scenario.expect.iter().any(Expectation::is_violation))
+    }
+}
+
+/// All bundled scenarios that hold for a system.
+///
+/// # Errors
+/// If one is not valid.
+pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+    let sources = bundled()
+        .iter()
+        .filter(|entry| holds_for(entry, system))
+        .map(|entry| Source::bundled(entry.path, system))
+        .collect::<Result<Vec<_>, _>>()?;
+    Ok(with_controls(sources))
+}
+
+/// What a sweep of `argument` runs: the scenarios of [`Source::find_all`], and those that test the checkers also without
+/// their injected bugs.
+///
+/// # Errors
+/// If it names no scenario, or one that is not valid.
+pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+    Source::find_all(argument, system).map(with_controls)
+}
+
+/// After each scenario that tests the checkers, the same without its injected bugs: there the checkers must find nothing.
+fn with_controls(sources: Vec<Source>) -> Vec<Source> {
+    let with_control = |source: Source| {
+        let control = if source.expects_violation() { source.without_bugs() } else { None };
+        [Some(source), control].into_iter().flatten()
+    };
+    sources.into_iter().flat_map(with_control).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::search::swarm::RandomScenarios;
+    use crate::search::sweep::built_in_names;
+
+    #[test]
+    fn a_bundled_scenario_is_found_by_its_path_its_name_and_its_file() {
+        for entry in bundled() {
+            let name = bare(entry.path);
+            for argument in [entry.path, name, &format!("scenarios/{name}.json")] {
+                let source = Source::bundled(argument, &Default::default()).unwrap();
+                assert_eq!(source.argument(), name);
+                assert_eq!(source.file(), Some(format!("scenarios/{}", entry.path).as_str()));
+            }
+        }
+    }
+
+    #[test]
+    fn our_raft_must_pass_every_bundled_scenario_and_gets_random_ones_as_they_are_drawn() {
+        let system = SystemDescription::default();
+        assert_eq!(built_in_names(&system).count(), RandomScenarios::all().count() + bundled().len());
+        for random in RandomScenarios::all() {
+            let source = Source::find(random.argument, &system).unwrap();
+            for seed in 0..200 {
+                assert_eq!(*source.scenario(seed), (random.generate)(seed));
+            }
+        }
+    }
+
+    #[test]
+    fn a_misspelt_name_is_answered_with_the_nearest() {
+        let names = ["elections/first-election", "partitions/minority"];
+        assert_eq!(nearest("frist-election", names.into_iter()).as_deref(), Some(names[0]));
+        assert_eq!(nearest("partition/minorty", names.into_iter()).as_deref(), Some(names[1]));
+        assert_eq!(nearest("clock-jump", names.into_iter()), None);
+        let error = Source::find("no/such-thing-at-all", &Default::default()).unwrap_err().to_string();
+        assert_eq!(error, "there is no file and no bundled scenario \"no/such-thing-at-all\"");
+    }
+
+    #[test]
+    fn random_scenarios_are_found_by_their_name() {
+        for name in ["swarm", "message-orders"] {
+            assert_eq!(
+                Source::find(name, &Default::default()).unwrap().scenario(7).name,
+                format!("{name}-7")
+            );
+        }
+    }
+}
