@@ -3,7 +3,6 @@
 pub mod system;
 pub(crate) mod built_in_shortcuts;
 pub mod cargo_test;
-mod demanded_marks;
 pub(crate) mod fuzz;
 #[cfg(feature = "system-cli")]
 pub(crate) mod cli;

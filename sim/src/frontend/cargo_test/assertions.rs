@@ -1,0 +1,86 @@
+//! Runs the seeds of a test until its result is known.
+
+use super::demanded_marks::DemandedMarks;
+use super::failure_message::failure_message;
+use crate::base::property::Property;
+use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::engine::run::Simulator;
+use crate::output::artifact::out_of_environment;
+use crate::search::sweep::{Batch, Options, Outcome, Source, Summary, runs, sweep};
+use std::io::{self, Write};
+use std::num::NonZeroUsize;
+use std::ops::ControlFlow;
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+
+/// The first run whose report is `wanted` or that has none, with its source and seed. `wanted` also gets the
+/// position of the batch.
+fn first_run<'a>(
+    simulator: &Simulator,
+    batches: &'a [Batch],
+    mut wanted: impl FnMut(usize, &RunReport) -> bool,
+) -> Result<Option<(&'a Source, u64, Outcome)>, String> {
+    if runs(batches) == 0 {
+        return Err("no seed to run: the range is empty".to_owned());
+    }
+    let interrupt = AtomicBool::new(false);
+    // The tests of a crate already run in parallel.
+    let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
+    let mut first = None;
+    sweep(batches, options, &|scenario, seed| simulator.run(scenario, seed), &mut |batch, seed, outcome| {
+        if matches!(&outcome, Outcome::Finished(report) if !wanted(batch, report)) {
+            return ControlFlow::Continue(());
+        }
+        first = Some((&batches[batch].source, seed, outcome));
+        ControlFlow::Break(())
+    });
+    Ok(first)
+}
+
+pub(super) fn find_violation(
+    simulator: &Simulator,
+    batches: &[Batch],
+    property: Property,
+) -> Result<FoundViolation, String> {
+    let mut other = String::new();
+    let first = first_run(simulator, batches, |_, report| {
+        if let Some(found) = &report.violation {
+            other = format!("; seed {} violates {found}", report.seed);
+        }
+        report.violated() == Some(property)
+    })?;
+    match first {
+        Some((_, _, Outcome::Finished(RunReport { violation: Some(found), .. }))) => Ok(found),
+        Some(run) => Err(failure_message(simulator, run, &out_of_environment(), &mut print_now)),
+        None => Err(format!("no run violates {property}{other}")),
+    }
+}
+
+/// Runs all seeds until one fails. The error is the message for the test.
+pub(super) fn check(
+    simulator: &Simulator,
+    batches: &[Batch],
+    marks: &DemandedMarks,
+    out: &Path,
+) -> Result<(), String> {
+    let mut summary = Summary::new(batches);
+    let first = first_run(simulator, batches, |position, report| {
+        summary.count_reached(position, report);
+        report.verdict != Verdict::Ok
+    })?;
+    for (position, batch) in batches.iter().enumerate() {
+        if let Some(warnings) = summary.unused_warnings(position, &batch.source) {
+            print_now(&warnings.to_string());
+        }
+    }
+    match first {
+        Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
+        None => marks.check(simulator.system().marks, &summary.reached),
+    }
+}
+
+/// Prints a line at once. The test harness would hold back that of `eprintln!` until the test has ended.
+fn print_now(line: &str) {
+    // The message of the test repeats it, so nothing is lost if this fails.
+    let _ = writeln!(io::stderr(), "{line}");
+}

@@ -1,0 +1,80 @@
+//! The message of a test that fails, and the files that it names.
+
+use crate::engine::report::{Verdict, headline, run_identity};
+use crate::engine::run::Simulator;
+use crate::output::artifact::shell_quoted;
+use crate::output::explanation::explain;
+use crate::output::viewer;
+use crate::scenario::Scenario;
+use crate::search::shrink;
+use crate::search::sweep::{ExaminedRun, Outcome, Source, explanation};
+use std::fs;
+use std::num::NonZeroUsize;
+use std::path::Path;
+use std::time::Duration;
+
+/// How long a failing test looks for a smaller scenario.
+const SHRINK_TIME: Duration = Duration::from_secs(10);
+
+/// Announces the verdict of a run that is not ok. Then saves and shrinks the run, and explains it.
+pub(super) fn failure_message(
+    simulator: &Simulator,
+    (source, seed, outcome): (&Source, u64, Outcome),
+    out: &Path,
+    announce: &mut dyn FnMut(&str),
+) -> String {
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, true);
+    if let Outcome::Finished(report) = &run.outcome {
+        let (word, rest) = headline(report);
+        announce(&format!(
+            "{} seed {seed}: {word} {}",
+            source.argument(),
+            rest.lines().next().unwrap_or_default()
+        ));
+    }
+    run.save(source, out);
+    // A test may run in another folder than its reader.
+    let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
+    let mut lines = Vec::new();
+    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
+        let (word, rest) = headline(report);
+        lines.extend([format!("{word} {rest}"), run_identity(report)]);
+        let violated = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
+        let shrunk = violated.and_then(|folder| save_shrunk(simulator, &source.scenario(seed), seed, folder));
+        lines.extend(shrunk.unwrap_or_else(|| explanation(Some(source), report, recording)));
+    }
+    lines.extend(run.advice(simulator, source));
+    if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
+        lines.push(format!("Replay:  {program} replay {}", shell_quoted(&folder.to_string_lossy())));
+    }
+    lines.join("\n")
+}
+
+/// Shrinks a failure, and saves it as a regression test and as a page. Returns its explanation; `None` if it cannot be
+/// shrunk or saved.
+#[allow(clippy::disallowed_types, reason = "the clock ends the search, and no run sees it")]
+fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path) -> Option<Vec<String>> {
+    let started = std::time::Instant::now();
+    let options = shrink::Options {
+        simulator,
+        jobs: NonZeroUsize::MIN,
+        candidates: shrink::CANDIDATES.get(),
+        stop: &|| SHRINK_TIME <= started.elapsed(),
+        progress: &|_| {},
+    };
+    let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
+    let regression = shrunk.regression(simulator);
+    let (report, recording) = simulator.run_recorded(&regression, shrunk.seed);
+    let save = |name: &str, text: String| {
+        fs::write(dir.join(name), text).ok().map(|()| shell_quoted(&dir.join(name).to_string_lossy()))
+    };
+    let mut lines =
+        vec![String::new(), format!("Shrunk to {}:", shrunk.size), report.violation.as_ref()?.to_string()];
+    lines.extend(explain(&report, &recording));
+    lines.push(format!("View:    {}", save("shrunk.html", viewer::page(&regression, &report, &recording))?));
+    lines.push(format!(
+        "Keep:    copy {}, and test it with Sweep::file",
+        save("shrunk.json", regression.to_short_json())?
+    ));
+    Some(lines)
+}

@@ -1,0 +1,190 @@
+//! Sweeps as tests. A failure prints its seed and the command that replays it.
+//!
+//! ```
+//! use seaworthy_sim::prelude::*;
+//!
+//! # /*
+//! #[test]
+//! # */
+//! fn a_leader_is_elected() {
+//!     Sweep::<Raft>::bundled("elections/first-election").seeds(0..20).assert_holds();
+//! }
+//! # a_leader_is_elected();
+//! ```
+//!
+//! `SEAWORTHY_SEED=7 cargo test NAME` runs a single seed, which need not be in the range. The recording of a failed run
+//! is written to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`. The test shrinks a violation, and saves a
+//! regression test and a picture there.
+#![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
+
+mod scenarios;
+mod assertions;
+mod demanded_marks;
+mod failure_message;
+
+#[cfg(test)]
+mod tests;
+
+use crate::base::property::Property;
+use crate::engine::report::FoundViolation;
+use crate::frontend::system::{Simulated, System};
+use crate::interface::custom_property::{Cluster, PropertyResult};
+use crate::output::artifact::out_of_environment;
+use crate::scenario::Scenario;
+use crate::search::sweep::Source;
+use assertions::{check, find_violation};
+use demanded_marks::DemandedMarks;
+use scenarios::{Scenarios, batches, seed_of_environment};
+use std::ops::Range;
+use std::path::Path;
+
+/// A test that runs scenarios on the system `S` with many seeds. `S` is `Raft` for the key-value store, `Raft<A>` for the
+/// application `A`, or a [`Replica`](crate::Replica).
+#[must_use = "a sweep only runs when `assert_holds` is called"]
+pub struct Sweep<S: Simulated> {
+    system: System<S>,
+    scenarios: Scenarios,
+    seeds: Range<u64>,
+    marks: DemandedMarks,
+}
+
+impl<S: Simulated> Sweep<S> {
+    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for about a hundred runs.
+    pub fn random() -> Self {
+        Self::of(Scenarios::Mix)
+    }
+
+    /// A sweep of the swarm: each seed generates its own scenario.
+    pub fn swarm() -> Self {
+        Self::of(Scenarios::Random(Source::SWARM))
+    }
+
+    /// A sweep of small random scenarios, in which messages arrive in any order.
+    pub fn message_orders() -> Self {
+        Self::of(Scenarios::Random(Source::MESSAGE_ORDERS))
+    }
+
+    /// A sweep of small random scenarios, with faults while a node catches up or the leader changes.
+    pub fn transitions() -> Self {
+        Self::of(Scenarios::Random(Source::TRANSITIONS))
+    }
+
+    /// A sweep of a scenario that was built in code.
+    pub fn scenario(scenario: Scenario) -> Self {
+        Self::of(Scenarios::InCode(Box::new(scenario)))
+    }
+
+    /// A sweep of a scenario file, or of all in a folder.
+    pub fn file(path: impl AsRef<Path>) -> Self {
+        Self::of(Scenarios::Named(path.as_ref().to_string_lossy().into_owned()))
+    }
+
+    /// A sweep of a scenario that is bundled with this crate, such as `"elections/first-election"`, or of a topic.
+    pub fn bundled(name: &str) -> Self {
+        Self::of(Scenarios::Named(name.to_owned()))
+    }
+
+    /// A sweep of all bundled scenarios that hold for the system.
+    pub fn all_bundled() -> Self {
+        Self::of(Scenarios::AllBundled)
+    }
+
+    /// The runs of a fuzzer's inputs: of all in a folder, or of one file. They are those of
+    /// [`fuzz_message_orders!`](crate::fuzz_message_orders), and each has its own seed.
+    pub fn corpus(path: impl AsRef<Path>) -> Self {
+        Self::of(Scenarios::Corpus(path.as_ref().to_owned()))
+    }
+
+    fn of(scenarios: Scenarios) -> Self {
+        Self { system: System::new(), scenarios, seeds: 0..10, marks: DemandedMarks::default() }
+    }
+
+    /// Sets the seeds. The default is 0..10. Seeds that the scenario itself lists are run as well.
+    pub fn seeds(self, seeds: Range<u64>) -> Self {
+        Self { seeds, ..self }
+    }
+
+    /// Uses the commands and the model of `system`, and adds its properties.
+    pub fn system(mut self, mut system: System<S>) -> Self {
+        system.specification.properties.append(&mut self.system.specification.properties);
+        system.specification.unchecked.append(&mut self.system.specification.unchecked);
+        Self { system, ..self }
+    }
+
+    /// See [`System::always`].
+    pub fn always<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.always(name, check), ..self }
+    }
+
+    /// See [`System::eventually`].
+    pub fn eventually<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.eventually(name, check), ..self }
+    }
+
+    /// See [`System::at_end`].
+    pub fn at_end<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.at_end(name, check), ..self }
+    }
+
+    /// See [`System::without`].
+    #[track_caller]
+    pub fn without(self, property: Property) -> Self {
+        Self { system: self.system.without(property), ..self }
+    }
+
+    /// Demands of [`assert_holds`](Self::assert_holds) that at least one run reaches a [mark](crate::replica::Effects::mark).
+    pub fn reaches(mut self, mark: &str) -> Self {
+        self.marks.names.push(mark.to_owned());
+        self
+    }
+
+    /// The same for each mark in [`Replica::MARKS`](crate::Replica::MARKS).
+    pub fn reaches_all_marks(mut self) -> Self {
+        self.marks.all = true;
+        self
+    }
+
+    /// Runs all seeds.
+    ///
+    /// # Panics
+    /// If a property does not hold, an expectation is missed, a run is undecided, a scenario is not valid, or there are no
+    /// seeds. The message contains the seed, an explanation, and the command that replays the run. Also if no run reaches a
+    /// demanded mark, unless `SEAWORTHY_SEED` selects a single seed.
+    #[track_caller]
+    pub fn assert_holds(self) {
+        let simulator = self.system.simulator();
+        let batches = batches(&simulator, self.scenarios, &self.seeds);
+        let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
+        if let Err(failure) =
+            batches.and_then(|batches| check(&simulator, &batches, &marks, &out_of_environment()))
+        {
+            panic!("{failure}");
+        }
+    }
+
+    /// Runs seeds until one violates `property`, and returns the violation: a test that a known bug is found.
+    ///
+    /// # Panics
+    /// If no seed does, or a scenario is not valid.
+    #[track_caller]
+    pub fn assert_violates(self, property: Property) -> FoundViolation {
+        let simulator = self.system.simulator();
+        let batches = batches(&simulator, self.scenarios, &self.seeds);
+        match batches.and_then(|batches| find_violation(&simulator, &batches, property)) {
+            Ok(found) => found,
+            Err(failure) => panic!("{failure}"),
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! The scenarios and seeds that a test runs.
+
+use crate::engine::run::Simulator;
+use crate::scenario::Scenario;
+use crate::search::sweep::{Batch, Mix, Seeds, Source, bundled_sources, find_sources};
+use std::ops::Range;
+
+/// The scenarios of a sweep. They are read when the system is complete.
+pub(super) enum Scenarios {
+    Mix,
+    Random(Source),
+    InCode(Box<Scenario>),
+    /// A file, a folder, or a bundled scenario.
+    Named(String),
+    AllBundled,
+    Corpus(std::path::PathBuf),
+}
+
+pub(super) fn batches(
+    simulator: &Simulator,
+    scenarios: Scenarios,
+    seeds: &Range<u64>,
+) -> Result<Vec<Batch>, String> {
+    let system = simulator.system();
+    let batch = |(source, seeds): (Source, Range<u64>)| match seed_of_environment() {
+        Some(seed) => Batch { source, seeds: Seeds::only(seed) },
+        None => Batch::new(source, &seeds, None),
+    };
+    let sources = match scenarios {
+        Scenarios::Mix => return Ok(Mix::random(system).into_parts(seeds.clone()).map(batch).collect()),
+        Scenarios::Corpus(path) => {
+            let mut batches = crate::frontend::fuzz::fuzz_target::corpus::batches(&path, system)?;
+            batches.retain(|batch| seed_of_environment().is_none_or(|seed| batch.seeds.at(0) == seed));
+            return Ok(batches);
+        }
+        Scenarios::Random(source) => Ok(vec![source.for_system(system)]),
+        Scenarios::Named(name) => find_sources(&name, system),
+        Scenarios::AllBundled => bundled_sources(system),
+        Scenarios::InCode(scenario) => {
+            system
+                .validate(&scenario)
+                .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
+            Ok(vec![Source::fixed(&scenario.name.clone(), *scenario)])
+        }
+    };
+    Ok(sources
+        .map_err(|error| error.to_string())?
+        .into_iter()
+        .map(|source| batch((source, seeds.clone())))
+        .collect())
+}
+
+pub(super) fn seed_of_environment() -> Option<u64> {
+    let text = std::env::var("SEAWORTHY_SEED").ok()?;
+    let seed = text.parse();
+    Some(
+        seed.unwrap_or_else(|_| {
+            panic!("SEAWORTHY_SEED must be a number, as in SEAWORTHY_SEED=7, not {text:?}")
+        }),
+    )
+}

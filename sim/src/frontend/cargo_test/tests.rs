@@ -1,0 +1,113 @@
+use super::failure_message::failure_message;
+use super::*;
+use crate::engine::report::Verdict;
+use crate::engine::report::tests::{line, sample};
+use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
+use crate::scenario::parse;
+use crate::search::sweep::{Batch, Outcome};
+use std::fs;
+
+fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
+    assertions::check(simulator, batches, &DemandedMarks::default(), out)
+}
+
+fn scenario() -> Scenario {
+    parse("sample.json", r#"{"name": "sample", "claim": "The result is that of the runner."}"#).unwrap()
+}
+
+fn batch(seeds: Range<u64>) -> Batch {
+    Batch::new(Source::fixed("sample", scenario()), &seeds, None)
+}
+
+/// A system whose runs all end with this verdict.
+fn stub(verdict: Verdict) -> Simulator {
+    Simulator::new(Default::default(), move |_, _, _| {
+        let trace = vec![line(11, Some(2), "n2@3 ⇨ leader"), line(12, Some(1), "n1@3 ⇨ leader")];
+        (sample(5, verdict), Recording { trace, ..Recording::default() })
+    })
+}
+
+#[test]
+fn a_failure_names_the_property_the_seed_and_the_command() {
+    let out = tempfile::tempdir().unwrap();
+    let failure = check(&stub(Verdict::Violation), &[batch(5..9)], out.path()).unwrap_err();
+    let shown = failure.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT");
+    insta::assert_snapshot!(shown, @r#"
+        VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
+        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.2
+
+        Shrunk to 1 node, 0 faults, 0 operations, 0 events:
+        election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
+          Property: At most one leader is ever elected in a term (Raft §5.2).
+           0.011000s      11  n2@3 ⇨ leader
+           0.012000s      12  n1@3 ⇨ leader
+        View:    OUT/00c0ffee00000005/shrunk.html
+        Keep:    copy OUT/00c0ffee00000005/shrunk.json, and test it with Sweep::file
+        Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::a_failure_names_the_property_the_seed_and_the_command
+        Replay:  seaworthy replay OUT/00c0ffee00000005
+    "#);
+    assert!(out.path().join("00c0ffee00000005/trace.jsonl.zst").is_file());
+}
+
+#[test]
+fn the_verdict_is_announced_before_the_run_is_saved_and_explained() {
+    let (out, source, mut announced) = (tempfile::tempdir().unwrap(), batch(0..1).source, Vec::new());
+    let saved = || fs::read_dir(out.path()).unwrap().count();
+    let run = (&source, 5, Outcome::Finished(sample(5, Verdict::Expectation)));
+    let mut announce = |line: &str| announced.push((line.to_owned(), saved()));
+    failure_message(&stub(Verdict::Expectation), run, out.path(), &mut announce);
+    assert_eq!(announced, [("sample seed 5: EXPECTATION missed: at 5s: a leader exists".to_owned(), 0)]);
+    assert_eq!(saved(), 1);
+}
+
+#[test]
+fn without_an_artifact_the_command_names_the_seed() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let failure = check(&stub(Verdict::Violation), &[batch(5..9)], file.path()).unwrap_err();
+    let last = failure.lines().last().unwrap();
+    assert!(
+        last.starts_with(
+            "Replay:  SEAWORTHY_SEED=5 cargo test frontend::cargo_test::tests::without_an_artifact"
+        ),
+        "{last}"
+    );
+}
+
+#[test]
+fn a_panic_before_the_run_is_reported_with_its_seed() {
+    let out = tempfile::tempdir().unwrap();
+    let runner = Simulator::new(Default::default(), |_, _, _| panic!("no disk"));
+    let failure = check(&runner, &[batch(0..10)], out.path()).unwrap_err();
+    assert!(
+        failure.starts_with("PANIC in the simulator or the core: no disk") && failure.contains("\nseed 0 ")
+    );
+}
+
+#[test]
+fn a_random_sweep_runs_the_mix() {
+    let batches = batches(&stub(Verdict::Ok), Scenarios::Mix, &(1..3)).unwrap();
+    let parts = batches.iter().map(|batch| (batch.source.argument(), batch.seeds.at(0), batch.seeds.len()));
+    assert_eq!(
+        Vec::from_iter(parts),
+        [
+            ("swarm", 1, 2),
+            ("message-orders", 5, 10),
+            ("transitions", 6, 12),
+            ("staged", 56, 112),
+            ("leader-changes", 12, 24),
+            ("reconfigurations", 17, 34),
+            ("aftermaths", 2, 4),
+            ("storms", 1, 2)
+        ]
+    );
+}
+
+#[test]
+fn an_empty_sweep_is_an_error() {
+    let out = tempfile::tempdir().unwrap();
+    let check = |seeds| check(&stub(Verdict::Ok), &[batch(seeds)], out.path());
+    assert_eq!(check(0..5), Ok(()));
+    assert_eq!(check(3..3), Err("no seed to run: the range is empty".to_owned()));
+    assert_eq!(std::fs::read_dir(out.path()).unwrap().count(), 0);
+}
