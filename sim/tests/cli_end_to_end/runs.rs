@@ -93,3 +93,16 @@ fn random_and_bundled_scenarios_can_be_run_by_name() {
         assert_eq!(result.code, 0, "{scenario}: {}{}", result.stdout, result.stderr);
     }
 }
+
+#[test]
+fn new_writes_the_scenario_of_each_generator() {
+    let directory = TestDirectory::new();
+    for random in seaworthy_sim::swarm::RandomScenarios::all() {
+        let written = directory.run(&format!("new - --generator {} --seed 7", random.argument));
+        assert_eq!(written.stdout.trim_end(), (random.generate)(7).to_json().trim_end());
+    }
+    directory.run("new x.json --generator storms --inject votes_twice").expect(0, "run x.json --seed 0");
+    directory.run("new - --generator calm.json").expect(2, "there is no generator \"calm.json\"");
+    directory.run("new - --seed 7").expect(2, "--generator");
+    directory.run("new - --swarm 1 --seed 7").expect(2, "cannot be used with");
+}

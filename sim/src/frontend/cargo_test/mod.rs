@@ -31,7 +31,7 @@ use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
 use crate::scenario::Scenario;
-use crate::search::sweep::Source;
+use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;
 use scenarios::{Scenarios, batches, seed_of_environment};
@@ -54,19 +54,25 @@ impl<S: Simulated> Sweep<S> {
         Self::of(Scenarios::Mix)
     }
 
+    /// A sweep of one generator of random scenarios, such as `"staged"`: each seed is one run. `seaworthy list scenarios` shows
+    /// the names. `"staged#inject=BUG"` also injects a bug.
+    pub fn generator(name: &str) -> Self {
+        Self::of(Scenarios::Generator(name.to_owned()))
+    }
+
     /// A sweep of the swarm: each seed generates its own scenario.
     pub fn swarm() -> Self {
-        Self::of(Scenarios::Random(Source::SWARM))
+        Self::generator(SWARM.name)
     }
 
     /// A sweep of small random scenarios, in which messages arrive in any order.
     pub fn message_orders() -> Self {
-        Self::of(Scenarios::Random(Source::MESSAGE_ORDERS))
+        Self::generator(MESSAGE_ORDERS.name)
     }
 
     /// A sweep of small random scenarios, with faults while a node catches up or the leader changes.
     pub fn transitions() -> Self {
-        Self::of(Scenarios::Random(Source::TRANSITIONS))
+        Self::generator(TRANSITIONS.name)
     }
 
     /// A sweep of a scenario that was built in code.

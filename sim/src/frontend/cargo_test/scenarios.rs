@@ -8,7 +8,7 @@ use std::ops::Range;
 /// The scenarios of a sweep. They are read when the system is complete.
 pub(super) enum Scenarios {
     Mix,
-    Random(Source),
+    Generator(String),
     InCode(Box<Scenario>),
     /// A file, a folder, or a bundled scenario.
     Named(String),
@@ -33,7 +33,7 @@ pub(super) fn batches(
             batches.retain(|batch| seed_of_environment().is_none_or(|seed| batch.seeds.at(0) == seed));
             return Ok(batches);
         }
-        Scenarios::Random(source) => Ok(vec![source.for_system(system)]),
+        Scenarios::Generator(name) => Ok(vec![Source::find_generator(&name, system)?]),
         Scenarios::Named(name) => find_sources(&name, system),
         Scenarios::AllBundled => bundled_sources(system),
         Scenarios::InCode(scenario) => {

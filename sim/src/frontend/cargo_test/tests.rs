@@ -5,7 +5,8 @@ use crate::engine::report::tests::{line, sample};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::scenario::parse;
-use crate::search::sweep::{Batch, Outcome};
+use crate::search::generators::GENERATORS;
+use crate::search::sweep::{Batch, Outcome, Source};
 use std::fs;
 
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
@@ -100,6 +101,21 @@ fn a_random_sweep_runs_the_mix() {
             ("aftermaths", 2, 4),
             ("storms", 1, 2)
         ]
+    );
+}
+
+#[test]
+fn each_generator_is_selected_by_its_name() {
+    let select = |name: &str| batches(&stub(Verdict::Ok), Scenarios::Generator(name.into()), &(0..9));
+    for generator in GENERATORS {
+        let [batch] = &select(generator.name).unwrap()[..] else { panic!("{} is one batch", generator.name) };
+        assert_eq!((batch.seeds.len(), &*batch.source.scenario(7)), (9, &(generator.for_full_raft)(7)));
+    }
+    assert_eq!(select("staged#inject=votes_twice").unwrap()[0].source.scenario(0).injected, ["votes_twice"]);
+    let error = select("first-election").unwrap_err();
+    assert!(
+        error.starts_with("there is no generator \"first-election\"") && error.contains("staged, "),
+        "{error}"
     );
 }
 

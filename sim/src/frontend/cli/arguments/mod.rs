@@ -2,6 +2,7 @@
 
 pub(crate) mod values;
 mod system_changes;
+pub(crate) mod new;
 #[cfg(feature = "cli")]
 pub(crate) mod check;
 #[cfg(feature = "process")]
@@ -234,7 +235,7 @@ pub(crate) enum Command {
     /// Print the JSON Schema of scenario files, for editors
     Schema,
     /// Create a scenario file, or a crate to test your own protocol
-    New(NewArguments),
+    New(new::NewArguments),
     /// Print a completion script for your shell
     Completions(CompletionsArguments),
 }
@@ -445,28 +446,6 @@ pub(crate) struct ListArguments {
     /// Output format
     #[arg(long, default_value = "human")]
     pub(crate) format: HumanOrJson,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct NewArguments {
-    /// File to create; it must not exist yet. "-" is standard output
-    #[arg(value_name = "FILE")]
-    pub(crate) file: PathBuf,
-    /// Create a crate of this name instead, with a small protocol under test
-    #[arg(long, conflicts_with = "random")]
-    pub(crate) system: bool,
-    /// Write the random scenario of this seed
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
-    pub(crate) swarm: Option<u64>,
-    /// Write the small random scenario of this seed, in which messages arrive in any order
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
-    pub(crate) message_orders: Option<u64>,
-    /// Write the small random scenario of this seed, in which a node catches up or the leader changes
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
-    pub(crate) transitions: Option<u64>,
-    /// Inject a bug into it; `seaworthy list bugs` shows the names
-    #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
-    pub(crate) inject: Vec<String>,
 }
 
 #[derive(Debug, Args)]

@@ -2,7 +2,7 @@
 
 use crate::base::program::program;
 use crate::engine::run::Simulator;
-use crate::frontend::cli::arguments::NewArguments;
+use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::shell_quoted;
 use crate::scenario::{self, Scenario};
@@ -24,17 +24,12 @@ pub(crate) fn new(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let path = &arguments.file;
-    let random = match (arguments.swarm, arguments.message_orders, arguments.transitions) {
-        (Some(seed), _, _) => Some((Source::SWARM, seed)),
-        (_, Some(seed), _) => Some((Source::MESSAGE_ORDERS, seed)),
-        (_, _, Some(seed)) => Some((Source::TRANSITIONS, seed)),
-        (None, None, None) => None,
-    };
+    let random = arguments.generator_and_seed();
     let seed = random.as_ref().map_or_else(String::new, |(_, seed)| format!(" --seed {seed}"));
     let text = match random {
-        Some((source, seed)) => {
-            let scenario = source.for_system(simulator.system()).scenario(seed).into_owned();
-            inject(simulator, scenario, &arguments.inject)?
+        Some((name, seed)) => {
+            let source = Source::find_generator(name, simulator.system()).map_err(Error::Input)?;
+            inject(simulator, source.scenario(seed).into_owned(), &arguments.inject)?
         }
         None if !simulator.system().capabilities.shows_raft_state() => {
             scenario::template_for_any_system(&path.to_string_lossy())

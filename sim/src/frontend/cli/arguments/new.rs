@@ -1,0 +1,47 @@
+//! The options of `new`.
+
+use super::values::seed;
+use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
+use clap::Args;
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(crate) struct NewArguments {
+    /// File to create; it must not exist yet. "-" is standard output
+    #[arg(value_name = "FILE")]
+    pub(crate) file: PathBuf,
+    /// Create a crate of this name instead, with a small protocol under test
+    #[arg(long, conflicts_with = "random")]
+    pub(crate) system: bool,
+    /// Write a random scenario of this generator, such as staged; `seaworthy list scenarios` shows the names
+    #[arg(long, value_name = "NAME", group = "random")]
+    generator: Option<String>,
+    /// Seed for --generator [default: 0]
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true)]
+    #[arg(requires = "generator", conflicts_with_all = ["system", "swarm", "message_orders", "transitions"])]
+    seed: Option<u64>,
+    /// Write the random scenario of this seed
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    swarm: Option<u64>,
+    /// Write the small random scenario of this seed, in which messages arrive in any order
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    message_orders: Option<u64>,
+    /// Write the small random scenario of this seed, in which a node catches up or the leader changes
+    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random")]
+    transitions: Option<u64>,
+    /// Inject a bug into it; `seaworthy list bugs` shows the names
+    #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
+    pub(crate) inject: Vec<String>,
+}
+
+impl NewArguments {
+    /// The name of the generator and the seed; `None` if no random scenario is wanted.
+    pub(crate) fn generator_and_seed(&self) -> Option<(&str, u64)> {
+        let with_flag =
+            [(SWARM, self.swarm), (MESSAGE_ORDERS, self.message_orders), (TRANSITIONS, self.transitions)];
+        match &self.generator {
+            Some(name) => Some((name, self.seed.unwrap_or(0))),
+            None => with_flag.into_iter().find_map(|(generator, seed)| Some((generator.name, seed?))),
+        }
+    }
+}
