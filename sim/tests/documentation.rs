@@ -114,7 +114,7 @@ fn the_bugs_in_the_measurements_can_be_injected() {
 
 #[test]
 fn the_readme_shows_the_code_that_the_documentation_runs() {
-    let code = include_str!("../src/frontend/cargo_test.rs").split("//! ```\n").nth(1).unwrap();
+    let code = include_str!("../src/frontend/cargo_test/mod.rs").split("//! ```\n").nth(1).unwrap();
     let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
     let readme = include_str!("../../README.md");
     for line in shown.filter(|line| !line.starts_with("# ")) {
