@@ -319,7 +319,7 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
                 );
             }
             Proof::Process => assert!(
-                include_str!("../../sim/tests/process/main.rs").contains(&format!("VIOLATION {property}"))
+                include_str!("../../sim/tests/sim/process/mod.rs").contains(&format!("VIOLATION {property}"))
             ),
             Proof::GossipSet => assert!(
                 include_str!("../../examples/tests/examples/command_line.rs")

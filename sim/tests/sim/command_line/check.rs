@@ -1,0 +1,392 @@
+//! `seaworthy check` judges recorded histories.
+
+use crate::skip;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::path::Path;
+use std::process::{Child, ChildStdout, Command, Output, Stdio};
+
+fn seaworthy(folder: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
+    command.current_dir(folder).args(arguments).env("NO_COLOR", "1").env_remove("CLICOLOR_FORCE");
+    command
+}
+
+/// Exit code, stdout and stderr.
+fn as_text(output: &Output) -> String {
+    let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("the output is text");
+    format!("exit {}\n{}{}", output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
+}
+
+const VIOLATION: &str = "\
+process,type,operation,key,value,time
+1,invoke,write,x,a,10
+1,ok,write,x,,20
+1,invoke,write,x,b,30
+2,invoke,read,y,,35
+1,ok,write,x,,40
+2,ok,read,y,,45
+3,invoke,read,x,,50
+3,ok,read,x,a,60
+";
+
+/// A folder with one file of each kind.
+fn folder() -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let files = [
+        ("bad.csv", VIOLATION),
+        ("broken.csv", "1,invoke,write,a\n1,ok,writ,\n1,invoke,read,\n"),
+        ("cut.edn", "{:process 1, :type :invoke, :f :read}\n{:process 1, :type :ok, :f :re"),
+        ("empty.log", ""),
+        (
+            "good.jsonl",
+            r#"{"process":1,"type":"invoke","f":"add","value":3}{"process":1,"type":"ok","f":"add"}"#,
+        ),
+        ("notes/README.md", "These histories were recorded on a Friday.\n"),
+    ];
+    for (name, text) in files {
+        let path = folder.path().join("all").join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+    folder
+}
+
+#[test]
+fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
+    let folder = folder();
+    let text = as_text(&seaworthy(folder.path(), &["check", "all"]).output().unwrap());
+    insta::assert_snapshot!(text, @r#"
+        exit 2
+        VIOLATION all/bad.csv: not linearizable after 4 of 4 operations (register)
+          "x": read "a" of process 3 is impossible: "x": write "a" of process 1 came
+          first, then "x": write "b" of process 1, and nothing since then leads to this
+          answer
+
+          process 1  "x": write "a"  ├───────┤
+          process 1  "x": write "b"                  ├───────┤
+          process 3  "x": read "a"                                   ├───────┤
+
+        warning: all/cut.edn:2: the last event is cut off and was left out
+        EMPTY all/cut.edn: 1 operation without an answer, so nothing was checked
+        EMPTY all/empty.log: no operations
+        ok all/good.jsonl: 1 operation (set)
+        1 VIOLATION: 5 histories: 1 ok, 1 not linearizable, 1 unreadable, 2 empty; 1 other file skipped
+        error[E0301]: unknown operation: its workload is not supported
+         --> all/broken.csv:2:6
+          |
+        2 | 1,ok,writ,
+          |      ^^^^
+          |
+          = help: these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn)
+        skipped all/notes/README.md: not a history in a known format
+    "#);
+    for (file, code) in
+        [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 4), ("empty.log", 4), ("good.jsonl", 0)]
+    {
+        let output = seaworthy(&folder.path().join("all"), &["check", file]).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{file}");
+    }
+    let output = seaworthy(folder.path(), &["check", "all/notes/README.md"]).output().unwrap();
+    insta::assert_snapshot!(as_text(&output), @r#"
+        exit 2
+        error: all/notes/README.md is not a history in a known format: `seaworthy check --help` shows them
+    "#);
+}
+
+#[test]
+fn a_skipped_file_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in
+        [("a.csv", "1,invoke,read\n1,ok,read,\n"), ("b.csv", "client,event\n"), ("c.md", "Notes\n")]
+    {
+        fs::write(folder.path().join(name), text).unwrap();
+    }
+    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    insta::assert_snapshot!(text, @r#"
+        exit 0
+        ok ./a.csv: 1 operation (register)
+        ok: 1 history: 1 ok; 2 other files skipped
+        warning: ./b.csv is not a history in a known format and was skipped
+        skipped ./c.md: not a history in a known format
+    "#);
+}
+
+/// The files in `saved-files`, each with its exit code and a part of its output.
+const SAVED_FILES: [(&str, i32, &str); 32] = [
+    ("edn-initial.edn", 1, "`--initial 0` would make it pass"),
+    ("txn-nil.edn", 1, "read 4 nil of process 1 is impossible"),
+    ("set-nil.csv", 1, "read [] of process 1 is impossible"),
+    ("no-header.csv", 2, "write a header"),
+    ("time-ignored.csv", 1, "read nil of process 1 is impossible"),
+    ("key-ignored.csv", 0, "3 operations (register)"),
+    ("own-field.jsonl", 1, "read 1 of process 1 is impossible"),
+    ("nothing-answered.edn", 4, "nothing was checked"),
+    ("text-for-number.edn", 0, "`--digits text` would make it fail"),
+    ("lock-digits.csv", 2, "a lock has no such answer"),
+    ("initial-hint.txt", 1, "`--initial 0` would make it pass"),
+    ("log-lines.log", 0, "2 operations (register)"),
+    ("store-folder", 0, "1 history: 1 ok; 1 other file skipped"),
+    ("list-append.edn", 0, "strictly serializable"),
+    ("counter.edn", 0, "3 operations (counter)"),
+    ("txn-spelling.edn", 0, "2 operations (transactions)"),
+    ("map-value.edn", 0, "2 operations (register)"),
+    ("one-row-per-op.json", 0, "2 operations (register)"),
+    ("utf16.csv", 1, "read 1 of process 1 is impossible"),
+    ("upper-case.csv", 1, "read 1 of process 1 is impossible"),
+    ("iso-time.csv", 1, "read 1 of process 1 is impossible"),
+    ("line-before-header.csv", 1, "read 1 of process 1 is impossible"),
+    ("table-form.tsv", 1, "read 1 of process 1 is impossible"),
+    ("csv-cells.csv", 0, "1 operation (register)"),
+    ("wrong-cause.csv", 1, "\"tür\": read 1"),
+    ("event-size.jsonl.zst", 2, "16 MiB"),
+    ("workflow-command.csv", 1, "a ::error::forged"),
+    ("failed-cas.txt", 0, "2 operations (register)"),
+    ("nemesis-vector.edn", 0, "1 operation (register)"),
+    ("edn-syntax.edn", 0, "2 operations (register)"),
+    ("csv-quoting.csv", 1, "\"k\": read 2"),
+    ("nil-read.edn", 0, "`--nil-read absent` would make it fail"),
+];
+
+#[test]
+fn files_as_people_save_them_have_the_right_result() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
+    for (file, code, part) in SAVED_FILES {
+        let text = as_text(&seaworthy(&folder, &["check", file]).output().unwrap());
+        assert!(text.starts_with(&format!("exit {code}\n")) && text.contains(part), "{file}\n{text}");
+        assert!(text.lines().all(|line| !line.trim_start().starts_with("::")), "{file}\n{text}");
+    }
+    let scenario = folder.join("scenario-encoding.json");
+    let elsewhere = tempfile::tempdir().unwrap();
+    let output = seaworthy(elsewhere.path(), &["run", scenario.to_str().unwrap()]).output().unwrap();
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+}
+
+#[test]
+fn each_flag_changes_the_verdict_that_depends_on_it() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
+    let cases = [
+        ("edn-initial.edn --initial 0", 0),
+        ("nil-read.edn --nil-read absent", 1),
+        ("txn-nil.edn --nil-read unknown", 0),
+        ("text-for-number.edn --digits text", 1),
+        ("time-ignored.csv --order lines", 0),
+        ("key-ignored.csv --column key=", 1),
+        ("failed-cas.txt --failed-cas compared", 1),
+        ("counter.edn --model set", 2),
+    ];
+    for (arguments, code) in cases {
+        let output = seaworthy(&folder, &["check"]).args(arguments.split(' ')).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn no_name_begins_a_workflow_command_or_controls_the_terminal() {
+    let folder = tempfile::tempdir().unwrap();
+    let process = "\"p\n::error::a\u{1b}[2J\u{9b}\"";
+    let history = format!("process,type,f,value\n{process},invoke,read,\n{process},ok,read,{process}\n");
+    for (ending, text) in [("csv", &*history), ("edn", "{:process 1 :f \u{1b}}\n"), ("md", "Notes\n")] {
+        fs::write(folder.path().join(format!("\n::error::\u{1b}[2J.{ending}")), text).unwrap();
+    }
+    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    assert!(text.contains("1 not linearizable, 1 unreadable; 1 other file skipped"), "{text}");
+    assert!(
+        text.lines().all(|line| !line.trim_start().starts_with("::") && !line.contains(char::is_control)),
+        "{text}"
+    );
+}
+
+#[cfg(unix)]
+#[test]
+fn a_folder_with_links_to_itself_is_read_once() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("history.csv"), "1,invoke,read\n1,ok,read,\n").unwrap();
+    for name in ["a", "b"] {
+        std::os::unix::fs::symlink(".", folder.path().join(name)).unwrap();
+    }
+    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    assert_eq!(text, "exit 0\nok ./history.csv: 1 operation (register)\n");
+}
+
+#[test]
+fn too_few_steps_are_no_pass() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut history = String::new();
+    for process in 0..12 {
+        history += &format!("{process},invoke,cas,{} {}\n", process % 3, (process + 1) % 3);
+    }
+    for process in 0..12 {
+        history += &format!("{process},ok,cas,\n");
+    }
+    fs::write(folder.path().join("hard.csv"), history).unwrap();
+    let arguments = ["check", "hard.csv", "--initial", "0", "--steps", "1"];
+    let text = as_text(&seaworthy(folder.path(), &arguments).output().unwrap());
+    insta::assert_snapshot!(text, @r#"
+        exit 3
+        UNDECIDED hard.csv: 12 operations (register); 1 key would need more --steps
+    "#);
+    let output = seaworthy(folder.path(), &arguments[..4]).output().unwrap();
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+}
+
+#[test]
+fn a_compressed_history_is_read_from_standard_input_and_reported_as_json() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut process = seaworthy(folder.path(), &["check", "-", "--format", "json", "--html", "page.html"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let compressed = zstd::encode_all(VIOLATION.as_bytes(), 0).unwrap();
+    process.stdin.take().unwrap().write_all(&compressed).unwrap();
+    let output = process.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(1));
+    let report: Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
+    insta::assert_snapshot!(serde_json::to_string_pretty(&report).unwrap(), @r#"
+        {
+          "abandoned": 0,
+          "answered": 4,
+          "assumptions": [],
+          "cut_off": false,
+          "file": "standard input",
+          "input": "csv",
+          "model": "register",
+          "operations": 4,
+          "schema_version": 1,
+          "type": "history",
+          "verdict": "violation",
+          "violation": {
+            "operations": [
+              {
+                "end": 20,
+                "process": "1",
+                "start": 10,
+                "text": "\"x\": write \"a\""
+              },
+              {
+                "end": 40,
+                "process": "1",
+                "start": 30,
+                "text": "\"x\": write \"b\""
+              },
+              {
+                "end": 60,
+                "process": "3",
+                "start": 50,
+                "text": "\"x\": read \"a\""
+              }
+            ],
+            "reason": "\"x\": read \"a\" of process 3 is impossible: \"x\": write \"a\" of process 1 came first, then \"x\": write \"b\" of process 1, and nothing since then leads to this answer",
+            "started": 4
+          }
+        }
+    "#);
+    let page = fs::read_to_string(folder.path().join("page.html")).unwrap();
+    assert!(page.contains("read \\\"a\\\""), "the page shows the operations");
+}
+
+/// The verdicts of Porcupine and Knossos, whose histories may lie in `shared/data/histories` next to this repository.
+#[test]
+fn recorded_histories_have_the_known_verdicts() {
+    let Some(folder) = skip::shared_data("histories") else { return };
+    let check = |arguments: &[&str]| {
+        seaworthy(&folder, &["check", "--format", "json"]).args(arguments).output().unwrap()
+    };
+    // The later verdict about a file counts.
+    let outputs = [check(&["."]), check(&["knossos/multi-register", "--initial", "0"])];
+    let lines = String::from_utf8(outputs.map(|output| output.stdout).concat()).unwrap();
+    let verdicts: BTreeMap<String, bool> = lines
+        .lines()
+        .map(|line| {
+            let report: Value = serde_json::from_str(line).unwrap();
+            let file = report["file"].as_str().unwrap().trim_start_matches("./").to_owned();
+            assert_ne!(report["verdict"], "undecided", "{file}");
+            (file, report["verdict"] != "violation")
+        })
+        .collect();
+    let porcupine = fs::read_to_string(folder.join("porcupine/VERDICTS.csv")).unwrap();
+    for line in porcupine.lines().filter(|line| line.starts_with("jepsen/") || line.starts_with("kv/")) {
+        let (file, verdict) = line.split_once(',').unwrap();
+        assert_eq!(verdicts[&format!("porcupine/{file}")].to_string(), verdict, "{file}");
+    }
+    let knossos: Vec<_> = verdicts.iter().filter(|(file, _)| file.starts_with("knossos/")).collect();
+    assert!(knossos.iter().any(|(_, is_linearizable)| !**is_linearizable));
+    for (file, is_linearizable) in knossos {
+        assert_eq!(*is_linearizable, file.contains("/good/"), "{file}");
+    }
+}
+
+/// A Redis server, which ends with this value.
+struct Redis {
+    process: Child,
+    port: u16,
+    /// Kept open, since the server writes to it.
+    log: BufReader<ChildStdout>,
+}
+
+impl Redis {
+    /// Starts a server on a free port, and waits until it accepts connections.
+    fn start(folder: &Path, options: &[&str]) -> Self {
+        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let mut command = Command::new("redis-server");
+        command.current_dir(folder).args(["--save", "", "--port", &port.to_string()]).args(options);
+        let mut process = command.stdout(Stdio::piped()).spawn().unwrap();
+        let log = BufReader::new(process.stdout.take().unwrap());
+        let mut server = Self { process, port, log };
+        let mut line = String::new();
+        while !line.contains("Ready to accept connections") {
+            line.clear();
+            assert_ne!(server.log.read_line(&mut line).unwrap(), 0, "the server ended");
+        }
+        server
+    }
+}
+
+impl Drop for Redis {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+/// A Python that has the module for Redis, if there is also a server.
+fn python() -> Option<&'static str> {
+    let runs = |program: &str, arguments: &[&str]| {
+        let status =
+            Command::new(program).args(arguments).stdout(Stdio::null()).stderr(Stdio::null()).status();
+        status.is_ok_and(|status| status.success())
+    };
+    let mut pythons = ["python3", "/usr/bin/python3"].into_iter();
+    pythons.find(|python| runs(python, &["-c", "import redis"]) && runs("redis-server", &["--version"]))
+}
+
+/// The program in `docs/check.md` records what the page says: a server of Redis is linearizable, and a replica that lags
+/// is not.
+#[test]
+fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
+    let Some(python) = python() else { return skip::needs("redis-server and the Python module redis") };
+    let page = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/check.md")).unwrap();
+    let (program, _) = page.split_once("```python\n").unwrap().1.split_once("```").unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("record.py"), program).unwrap();
+    let check = |primary: &Redis, replica: &Redis| {
+        let ports = [primary.port.to_string(), replica.port.to_string()];
+        let recorder =
+            Command::new(python).current_dir(&folder).arg("record.py").args(ports).status().unwrap();
+        assert!(recorder.success());
+        as_text(&seaworthy(folder.path(), &["check", "history.csv"]).output().unwrap())
+    };
+    let alone = Redis::start(folder.path(), &[]);
+    assert_eq!(check(&alone, &alone), "exit 0\nok history.csv: 8,000 operations (register)\n");
+    let primary = Redis::start(folder.path(), &[]);
+    // Whether a connected replica lags behind a read is a matter of timing. This one has no primary at its address.
+    let replica = Redis::start(folder.path(), &["--replicaof", "127.0.0.1 1"]);
+    let text = check(&primary, &replica);
+    assert!(text.starts_with("exit 1\nVIOLATION history.csv: not linearizable after "), "{text}");
+}

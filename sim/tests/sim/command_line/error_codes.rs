@@ -1,0 +1,65 @@
+//! `seaworthy explain` knows every code, and its examples do what they claim.
+
+#![cfg(unix)]
+
+use crate::test_directory::TestDirectory;
+use seaworthy_sim::scenario::{load, parse_with_warnings};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+fn explained_codes() -> BTreeSet<String> {
+    TestDirectory::new().run("explain").stdout.lines().map(|line| line[..5].to_owned()).collect()
+}
+
+/// The errors and warnings of an example: commands, a call of `load`, or a scenario.
+fn messages(example: &str) -> String {
+    if example.starts_with('$') {
+        let line = format!("ln -s '{ROOT}/scenarios' '{ROOT}/examples' .\n{}", example.replace("$ ", ""));
+        TestDirectory::new().shell(&format!("export SEAWORTHY_SYSTEM_TIMEOUT=120s; {line}")).stderr
+    } else if example.starts_with("scenario::load") {
+        let path = Path::new(ROOT).join(example.split('"').nth(1).unwrap());
+        load(&path).err().map(|errors| errors.to_string()).unwrap_or_default()
+    } else {
+        let (Ok((_, messages)) | Err(messages)) = parse_with_warnings("example.json", example);
+        messages.to_string()
+    }
+}
+
+#[test]
+fn every_code_in_the_source_is_explained() {
+    let found = TestDirectory::new().shell(&format!(r#"grep -rhoE '"[EW][0-9]{{4}}"' '{ROOT}/sim/src'"#));
+    assert_eq!(explained_codes(), found.stdout.lines().map(|code| code.replace('"', "")).collect());
+}
+
+#[test]
+fn each_wrong_example_gets_its_code_and_each_right_one_no_message() {
+    let directory = TestDirectory::new();
+    let has_python = directory.shell("python3 -c 'import sys; assert sys.version_info >= (3, 10)'").code == 0;
+    // Only a bug of the program leads to E0111.
+    for code in explained_codes().into_iter().filter(|code| code != "E0111") {
+        let text = directory.run(&format!("explain {code}")).stdout;
+        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+        if text.contains("python3") && !has_python {
+            crate::skip::needs(&format!("Python 3.10 for the examples of {code}"));
+            continue;
+        }
+        let (wrong, right) = text.split_once("Wrong:").unwrap().1.split_once("Right:").unwrap();
+        let found = messages(wrong.trim());
+        assert!(found.split(':').next().unwrap().ends_with(&format!("[{code}]")), "{text}{found}");
+        assert_eq!(messages(right.trim()), "", "{text}");
+    }
+}
+
+#[test]
+fn an_error_leads_to_its_explanation() {
+    let directory = TestDirectory::new();
+    directory.run("run -").expect(2, "Explain: seaworthy explain E0005");
+    for code in ["E0005", "e0005", "5"] {
+        directory.run(&format!("explain {code}")).expect(0, "E0005: the file is empty");
+    }
+    directory.run("explain E9999").expect(2, "`seaworthy explain` lists the error codes");
+    directory.run("explain vote_once").expect(0, "at most one vote");
+    directory.run("explain vote_twice").expect(2, "did you mean \"votes_twice\"?");
+}

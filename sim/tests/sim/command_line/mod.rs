@@ -1,0 +1,14 @@
+//! Tests of the command line.
+
+mod usage;
+mod runs;
+mod output_formats;
+mod replays;
+mod sweeps;
+mod shrink_and_keep;
+mod habits;
+mod campaigns;
+mod error_codes;
+mod marks;
+mod fuzz_inputs;
+mod check;

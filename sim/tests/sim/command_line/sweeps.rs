@@ -1,0 +1,152 @@
+//! `seaworthy sweep`: which runs it makes, and its summary.
+
+use crate::test_directory::{TestDirectory, json};
+use serde_json::Value;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
+/// Only the fields with real time differ.
+#[test]
+fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
+    let directory = TestDirectory::new();
+    let sweep = |jobs: u32| {
+        let arguments =
+            "sweep calm.json failing.json --seeds 0..6 --swarm-seeds 0..4 --max-failures 4 --format json";
+        let result = directory.run(&format!("{arguments} --jobs {jobs}"));
+        assert_eq!(result.code, 1, "{}", result.stderr);
+        let mut summary = json(&result.stdout);
+        for field in ["wall_seconds", "steps_per_second", "virtual_per_wall"] {
+            summary.as_object_mut().unwrap().remove(field).unwrap();
+        }
+        summary.to_string()
+    };
+    let one = sweep(1);
+    assert_eq!(sweep(4), one);
+    let summary = json(&one);
+    assert_eq!(summary["expectations"], 4);
+    assert_eq!(summary["runs"], 10);
+    assert_eq!(summary["failures"][0]["seed"], 0);
+    let artifact = summary["failures"][3]["artifact"].as_str().unwrap();
+    assert!(directory.path(artifact).join("result.json").is_file());
+}
+
+/// Each seed is run by exactly one shard, and the output has the name of the shard.
+#[test]
+fn all_shards_together_run_the_whole_sweep() {
+    let directory = TestDirectory::new();
+    let sweep = |shard: &str| {
+        let result = directory.run(&format!("sweep failing.json --seeds 3..10 --format json{shard}"));
+        assert_eq!(result.code, 1, "{}", result.stderr);
+        let summary = json(&result.stdout);
+        let seeds = summary["failures"].as_array().unwrap().iter().map(|failure| failure["seed"].as_u64());
+        (summary["shard"].clone(), seeds.map(Option::unwrap).collect::<Vec<_>>())
+    };
+    assert_eq!(sweep(""), (Value::Null, vec![3, 4, 5, 6, 7, 8, 9]));
+    assert_eq!(sweep(" --shard 1/3"), ("1/3".into(), vec![3, 6, 9]));
+    assert_eq!(sweep(" --shard 2/3"), ("2/3".into(), vec![4, 7]));
+    assert_eq!(sweep(" --shard 3/3"), ("3/3".into(), vec![5, 8]));
+    let result = directory.run("sweep calm.json --seeds 0..5 --shard 2/2");
+    assert!(result.stdout.ends_with("ok: 2 runs, 2 distinct; shard 2/2\n"), "{}", result.stdout);
+}
+
+#[test]
+fn a_sweep_ends_with_a_table_and_a_verdict() {
+    let directory = TestDirectory::new();
+    let result = directory.run("sweep calm.json --seeds 0..5 --jobs 2 --verify-determinism");
+    assert_eq!(result.code, 0, "{}{}", result.stdout, result.stderr);
+    assert!(result.stdout.lines().all(|line| line.chars().count() <= 80), "{}", result.stdout);
+    let mut lines = result.stdout.lines();
+    assert!(lines.next().unwrap().starts_with("scenario"));
+    assert!(lines.next().unwrap().starts_with("calm"));
+    assert_eq!(lines.next_back(), Some("ok: 5 runs, 5 distinct"));
+}
+
+/// Without PreVote and CheckQuorum, a removed server deposes each leader. No Raft can prevent that (thesis §4.2.3).
+#[test]
+fn a_removed_server_that_survives_with_a_quorum_is_no_violation() {
+    let result = TestDirectory::new().run("run reconfigurations --seed 10218906 --trace");
+    assert_eq!(result.code, 0, "{}", result.stderr);
+    assert!(result.stdout.contains("n4 shut down permanently"), "the run no longer has such a server");
+}
+
+#[test]
+fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
+    let directory = TestDirectory::new();
+    let result = directory.run("sweep --seeds 0..1 --swarm-seeds 0..3 --format json");
+    assert_eq!(result.code, 0, "{}{}", result.stdout, result.stderr);
+    let summary = json(&result.stdout);
+    let bundled = seaworthy_sim::scenario::bundled();
+    // Each scenario with an injected bug is also run without it.
+    let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
+    let scenarios = summary["scenarios"].as_array().unwrap();
+    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 8);
+    let listed = |entry: &seaworthy_sim::scenario::Bundled| {
+        seaworthy_sim::scenario::parse(entry.path, entry.text)
+            .unwrap()
+            .seeds
+            .into_iter()
+            .filter(|seed| *seed != 0)
+    };
+    let listed_seeds = bundled.iter().flat_map(listed).count();
+    // Each seed of the swarm stands for a hundred runs.
+    assert_eq!(summary["runs"], (bundled.len() + with_bugs + listed_seeds) as u64 + 3 * 100);
+    let control = "injected/votes-twice#without-bugs";
+    assert!(scenarios.iter().any(|scenario| scenario["argument"] == control), "{scenarios:#?}");
+    let result = directory.run(&format!("run {control}"));
+    assert!(result.stdout.starts_with("ok\n"), "{}", result.stdout);
+    let result = directory.run("run calm.json#without-bugs");
+    assert!(result.stderr.contains("\"calm.json\" has no injected bugs"), "{}", result.stderr);
+}
+
+#[test]
+fn a_sweep_of_a_folder_runs_all_scenarios_in_it() {
+    let directory = TestDirectory::new();
+    fs::create_dir(directory.path("more")).unwrap();
+    fs::copy(directory.path("calm.json"), directory.path("more/third.json")).unwrap();
+    let arguments = |folder: &str| {
+        let result = directory.run(&format!("sweep {folder} --seeds 2 --format json"));
+        let scenarios = json(&result.stdout)["scenarios"].as_array().unwrap().clone();
+        let of =
+            |scenario: &Value| (scenario["argument"].as_str().unwrap().to_owned(), scenario["runs"].as_u64());
+        scenarios.iter().map(of).collect::<Vec<_>>()
+    };
+    let expected =
+        ["./calm.json", "./failing.json", "./more/third.json"].map(|name| (name.to_owned(), Some(2)));
+    assert_eq!(arguments("."), expected);
+    // Now there are saved failures in `seaworthy.out`, with their scenarios.
+    assert_eq!(arguments("."), expected);
+    assert!(arguments("clients").iter().any(|(name, _)| name == "clients/contention-on-one-key"));
+}
+
+#[cfg(unix)]
+#[test]
+fn an_interrupted_sweep_prints_its_partial_summary_and_exits_with_130() {
+    let directory = TestDirectory::new();
+    let mut command =
+        directory.command("sweep failing.json --seeds 0..100000000 --max-failures 100000000 --format json");
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut stderr = BufReader::new(child.stderr.take().unwrap());
+    let mut first = String::new();
+    stderr.read_line(&mut first).unwrap();
+    assert!(first.starts_with("failing.json seed 0: EXPECTATION missed: "), "{first}");
+    let kill = Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap();
+    assert!(kill.success());
+    child.stderr = Some(stderr.into_inner());
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(130));
+    let summary = json(std::str::from_utf8(&output.stdout).unwrap());
+    assert_eq!(summary["interrupted"], true);
+    assert_eq!(summary["planned"], 100_000_000);
+    assert_eq!(summary["runs"], summary["expectations"]);
+}
+
+#[test]
+fn the_coverage_of_a_sweep_is_that_of_a_full_recording() {
+    let directory = TestDirectory::new();
+    let scenario = seaworthy_sim::scenario::load(&directory.path("calm.json")).unwrap();
+    let (report, recording) = seaworthy_sim::run::run_recorded(&scenario, 0);
+    let full = seaworthy_sim::protocol_coverage::Coverage::of(&report, &recording);
+    let sweep = json(&directory.run("sweep calm.json --seeds 1 --coverage --format json").stdout);
+    assert_eq!(sweep["coverage"], serde_json::to_value(full).unwrap());
+}

@@ -1,0 +1,123 @@
+//! The documents show what the program prints.
+
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+/// The top of the repository.
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the workspace")
+}
+
+/// The README and the pages in `docs`, each with its text.
+fn documents() -> Vec<(String, String)> {
+    // These need Python or Redis. `examples/check-documents` and `check.rs` follow them.
+    const TESTED_ELSEWHERE: [&str; 3] = ["docs/tutorial.md", "docs/ten-mistakes.md", "docs/check.md"];
+    fs::read_dir(root().join("docs"))
+        .expect("the folder exists")
+        .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))
+        .filter(|path| path.ends_with(".md") && !TESTED_ELSEWHERE.contains(&path.as_str()))
+        .chain(["README.md".to_owned()])
+        .map(|path| (path.clone(), fs::read_to_string(root().join(path)).expect("documents are text")))
+        .collect()
+}
+
+/// The language and the content of each block of code.
+fn blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    let blocks = text.split("```").skip(1).step_by(2);
+    blocks.map(|block| block.split_once('\n').expect("a block begins on a line of its own"))
+}
+
+/// The text after the name of the program, if it begins with a call of it.
+fn after_prompt(text: &str) -> Option<&str> {
+    let prompts =
+        ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run --profile quick -- ", "$ cargo run -- "];
+    prompts.iter().find_map(|prompt| text.strip_prefix(prompt))
+}
+
+/// Runs the commands of a document, from top to bottom, in a folder with the scenarios that it shows. In the output that it
+/// shows, a line `...` stands for any lines.
+#[test]
+fn commands_print_what_the_documents_show() {
+    let mut commands = 0;
+    for (document, text) in documents() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let example = "docs/stale-read.json";
+        fs::create_dir(folder.path().join("docs")).expect("the folder is new");
+        fs::copy(root().join(example), folder.path().join(example)).expect("the example exists");
+        for (language, block) in blocks(&text) {
+            if let Some(name) = serde_json::from_str::<Value>(block).unwrap_or_default()["name"].as_str() {
+                fs::write(folder.path().join(name).with_extension("json"), block)
+                    .expect("the folder is writable");
+            }
+            let Some(command) = after_prompt(block).filter(|_| language == "text") else { continue };
+            let (command, shown) = command.split_once('\n').expect("its output follows");
+            let mut program = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
+            program.args(command.split(' ')).current_dir(&folder);
+            if command.starts_with("shrink") {
+                // On a busy machine, the default time limit would change the result.
+                program.arg("--budget=1h");
+            }
+            let output = program.output().expect("it runs");
+            let output = [output.stderr, output.stdout].concat();
+            let output = String::from_utf8(output).expect("it prints text");
+            assert!(
+                shows(&output, shown),
+                "{document} shows something else than {command} prints:\n{output}"
+            );
+            commands += 1;
+        }
+    }
+    assert!(10 <= commands, "only {commands} commands were found");
+}
+
+/// The commands in `console` blocks take too long to be run. With `--help` at their end, they are only parsed.
+#[test]
+fn commands_without_output_have_valid_options() {
+    for (document, text) in documents() {
+        let blocks = blocks(&text).filter(|(language, _)| *language == "console");
+        for command in blocks.flat_map(|(_, block)| block.lines()).filter_map(after_prompt) {
+            let is_for_the_shell = |word: &str| word.starts_with(['#', '|', '<', '>', '&', '\\']);
+            let words = command.split_whitespace().take_while(|word| !is_for_the_shell(word));
+            let output =
+                Command::new(env!("CARGO_BIN_EXE_seaworthy")).args(words).arg("--help").output().unwrap();
+            assert!(
+                output.status.success(),
+                "{document}: {command}\n{}",
+                String::from_utf8_lossy(&output.stderr)
+            );
+        }
+    }
+}
+
+fn shows(output: &str, shown: &str) -> bool {
+    let mut rest = output;
+    shown.split("...\n").all(|part| {
+        let found = rest.split_once(part);
+        rest = found.map_or("", |(_, after)| after);
+        found.is_some()
+    })
+}
+
+#[test]
+fn the_bugs_in_the_measurements_can_be_injected() {
+    let page = fs::read_to_string(root().join("docs/measurements.md")).expect("the document exists");
+    // | bug | reported for | `NAME` | runs until found |
+    let names = page.lines().filter_map(|row| row.split(" | ").nth(2)?.strip_prefix('`')?.strip_suffix('`'));
+    let names: Vec<&str> = names.filter(|name| *name != "NAME").collect();
+    assert!(5 < names.len(), "the page has a table of bugs");
+    for name in names {
+        assert!(seaworthy_sim::bug_catalogue::find(name).is_some(), "there is no injected bug {name}");
+    }
+}
+
+#[test]
+fn the_readme_shows_the_code_that_the_documentation_runs() {
+    let code = include_str!("../../src/frontend/cargo_test.rs").split("//! ```\n").nth(1).unwrap();
+    let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
+    let readme = include_str!("../../../README.md");
+    for line in shown.filter(|line| !line.starts_with("# ")) {
+        assert!(readme.contains(line), "the README lacks {line:?}");
+    }
+}

@@ -1,0 +1,13 @@
+//! Tests of the library and of the program `seaworthy` from outside. They are one program, because each would compile
+//! the generic code and link again.
+
+mod test_directory;
+#[path = "../skip/mod.rs"]
+mod skip;
+
+mod scenarios;
+mod command_line;
+mod search;
+mod process;
+mod releases;
+mod documentation;

@@ -1,0 +1,58 @@
+//! A process that serves several runs at once gives the same results as one that does not.
+
+use super::{PYTHON, Seaworthy};
+use serde_json::Value;
+
+fn batched(statement: &str, run_key: &str) -> String {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/batched_raft.py");
+    format!("'{}' -S '{script}' \"{statement}\" '{run_key}'", *PYTHON)
+}
+
+/// The runs of a sweep, and whether a batch had more inputs than those of the check of determinism.
+fn runs(system: &str, jobs: u32, code: i32) -> (Vec<Value>, bool) {
+    let seaworthy = Seaworthy::new();
+    let command = format!("sweep calm.json --seeds 12 --jobs {jobs} --max-failures 12 --format jsonl -q");
+    let text = seaworthy.expect(system, &command, code, &[]);
+    let lines = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    let result =
+        |run: Value| Value::from_iter(["seed", "fingerprint", "violation"].map(|key| run[key].clone()));
+    let runs = Vec::from_iter(lines.filter(|line| line["type"] == "run").map(result));
+    assert_eq!(runs.len(), 12, "{text}");
+    (runs, seaworthy.read("batches").lines().any(|size| 3 < size.parse().unwrap()))
+}
+
+#[test]
+#[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
+fn results_depend_neither_on_batches_nor_on_threads() {
+    let Some(_) = Seaworthy::with_python() else { return };
+    let (alone, has_batches) = runs(&batched("", ""), 1, 0);
+    assert!(!has_batches);
+    assert_eq!(runs(&batched("", "run"), 1, 0), (alone.clone(), true));
+    assert_eq!(runs(&batched("", "run"), 2, 0).0, alone);
+}
+
+#[test]
+fn a_failure_in_a_batch_is_blamed_on_its_own_run() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let inputs = seaworthy.expect(&batched("", ""), "process transcript calm.json --seed 5", 0, &[]);
+    let start: Value = serde_json::from_str(inputs.lines().nth(2).unwrap()).unwrap();
+    for mistake in [
+        "os._exit(3)",
+        "print('{}')",
+        "output = {'error': 'x'}",
+        "output['term'] = 'x'",
+        "output['vote'] = 9",
+    ] {
+        let statement = format!("if event.get('seed') == {}: {mistake}", start["seed"]);
+        let (in_batches, _) = runs(&batched(&statement, "run"), 1, 1);
+        let failed = in_batches.iter().filter(|run| !run[2].is_null()).map(|run| &run[0]);
+        assert_eq!(Vec::from_iter(failed), [5], "{mistake}");
+        assert_eq!(in_batches, runs(&batched(&statement, ""), 1, 1).0, "{mistake}");
+    }
+}
+
+#[test]
+fn a_process_that_mixes_up_its_runs_is_refused() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    seaworthy.expect(&batched("", "wrong key"), "sweep calm.json", 5, &["another output in a batch"]);
+}

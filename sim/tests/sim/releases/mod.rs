@@ -1,0 +1,5 @@
+//! The files, programs and scripts that were written with a release keep working.
+
+mod stored_files;
+mod former_names;
+mod former_programs;

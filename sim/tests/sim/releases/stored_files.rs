@@ -1,0 +1,247 @@
+//! The files that releases have stored, in `tests/released`, open whole.
+
+use crate::test_directory::{TestDirectory, json};
+use seaworthy_sim::artifact::{self, HistoryRecord, TraceRecord};
+use seaworthy_sim::link::Link;
+use seaworthy_sim::report::{SCHEMA_VERSION, VERSION};
+use serde_json::Value;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+pub(super) const FIRST: &str = "6d33db6";
+const SECOND: &str = "2111e44";
+
+/// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
+const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
+
+fn releases() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")
+}
+
+fn names_in(folder: &Path) -> Vec<String> {
+    let entries = fs::read_dir(folder).unwrap();
+    entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
+}
+
+impl TestDirectory {
+    /// A folder with the content of an archive.
+    pub(super) fn unpacked(release: &str, name: &str) -> Self {
+        let directory = Self { dir: tempfile::tempdir().unwrap() };
+        let archive = releases().join(release).join(format!("sim-{name}.tar.gz"));
+        let mut tar = Command::new("tar");
+        let status = tar.arg("--no-same-owner").arg("-xzf").arg(archive).current_dir(&directory.dir).status();
+        assert!(status.unwrap().success(), "{release} {name}");
+        directory
+    }
+
+    /// The exit codes and arguments in `expected.txt`.
+    pub(super) fn stored_commands(&self) -> Vec<(i32, String)> {
+        let text = self.read("expected.txt");
+        let lines = text.lines().map(|line| line.split_once(' ').unwrap());
+        lines.map(|(code, arguments)| (code.parse().unwrap(), arguments.to_owned())).collect()
+    }
+
+    pub(super) fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.path(file)).unwrap()
+    }
+
+    fn edit(&self, file: &str, change: impl FnOnce(&mut Value)) {
+        let mut value = json(&self.read(file));
+        change(&mut value);
+        fs::write(self.path(file), value.to_string()).unwrap();
+    }
+}
+
+/// Asserts that `now` has every value of `stored`. Objects may have more fields.
+#[track_caller]
+fn assert_contains(now: &Value, stored: &Value, place: &str) {
+    match (now, stored) {
+        (Value::Object(_), Value::Object(fields)) => {
+            for (key, value) in fields {
+                let field = now.get(key).unwrap_or_else(|| panic!("{place}.{key} is missing"));
+                assert_contains(field, value, &format!("{place}.{key}"));
+            }
+        }
+        (Value::Array(now), Value::Array(stored)) if now.len() == stored.len() => {
+            for (position, (now, stored)) in now.iter().zip(stored).enumerate() {
+                assert_contains(now, stored, &format!("{place}[{position}]"));
+            }
+        }
+        _ => assert_eq!(now, stored, "{place}"),
+    }
+}
+
+fn json_lines(text: &str) -> Value {
+    text.lines().map(json).collect()
+}
+
+fn assert_stored_exit_codes(release: &str) {
+    let archives = names_in(&releases().join(release));
+    assert!(4 <= archives.len());
+    for archive in &archives {
+        let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
+        if name == "process" && cfg!(not(unix)) {
+            continue;
+        }
+        let directory = TestDirectory::unpacked(release, name);
+        let commands = directory.stored_commands();
+        assert!(!commands.is_empty(), "{archive}");
+        for (code, arguments) in commands {
+            let result = directory.run(&arguments);
+            let code = if arguments.ends_with(OUTDATED) { 1 } else { code };
+            assert_eq!(result.code, code, "{archive}: {arguments}\n{}{}", result.stderr, result.stdout);
+            assert!(!result.stdout.is_empty(), "{archive}: {arguments}");
+        }
+    }
+}
+
+#[test]
+fn every_file_of_the_first_release_gives_its_stored_exit_code() {
+    assert_stored_exit_codes(FIRST);
+}
+
+#[test]
+fn every_file_of_a_later_release_gives_its_stored_exit_code() {
+    let mut later = names_in(&releases());
+    later.retain(|name| name != FIRST && name != "README.md");
+    assert!(later.iter().any(|name| name == SECOND));
+    later.iter().for_each(|release| assert_stored_exit_codes(release));
+}
+
+#[test]
+fn every_record_of_a_saved_failure_is_read() {
+    for (release, name) in
+        [(FIRST, "saved-failures"), (SECOND, "saved-failures"), (SECOND, "missed-expectation")]
+    {
+        let directory = TestDirectory::unpacked(release, name);
+        for (_, arguments) in directory.stored_commands() {
+            let folder = arguments.strip_prefix("replay ").unwrap();
+            let place = format!("{release} {folder}");
+            let file = |name: &str| format!("{folder}/{name}");
+            let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
+            let result = serde_json::to_value(&saved.result).unwrap();
+            assert_contains(&result, &json(&directory.read(&file("result.json"))), &place);
+
+            let history: Vec<HistoryRecord> = saved.history().unwrap().map(Result::unwrap).collect();
+            let stored = json_lines(&directory.read(&file("history.jsonl")));
+            assert_contains(&serde_json::to_value(history).unwrap(), &stored, &place);
+
+            let trace: Vec<TraceRecord> = saved.trace().unwrap().unwrap().map(Result::unwrap).collect();
+            // The step that violates a property may have no line.
+            assert!(saved.result.run.steps - trace.last().unwrap().step <= 1, "{place}");
+
+            let same = if name == "saved-failures" { "same violation" } else { "same missed expectation" };
+            directory.run(&arguments).expect(1, same).expect(1, "was saved by seaworthy 0.1.0");
+        }
+    }
+}
+
+/// The trace is compressed, so its lines were counted with `zstd -dc`.
+#[test]
+fn a_saved_trace_has_all_its_lines() {
+    for release in [FIRST, SECOND] {
+        let directory = TestDirectory::unpacked(release, "saved-failures");
+        for (folder, lines) in [("votes-twice", 14), ("figure-8-commits", 59), ("stale-read", 1268)] {
+            let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
+            assert_eq!(
+                saved.trace().unwrap().unwrap().map(Result::unwrap).count(),
+                lines,
+                "{release} {folder}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_failure_of_another_version_is_never_called_fixed() {
+    for release in [FIRST, SECOND] {
+        let directory = TestDirectory::unpacked(release, "saved-failures");
+        directory.edit("stale-read/scenario.json", |scenario| {
+            let bugs = if release == FIRST { "planted" } else { "injected" };
+            scenario[bugs].as_array_mut().unwrap().clear();
+        });
+        let result = directory.run("replay stale-read").expect(3, "not repeated: another version saved");
+        assert!(!result.stdout.contains("fixed"), "{}", result.stdout);
+        directory.edit("stale-read/result.json", |result| result["version"] = VERSION.into());
+        directory.run("replay stale-read").expect(0, "fixed: ");
+    }
+}
+
+#[test]
+fn merged_shards_give_the_stored_totals() {
+    let directory = TestDirectory::unpacked(SECOND, "shards");
+    let merged = json(&directory.run("merge 1.json 2.json --format json").stdout);
+    let shards = ["1.json", "2.json"].map(|file| json(&directory.read(file)));
+    for count in ["/runs", "/ok", "/steps", "/elections", "/messages/sent", "/operations/ok"] {
+        let of = |summary: &Value| summary.pointer(count).unwrap().as_u64().unwrap();
+        assert_eq!(of(&merged), shards.iter().map(of).sum::<u64>(), "{count}");
+    }
+
+    let directory = TestDirectory::unpacked(SECOND, "shards-with-failures");
+    let merged = json(&directory.run("merge 1.json 2.jsonl --format json").stdout);
+    assert_contains(&merged, &json(&directory.read("merged.json")), "merged");
+}
+
+#[test]
+fn a_file_of_a_newer_schema_is_refused_with_the_remedy() {
+    let newer = |file: &mut Value| file["schema_version"] = (SCHEMA_VERSION + 1).into();
+    let remedy = format!("reads at most {SCHEMA_VERSION}: use a newer version");
+    let directory = TestDirectory::unpacked(SECOND, "shards");
+    directory.edit("2.json", newer);
+    directory.run("merge 1.json 2.json").expect(2, &remedy);
+    let directory = TestDirectory::unpacked(SECOND, "saved-failures");
+    directory.edit("votes-twice/result.json", newer);
+    directory.run("replay votes-twice").expect(2, &remedy);
+}
+
+#[test]
+fn a_link_gives_its_scenario_and_seed() {
+    let directory = TestDirectory::unpacked(SECOND, "link");
+    let (_, arguments) = directory.stored_commands().remove(0);
+    let link = Link::parse(&arguments).unwrap();
+    let name = json(&link.scenario)["name"].as_str().unwrap().to_owned();
+    directory.run(&arguments).expect(0, &format!("seed 0 · scenario {name} · "));
+}
+
+#[test]
+fn a_saved_history_shows_its_stale_read() {
+    TestDirectory::unpacked(SECOND, "histories").run("check stale-read.jsonl").expect(1, "\"old\"");
+    TestDirectory::unpacked(FIRST, "saved-failures")
+        .run("check stale-read/history.jsonl")
+        .expect(1, "\"old\"");
+}
+
+/// The script gives the recorded outputs of `examples/python/raft.py`. The scenario has no random times.
+#[cfg(unix)]
+#[test]
+fn a_process_of_protocol_1_gets_all_inputs_that_it_got_from_the_release() {
+    let directory = TestDirectory::unpacked(SECOND, "process");
+    directory.run("--system ./player.sh run scenario.json").expect(0, "operations ok 2");
+    let inputs = |file: &str| {
+        let mut inputs = json_lines(&directory.read(file));
+        // Any version may draw other random numbers.
+        let seeds = inputs.as_array_mut().unwrap().iter_mut().filter_map(|input| input.get_mut("seed"));
+        seeds.for_each(|seed| *seed = seed.is_u64().into());
+        inputs
+    };
+    assert_contains(&inputs("heard.jsonl"), &inputs("inputs.jsonl"), "input");
+}
+
+#[test]
+fn scenarios_pass_if_a_new_checker_fires_first_or_their_control_needs_an_election() {
+    let directory = TestDirectory::unpacked(FIRST, "scenarios");
+    for name in
+        ["stale-refusal-echoes-round", "transfer-never-expires", "index-before-term", "stale-vote-counted"]
+    {
+        directory.run(&format!("sweep scenarios/planted/{name}.json --seeds 0..20")).expect(0, "ok: 40 runs");
+    }
+}
+
+#[test]
+fn the_outdated_scenario_shows_its_bug_if_chunks_are_sent_one_by_one() {
+    let directory = TestDirectory::unpacked(FIRST, "scenarios");
+    directory.run(&format!("run {OUTDATED}")).expect(1, "expected liveness to be violated; nothing is");
+    directory.edit(OUTDATED, |scenario| scenario["cluster"]["max_inflight_messages"] = 1.into());
+    directory.run(&format!("sweep {OUTDATED} --seeds 0..20")).expect(0, "ok: 40 runs");
+}
