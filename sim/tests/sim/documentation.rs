@@ -1,9 +1,9 @@
 //! The documents show what the program prints.
 
+use crate::program::{CommandResult, seaworthy};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 /// The top of the repository.
 fn root() -> &'static Path {
@@ -53,15 +53,13 @@ fn commands_print_what_the_documents_show() {
             }
             let Some(command) = after_prompt(block).filter(|_| language == "text") else { continue };
             let (command, shown) = command.split_once('\n').expect("its output follows");
-            let mut program = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-            program.args(command.split(' ')).current_dir(&folder);
+            let mut program = seaworthy(&folder);
+            program.args(command.split(' '));
             if command.starts_with("shrink") {
                 // On a busy machine, the default time limit would change the result.
                 program.arg("--budget=1h");
             }
-            let output = program.output().expect("it runs");
-            let output = [output.stderr, output.stdout].concat();
-            let output = String::from_utf8(output).expect("it prints text");
+            let output = CommandResult::of(&mut program).text();
             assert!(
                 shows(&output, shown),
                 "{document} shows something else than {command} prints:\n{output}"
@@ -80,13 +78,8 @@ fn commands_without_output_have_valid_options() {
         for command in blocks.flat_map(|(_, block)| block.lines()).filter_map(after_prompt) {
             let is_for_the_shell = |word: &str| word.starts_with(['#', '|', '<', '>', '&', '\\']);
             let words = command.split_whitespace().take_while(|word| !is_for_the_shell(word));
-            let output =
-                Command::new(env!("CARGO_BIN_EXE_seaworthy")).args(words).arg("--help").output().unwrap();
-            assert!(
-                output.status.success(),
-                "{document}: {command}\n{}",
-                String::from_utf8_lossy(&output.stderr)
-            );
+            let result = CommandResult::of(seaworthy(root()).args(words).arg("--help"));
+            assert_eq!(result.code, 0, "{document}: {command}\n{}", result.stderr);
         }
     }
 }

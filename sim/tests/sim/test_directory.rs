@@ -1,5 +1,6 @@
 //! A temporary folder in which a test runs the program.
 
+use crate::program::{self, CommandResult};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,33 +9,6 @@ use std::process::Command;
 /// A temporary folder with two scenarios: `calm.json` holds, `failing.json` misses its expectation.
 pub(crate) struct TestDirectory {
     pub(crate) dir: tempfile::TempDir,
-}
-
-/// Exit code and output of a command.
-pub(crate) struct CommandResult {
-    pub(crate) code: i32,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
-}
-
-impl CommandResult {
-    pub(crate) fn of(command: &mut Command) -> Self {
-        let output = command.output().unwrap();
-        Self {
-            code: output.status.code().unwrap(),
-            stdout: String::from_utf8(output.stdout).unwrap(),
-            stderr: String::from_utf8(output.stderr).unwrap(),
-        }
-    }
-
-    /// Checks the exit code, and that one of the outputs contains `part`.
-    #[track_caller]
-    pub(crate) fn expect(self, code: i32, part: &str) -> Self {
-        let text = format!("{}{}", self.stderr, self.stdout);
-        assert_eq!(self.code, code, "{text}");
-        assert!(text.contains(part), "no {part:?} in: {text}");
-        self
-    }
 }
 
 impl TestDirectory {
@@ -65,11 +39,8 @@ impl TestDirectory {
     }
 
     pub(crate) fn command(&self, arguments: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-        command.current_dir(self.dir.path()).args(arguments.split(' ')).env("NO_COLOR", "1");
-        for name in ["SEAWORTHY_SEED", "SEAWORTHY_JOBS", "SEAWORTHY_OUT", "CLICOLOR_FORCE"] {
-            command.env_remove(name);
-        }
+        let mut command = program::seaworthy(&self.dir);
+        command.args(arguments.split(' '));
         command
     }
 
@@ -80,10 +51,7 @@ impl TestDirectory {
     /// Runs a line of bash, in which `seaworthy` is the program.
     #[cfg(unix)]
     pub(crate) fn shell(&self, line: &str) -> CommandResult {
-        let folder = Path::new(env!("CARGO_BIN_EXE_seaworthy")).parent().unwrap();
-        let path = format!("{}:{}", folder.display(), std::env::var_os("PATH").unwrap().display());
-        let mut bash = Command::new("bash");
-        CommandResult::of(bash.env_clear().env("PATH", path).current_dir(&self.dir).args(["-c", line]))
+        CommandResult::of(&mut program::shell(&self.dir, line))
     }
 
     /// The only artifact below `seaworthy.out`.

@@ -2,7 +2,8 @@
 
 #![cfg(unix)]
 
-use crate::test_directory::{CommandResult, TestDirectory, json};
+use crate::program::{CommandResult, shell};
+use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead, BufReader};
@@ -139,8 +140,7 @@ fn merge_reports_shards_that_stopped_early() {
 
 /// Starts `sweep` under `nohup`, and sends it these signals once it has printed its first run.
 fn signalled(directory: &TestDirectory, sweep: &str, signals: &[&str]) -> CommandResult {
-    let mut command = Command::new("nohup");
-    command.arg(env!("CARGO_BIN_EXE_seaworthy")).args(sweep.split(' ')).current_dir(&directory.dir);
+    let mut command = shell(&directory.dir, &format!("exec nohup seaworthy {sweep}"));
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let (mut reader, mut stdout) = (BufReader::new(child.stdout.take().unwrap()), String::new());
     reader.read_line(&mut stdout).unwrap();

@@ -1,5 +1,6 @@
 //! `seaworthy check` judges recorded histories.
 
+use crate::program::seaworthy;
 use crate::skip;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -8,12 +9,6 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Output, Stdio};
-
-fn seaworthy(folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-    command.current_dir(folder).args(arguments).env("NO_COLOR", "1").env_remove("CLICOLOR_FORCE");
-    command
-}
 
 /// Exit code, stdout and stderr.
 fn as_text(output: &Output) -> String {
@@ -58,7 +53,7 @@ fn folder() -> tempfile::TempDir {
 #[test]
 fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
     let folder = folder();
-    let text = as_text(&seaworthy(folder.path(), &["check", "all"]).output().unwrap());
+    let text = as_text(&seaworthy(folder.path()).args(["check", "all"]).output().unwrap());
     insta::assert_snapshot!(text, @r#"
         exit 2
         VIOLATION all/bad.csv: not linearizable after 4 of 4 operations (register)
@@ -87,10 +82,10 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
     for (file, code) in
         [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 4), ("empty.log", 4), ("good.jsonl", 0)]
     {
-        let output = seaworthy(&folder.path().join("all"), &["check", file]).output().unwrap();
+        let output = seaworthy(folder.path().join("all")).args(["check", file]).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{file}");
     }
-    let output = seaworthy(folder.path(), &["check", "all/notes/README.md"]).output().unwrap();
+    let output = seaworthy(folder.path()).args(["check", "all/notes/README.md"]).output().unwrap();
     insta::assert_snapshot!(as_text(&output), @r#"
         exit 2
         error: all/notes/README.md is not a history in a known format: `seaworthy check --help` shows them
@@ -105,7 +100,7 @@ fn a_skipped_file_is_named() {
     {
         fs::write(folder.path().join(name), text).unwrap();
     }
-    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    let text = as_text(&seaworthy(folder.path()).args(["check", "."]).output().unwrap());
     insta::assert_snapshot!(text, @r#"
         exit 0
         ok ./a.csv: 1 operation (register)
@@ -155,13 +150,13 @@ const SAVED_FILES: [(&str, i32, &str); 32] = [
 fn files_as_people_save_them_have_the_right_result() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
     for (file, code, part) in SAVED_FILES {
-        let text = as_text(&seaworthy(&folder, &["check", file]).output().unwrap());
+        let text = as_text(&seaworthy(&folder).args(["check", file]).output().unwrap());
         assert!(text.starts_with(&format!("exit {code}\n")) && text.contains(part), "{file}\n{text}");
         assert!(text.lines().all(|line| !line.trim_start().starts_with("::")), "{file}\n{text}");
     }
     let scenario = folder.join("scenario-encoding.json");
     let elsewhere = tempfile::tempdir().unwrap();
-    let output = seaworthy(elsewhere.path(), &["run", scenario.to_str().unwrap()]).output().unwrap();
+    let output = seaworthy(elsewhere.path()).args(["run", scenario.to_str().unwrap()]).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 
@@ -179,7 +174,7 @@ fn each_flag_changes_the_verdict_that_depends_on_it() {
         ("counter.edn --model set", 2),
     ];
     for (arguments, code) in cases {
-        let output = seaworthy(&folder, &["check"]).args(arguments.split(' ')).output().unwrap();
+        let output = seaworthy(&folder).arg("check").args(arguments.split(' ')).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{arguments}: {output:?}");
     }
 }
@@ -193,7 +188,7 @@ fn no_name_begins_a_workflow_command_or_controls_the_terminal() {
     for (ending, text) in [("csv", &*history), ("edn", "{:process 1 :f \u{1b}}\n"), ("md", "Notes\n")] {
         fs::write(folder.path().join(format!("\n::error::\u{1b}[2J.{ending}")), text).unwrap();
     }
-    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    let text = as_text(&seaworthy(folder.path()).args(["check", "."]).output().unwrap());
     assert!(text.contains("1 not linearizable, 1 unreadable; 1 other file skipped"), "{text}");
     assert!(
         text.lines().all(|line| !line.trim_start().starts_with("::") && !line.contains(char::is_control)),
@@ -209,7 +204,7 @@ fn a_folder_with_links_to_itself_is_read_once() {
     for name in ["a", "b"] {
         std::os::unix::fs::symlink(".", folder.path().join(name)).unwrap();
     }
-    let text = as_text(&seaworthy(folder.path(), &["check", "."]).output().unwrap());
+    let text = as_text(&seaworthy(folder.path()).args(["check", "."]).output().unwrap());
     assert_eq!(text, "exit 0\nok ./history.csv: 1 operation (register)\n");
 }
 
@@ -225,19 +220,20 @@ fn too_few_steps_are_no_pass() {
     }
     fs::write(folder.path().join("hard.csv"), history).unwrap();
     let arguments = ["check", "hard.csv", "--initial", "0", "--steps", "1"];
-    let text = as_text(&seaworthy(folder.path(), &arguments).output().unwrap());
+    let text = as_text(&seaworthy(folder.path()).args(arguments).output().unwrap());
     insta::assert_snapshot!(text, @r#"
         exit 3
         UNDECIDED hard.csv: 12 operations (register); 1 key would need more --steps
     "#);
-    let output = seaworthy(folder.path(), &arguments[..4]).output().unwrap();
+    let output = seaworthy(folder.path()).args(&arguments[..4]).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 
 #[test]
 fn a_compressed_history_is_read_from_standard_input_and_reported_as_json() {
     let folder = tempfile::tempdir().unwrap();
-    let mut process = seaworthy(folder.path(), &["check", "-", "--format", "json", "--html", "page.html"])
+    let mut process = seaworthy(folder.path())
+        .args(["check", "-", "--format", "json", "--html", "page.html"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -296,7 +292,7 @@ fn a_compressed_history_is_read_from_standard_input_and_reported_as_json() {
 fn recorded_histories_have_the_known_verdicts() {
     let Some(folder) = skip::shared_data("histories") else { return };
     let check = |arguments: &[&str]| {
-        seaworthy(&folder, &["check", "--format", "json"]).args(arguments).output().unwrap()
+        seaworthy(&folder).args(["check", "--format", "json"]).args(arguments).output().unwrap()
     };
     // The later verdict about a file counts.
     let outputs = [check(&["."]), check(&["knossos/multi-register", "--initial", "0"])];
@@ -380,7 +376,7 @@ fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
         let recorder =
             Command::new(python).current_dir(&folder).arg("record.py").args(ports).status().unwrap();
         assert!(recorder.success());
-        as_text(&seaworthy(folder.path(), &["check", "history.csv"]).output().unwrap())
+        as_text(&seaworthy(folder.path()).args(["check", "history.csv"]).output().unwrap())
     };
     let alone = Redis::start(folder.path(), &[]);
     assert_eq!(check(&alone, &alone), "exit 0\nok history.csv: 8,000 operations (register)\n");

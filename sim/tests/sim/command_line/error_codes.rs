@@ -17,7 +17,7 @@ fn explained_codes() -> BTreeSet<String> {
 fn messages(example: &str) -> String {
     if example.starts_with('$') {
         let line = format!("ln -s '{ROOT}/scenarios' '{ROOT}/examples' .\n{}", example.replace("$ ", ""));
-        TestDirectory::new().shell(&format!("export SEAWORTHY_SYSTEM_TIMEOUT=120s; {line}")).stderr
+        TestDirectory::new().shell(&line).stderr
     } else if example.starts_with("scenario::load") {
         let path = Path::new(ROOT).join(example.split('"').nth(1).unwrap());
         load(&path).err().map(|errors| errors.to_string()).unwrap_or_default()

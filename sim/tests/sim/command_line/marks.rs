@@ -1,6 +1,7 @@
 //! The marks of our Raft, and scenarios that would pass without testing anything.
 
-use crate::test_directory::{CommandResult, TestDirectory, json};
+use crate::program::CommandResult;
+use crate::test_directory::{TestDirectory, json};
 use seaworthy_sim::{Raft, Sweep};
 use std::fs;
 

@@ -1,22 +1,13 @@
 //! Tests of the command line without long runs: help, errors and exit codes.
 
+use crate::program::seaworthy;
 use std::io::Read;
-use std::path::Path;
-use std::process::{Command, Output, Stdio};
-
-/// The binary, without environment variables that could change its output.
-fn seaworthy(dir: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-    command.current_dir(dir).env("COLUMNS", "80").env("NO_COLOR", "1");
-    for name in ["SEAWORTHY_SEED", "SEAWORTHY_JOBS", "SEAWORTHY_OUT", "CLICOLOR_FORCE"] {
-        command.env_remove(name);
-    }
-    command
-}
+use std::process::{Output, Stdio};
 
 fn in_empty_dir(arguments: &[&str]) -> Output {
     let dir = tempfile::tempdir().unwrap();
-    seaworthy(dir.path()).args(arguments).output().unwrap()
+    // The variable counts as an argument, and only a call without any prints the help.
+    seaworthy(dir.path()).env_remove("SEAWORTHY_SYSTEM_TIMEOUT").args(arguments).output().unwrap()
 }
 
 /// Exit code, stdout and stderr, as one text.
@@ -251,7 +242,7 @@ fn only_a_terminal_gets_colour() {
     let dir = tempfile::tempdir().unwrap();
     let stderr = |force: bool| {
         let mut command = seaworthy(dir.path());
-        command.args(["run", "nothing-like-it"]).env_remove("NO_COLOR");
+        command.args(["run", "nothing-like-it"]);
         if force {
             command.env("CLICOLOR_FORCE", "1");
         }

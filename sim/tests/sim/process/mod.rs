@@ -6,6 +6,7 @@ mod batches;
 mod other_systems;
 mod same_commands;
 
+use crate::program::{CommandResult, seaworthy, shell};
 use crate::skip;
 use std::process::Command;
 use std::sync::LazyLock;
@@ -41,11 +42,10 @@ impl Seaworthy {
     /// Runs a command on a system. Checks the exit code, and that the output has all `parts`.
     #[track_caller]
     fn expect(&self, system: &str, command: &str, code: i32, parts: &[&str]) -> String {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-        program.env("SEAWORTHY_SYSTEM_TIMEOUT", "120s").current_dir(&self.0);
-        let output = program.args(["--system", system]).args(command.split(' ')).output().unwrap();
-        let text = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
-        assert_eq!(output.status.code(), Some(code), "{system}: {text}");
+        let result =
+            CommandResult::of(seaworthy(&self.0).args(["--system", system]).args(command.split(' ')));
+        let text = result.text();
+        assert_eq!(result.code, code, "{system}: {text}");
         for part in parts {
             assert!(text.contains(part), "{system}: no {part:?} in: {text}");
         }
@@ -350,8 +350,9 @@ fn a_process_gets_no_input_that_it_has_not_declared() {
 #[test]
 fn a_process_ends_when_the_simulator_is_killed() {
     // The pipe that is read to its end stays open, as file 3, for as long as the process lives.
-    let script = r#"exec "$0" --system 'kill -s KILL $PPID; sleep 100; echo alive >&3' sweep 3>&1"#;
-    let output = Command::new("sh").args(["-c", script, env!("CARGO_BIN_EXE_seaworthy")]).output().unwrap();
+    let script = "exec seaworthy --system 'kill -s KILL $PPID; sleep 100; echo alive >&3' sweep 3>&1";
+    let folder = tempfile::tempdir().unwrap();
+    let output = shell(&folder, script).output().unwrap();
     assert_eq!((output.status.code(), &output.stdout[..]), (None, &b""[..]));
 }
 

@@ -1,9 +1,9 @@
 //! The message for each mistake in a scenario file names the place, and says what would be right.
 
+use crate::program::CommandResult;
+use crate::test_directory::TestDirectory;
 use seaworthy_sim::scenario::{parse, parse_with_warnings};
 use std::fs;
-use std::path::Path;
-use std::process::Command;
 
 /// The message for a valid scenario with further lines, which have the mistake.
 fn mistake(lines: &str) -> String {
@@ -115,23 +115,14 @@ fn old_names_are_reported_with_the_new_ones() {
     insta::assert_snapshot!("old_names", warnings);
 }
 
-/// The exit code and the two outputs of `seaworthy` with these arguments.
-fn seaworthy(folder: &Path, arguments: &str) -> (Option<i32>, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_seaworthy"));
-    let output =
-        command.current_dir(folder).args(arguments.split(' ')).env("NO_COLOR", "1").output().unwrap();
-    let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
-    (output.status.code(), stdout, stderr)
-}
-
 #[test]
 fn commands_that_read_a_file_print_its_warnings_and_run_it() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = TestDirectory::new();
     let text = r#"{ "name": "old", "claim": "It runs.", "duration": "1s", "workload": { "stray": 0.1 } }"#;
-    fs::write(folder.path().join("old.json"), text).unwrap();
+    fs::write(directory.path("old.json"), text).unwrap();
     for arguments in ["run old.json", "sweep old.json --seeds 0..2", "replay old.json --seed 1"] {
-        let (code, stdout, stderr) = seaworthy(folder.path(), arguments);
-        assert_eq!(code, Some(0), "{arguments}: {stdout}{stderr}");
+        let CommandResult { code, stdout, stderr } = directory.run(arguments);
+        assert_eq!(code, 0, "{arguments}: {stdout}{stderr}");
         let warnings = stderr.matches("warning[W0001]: `stray` is now `misdirected`").count();
         assert_eq!(warnings, 1, "{arguments}: {stderr}");
     }
@@ -139,15 +130,15 @@ fn commands_that_read_a_file_print_its_warnings_and_run_it() {
 
 #[test]
 fn an_artifact_with_old_names_is_replayed_without_warnings() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = TestDirectory::new();
     let text = r#"{ "name": "fails", "claim": "It fails.", "duration": "1s", "workload": {},
         "expect": [{ "that": { "elections_at_least": 1000 } }] }"#;
-    fs::write(folder.path().join("fails.json"), text).unwrap();
-    assert_eq!(seaworthy(folder.path(), "run fails.json --out kept").0, Some(1));
-    let artifact = fs::read_dir(folder.path().join("kept")).unwrap().next().unwrap().unwrap().path();
+    fs::write(directory.path("fails.json"), text).unwrap();
+    assert_eq!(directory.run("run fails.json --out kept").code, 1);
+    let artifact = fs::read_dir(directory.path("kept")).unwrap().next().unwrap().unwrap().path();
     let scenario = fs::read_to_string(artifact.join("scenario.json")).unwrap();
     fs::write(artifact.join("scenario.json"), scenario.replace("\"misdirected\"", "\"stray\"")).unwrap();
-    let (_, stdout, stderr) = seaworthy(folder.path(), &format!("replay {}", artifact.display()));
+    let CommandResult { stdout, stderr, .. } = directory.run(&format!("replay {}", artifact.display()));
     assert!(stdout.contains("same missed expectation, same fingerprint"), "{stdout}");
     assert_eq!(stderr, "");
 }

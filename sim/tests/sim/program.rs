@@ -1,0 +1,65 @@
+//! Starts the program `seaworthy`, in an environment that cannot change what it prints.
+
+use std::env;
+use std::path::Path;
+use std::process::Command;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_seaworthy");
+
+/// The program, to be run in `folder`.
+pub(crate) fn seaworthy(folder: impl AsRef<Path>) -> Command {
+    isolated(PROGRAM, folder.as_ref())
+}
+
+/// A line of bash in which `seaworthy` is the program, to be run in `folder`.
+#[cfg(unix)]
+pub(crate) fn shell(folder: impl AsRef<Path>, line: &str) -> Command {
+    let programs = Path::new(PROGRAM).parent().unwrap();
+    let mut bash = isolated("bash", folder.as_ref());
+    bash.env("PATH", format!("{}:{}", programs.display(), env::var_os("PATH").unwrap().display()));
+    bash.args(["-c", line]);
+    bash
+}
+
+fn isolated(program: &str, folder: &Path) -> Command {
+    const INHERITED: [&str; 6] =
+        ["PATH", "HOME", "TMPDIR", "LD_LIBRARY_PATH", "LLVM_PROFILE_FILE", "SYSTEMROOT"];
+    let mut command = Command::new(program);
+    command.current_dir(folder).env_clear();
+    command.envs(INHERITED.into_iter().filter_map(|name| Some((name, env::var_os(name)?))));
+    // On a busy machine, a system in another process must not count as hanging.
+    command.env("SEAWORTHY_SYSTEM_TIMEOUT", "120s").env("COLUMNS", "80");
+    command
+}
+
+/// Exit code and output of a command.
+pub(crate) struct CommandResult {
+    pub(crate) code: i32,
+    pub(crate) stdout: String,
+    pub(crate) stderr: String,
+}
+
+impl CommandResult {
+    pub(crate) fn of(command: &mut Command) -> Self {
+        let output = command.output().unwrap();
+        Self {
+            code: output.status.code().unwrap(),
+            stdout: String::from_utf8(output.stdout).unwrap(),
+            stderr: String::from_utf8(output.stderr).unwrap(),
+        }
+    }
+
+    /// Standard error, followed by standard output.
+    pub(crate) fn text(&self) -> String {
+        format!("{}{}", self.stderr, self.stdout)
+    }
+
+    /// Checks the exit code, and that one of the outputs contains `part`.
+    #[track_caller]
+    pub(crate) fn expect(self, code: i32, part: &str) -> Self {
+        let text = self.text();
+        assert_eq!(self.code, code, "{text}");
+        assert!(text.contains(part), "no {part:?} in: {text}");
+        self
+    }
+}
