@@ -155,7 +155,7 @@ const GOLDEN: [&str; 12] = [
 #[test]
 fn fingerprints_have_not_changed() {
     const UPDATE: &str =
-        "UPDATE_GOLDEN=1 cargo test -p seaworthy-tests --test determinism fingerprints_have_not_changed";
+        "INSTA_UPDATE=always cargo test -p seaworthy-tests --test determinism fingerprints_have_not_changed";
     let path = root().join("tests/golden/fingerprints.txt");
     let mut current = String::from(
         "# Fingerprints of bundled scenarios with seed 0. They are the same on every machine and in every build. A\n\
@@ -172,7 +172,9 @@ fn fingerprints_have_not_changed() {
     let versions_path = root().join("tests/golden/versions.txt");
     let versions = std::fs::read_to_string(&versions_path).expect("the file can be read");
     let with_current = with_version(&versions, VERSION, digest);
-    if let (Ok(versions), Some(_)) = (&with_current, std::env::var_os("UPDATE_GOLDEN")) {
+    if let Ok(versions) = &with_current
+        && std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always")
+    {
         std::fs::write(&path, &current).expect("the file can be written");
         std::fs::write(&versions_path, versions).expect("the file can be written");
         return;

@@ -4,7 +4,7 @@
 //! lines: one to three commands, `---`, and their output, which is compared exactly. `runner.rs` lists the commands,
 //! and `cluster/trace.rs` defines the output.
 //!
-//! `UPDATE_SCRIPTS=1 cargo test -p seaworthy-core --test raft scripts` writes the actual output into the scripts. Read the
+//! `INSTA_UPDATE=always cargo test -p seaworthy-core --test raft scripts` writes the actual output into the scripts. Read the
 //! changes: a script states what Raft demands, not what the code happens to do.
 
 mod arguments;
@@ -24,7 +24,7 @@ fn scripts() -> Vec<PathBuf> {
 
 #[test]
 fn every_script_has_a_claim_and_the_expected_output() {
-    let update = std::env::var_os("UPDATE_SCRIPTS").is_some();
+    let update = std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always");
     let mut wrong = Vec::new();
     for path in scripts() {
         let name = path.file_name().expect("a script has a name").to_string_lossy().into_owned();
@@ -44,7 +44,7 @@ fn every_script_has_a_claim_and_the_expected_output() {
             wrong.push(format!("{name}:{}", first_difference(&script, &actual)));
         }
     }
-    let hint = "UPDATE_SCRIPTS=1 cargo test -p seaworthy-core --test raft scripts, then read the change";
+    let hint = "INSTA_UPDATE=always cargo test -p seaworthy-core --test raft scripts, then read the change";
     assert!(wrong.is_empty(), "{}\nto accept the actual output: {hint}", wrong.join("\n"));
 }
 

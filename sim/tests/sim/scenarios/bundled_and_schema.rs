@@ -1,6 +1,6 @@
 //! The bundled scenarios are valid, and their index, the schema and the reference are up to date.
 //!
-//! `UPDATE_INDEX=1 cargo test -p seaworthy-sim --test sim bundled_and_schema` updates the last three.
+//! `INSTA_UPDATE=always cargo test -p seaworthy-sim --test sim bundled_and_schema` updates the last three.
 
 use super::reference::Reference;
 use seaworthy_sim::scenario::{bundled, index, load, parse, parse_with_warnings, schema, template};
@@ -15,18 +15,14 @@ fn folder() -> PathBuf {
 /// Checks that a generated file in `scenarios` has the content `expected`.
 fn assert_current(file: &str, expected: &str) {
     let path = folder().join(file);
-    #[allow(
-        clippy::disallowed_methods,
-        reason = "the variable asks for an update, and does not change the result"
-    )]
-    if std::env::var("UPDATE_INDEX").is_ok() {
+    if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
         fs::write(&path, expected).expect("the folder can be written");
     }
     let found = fs::read_to_string(&path).unwrap_or_default();
     assert!(
         found == expected,
         "scenarios/{file} is not up to date; this command updates it:\n\
-         UPDATE_INDEX=1 cargo test -p seaworthy-sim --test sim bundled_and_schema"
+         INSTA_UPDATE=always cargo test -p seaworthy-sim --test sim bundled_and_schema"
     );
 }
 
