@@ -7,7 +7,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 COMMIT = "2111e44c5ea9b5b44637a6df3a99a17bc8adf4c5"
-LIST = Path(__file__).with_name("public-paths.txt")
+LIST = Path(__file__).parent / "2111e44/paths.txt"
 CRATES = ["seaworthy-core", "seaworthy-executor", "seaworthy-history", "seaworthy-server", "seaworthy-sim"]
 CRATES_WITH_FEATURES = ["seaworthy-core", "seaworthy-sim"]
 
