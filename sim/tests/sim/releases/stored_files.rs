@@ -11,6 +11,7 @@ use std::process::Command;
 
 pub(super) const FIRST: &str = "6d33db6";
 const SECOND: &str = "2111e44";
+const THIRD: &str = "681aaf6e";
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -77,7 +78,8 @@ fn json_lines(text: &str) -> Value {
 }
 
 fn assert_stored_exit_codes(release: &str) {
-    let archives = names_in(&releases().join(release));
+    let mut archives = names_in(&releases().join(release));
+    archives.retain(|name| name != "scripts");
     assert!(4 <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
@@ -105,17 +107,23 @@ fn every_file_of_the_first_release_gives_its_stored_exit_code() {
 fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
-    assert!(later.iter().any(|name| name == SECOND));
+    assert!([SECOND, THIRD].iter().all(|release| later.iter().any(|name| name == release)));
     later.iter().for_each(|release| assert_stored_exit_codes(release));
 }
 
 #[test]
 fn every_record_of_a_saved_failure_is_read() {
-    for (release, name) in
-        [(FIRST, "saved-failures"), (SECOND, "saved-failures"), (SECOND, "missed-expectation")]
-    {
+    for (release, name) in [
+        (FIRST, "saved-failures"),
+        (SECOND, "saved-failures"),
+        (SECOND, "missed-expectation"),
+        (THIRD, "saved-failures"),
+    ] {
         let directory = TestDirectory::unpacked(release, name);
-        for (_, arguments) in directory.stored_commands() {
+        let mut replays = directory.stored_commands();
+        replays.retain(|(_, arguments)| arguments.starts_with("replay "));
+        assert!(!replays.is_empty(), "{release} {name}");
+        for (_, arguments) in replays {
             let folder = arguments.strip_prefix("replay ").unwrap();
             let place = format!("{release} {folder}");
             let file = |name: &str| format!("{folder}/{name}");
@@ -131,8 +139,10 @@ fn every_record_of_a_saved_failure_is_read() {
             // The step that violates a property may have no line.
             assert!(saved.result.run.steps - trace.last().unwrap().step <= 1, "{place}");
 
-            let same = if name == "saved-failures" { "same violation" } else { "same missed expectation" };
-            directory.run(&arguments).expect(1, same).expect(1, "was saved by seaworthy 0.1.0");
+            let same =
+                if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
+            let version = if release == THIRD { "0.1.1" } else { "0.1.0" };
+            directory.run(&arguments).expect(1, same).expect(1, &format!("was saved by seaworthy {version}"));
         }
     }
 }
@@ -140,9 +150,11 @@ fn every_record_of_a_saved_failure_is_read() {
 /// The trace is compressed, so its lines were counted with `zstd -dc`.
 #[test]
 fn a_saved_trace_has_all_its_lines() {
-    for release in [FIRST, SECOND] {
+    let first = [("votes-twice", 14), ("figure-8-commits", 59), ("stale-read", 1268)];
+    let third = [("votes-twice", 14), ("stale-read", 4511), ("progress", 581), ("missed-expectation", 238)];
+    for (release, traces) in [(FIRST, &first[..]), (SECOND, &first), (THIRD, &third)] {
         let directory = TestDirectory::unpacked(release, "saved-failures");
-        for (folder, lines) in [("votes-twice", 14), ("figure-8-commits", 59), ("stale-read", 1268)] {
+        for &(folder, lines) in traces {
             let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
             assert_eq!(
                 saved.trace().unwrap().unwrap().map(Result::unwrap).count(),
@@ -155,7 +167,7 @@ fn a_saved_trace_has_all_its_lines() {
 
 #[test]
 fn a_failure_of_another_version_is_never_called_fixed() {
-    for release in [FIRST, SECOND] {
+    for release in [FIRST, SECOND, THIRD] {
         let directory = TestDirectory::unpacked(release, "saved-failures");
         directory.edit("stale-read/scenario.json", |scenario| {
             let bugs = if release == FIRST { "planted" } else { "injected" };
@@ -170,12 +182,26 @@ fn a_failure_of_another_version_is_never_called_fixed() {
 
 #[test]
 fn merged_shards_give_the_stored_totals() {
-    let directory = TestDirectory::unpacked(SECOND, "shards");
-    let merged = json(&directory.run("merge 1.json 2.json --format json").stdout);
-    let shards = ["1.json", "2.json"].map(|file| json(&directory.read(file)));
-    for count in ["/runs", "/ok", "/steps", "/elections", "/messages/sent", "/operations/ok"] {
-        let of = |summary: &Value| summary.pointer(count).unwrap().as_u64().unwrap();
-        assert_eq!(of(&merged), shards.iter().map(of).sum::<u64>(), "{count}");
+    for (release, files) in [
+        (SECOND, ["1.json", "2.json"]),
+        (THIRD, ["1.json", "2.json"]),
+        (THIRD, ["failed-1.json", "failed-2.json"]),
+    ] {
+        let directory = TestDirectory::unpacked(release, "shards");
+        let merged = json(&directory.run(&format!("merge {} --format json", files.join(" "))).stdout);
+        let shards = files.map(|file| json(&directory.read(file)));
+        for count in ["/runs", "/ok", "/steps", "/elections", "/messages/sent", "/operations/ok"] {
+            let of = |summary: &Value| summary.pointer(count).unwrap().as_u64().unwrap();
+            assert_eq!(of(&merged), shards.iter().map(of).sum::<u64>(), "{count}");
+        }
+        let failures = |summary: &Value| summary["failures"].as_array().unwrap().clone();
+        for mut stored in shards.iter().flat_map(failures) {
+            // The archive does not have the folders of the failures.
+            stored["artifact"] = Value::Null;
+            let is_same =
+                |failure: &Value| ["argument", "seed"].iter().all(|key| failure[key] == stored[key]);
+            assert_contains(&failures(&merged).into_iter().find(is_same).unwrap(), &stored, "failure");
+        }
     }
 
     let directory = TestDirectory::unpacked(SECOND, "shards-with-failures");
@@ -197,11 +223,13 @@ fn a_file_of_a_newer_schema_is_refused_with_the_remedy() {
 
 #[test]
 fn a_link_gives_its_scenario_and_seed() {
-    let directory = TestDirectory::unpacked(SECOND, "link");
-    let (_, arguments) = directory.stored_commands().remove(0);
-    let link = Link::parse(&arguments).unwrap();
-    let name = json(&link.scenario)["name"].as_str().unwrap().to_owned();
-    directory.run(&arguments).expect(0, &format!("seed 0 · scenario {name} · "));
+    for release in [SECOND, THIRD] {
+        let directory = TestDirectory::unpacked(release, "link");
+        let (_, arguments) = directory.stored_commands().remove(0);
+        let link = Link::parse(&arguments).unwrap();
+        let name = json(&link.scenario)["name"].as_str().unwrap().to_owned();
+        directory.run(&arguments).expect(0, &format!("seed 0 · scenario {name} · "));
+    }
 }
 
 #[test]
