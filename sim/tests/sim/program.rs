@@ -4,7 +4,7 @@ use std::env;
 use std::path::Path;
 use std::process::Command;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_seaworthy");
+pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_seaworthy");
 
 /// The program, to be run in `folder`.
 pub(crate) fn seaworthy(folder: impl AsRef<Path>) -> Command {

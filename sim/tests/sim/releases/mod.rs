@@ -1,5 +1,6 @@
 //! The files, programs and scripts that were written with a release keep working.
 
 mod stored_files;
+mod scripts;
 mod former_names;
 mod former_programs;
