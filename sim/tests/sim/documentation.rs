@@ -1,5 +1,6 @@
 //! The documents show what the program prints.
 
+use crate::amount::is_full;
 use crate::program::{CommandResult, seaworthy};
 use serde_json::Value;
 use std::fs;
@@ -58,6 +59,11 @@ fn commands_print_what_the_documents_show() {
             if command.starts_with("shrink") {
                 // On a busy machine, the default time limit would change the result.
                 program.arg("--budget=1h");
+                // The result that is shown takes thousands of runs, so only the full test compares it.
+                if !is_full() {
+                    CommandResult::of(program.arg("--candidates=3")).expect(0, "shrunk to");
+                    continue;
+                }
             }
             let output = CommandResult::of(&mut program).text();
             assert!(
@@ -107,7 +113,7 @@ fn the_bugs_in_the_measurements_can_be_injected() {
 
 #[test]
 fn the_readme_shows_the_code_that_the_documentation_runs() {
-    let code = include_str!("../../src/frontend/cargo_test.rs").split("//! ```\n").nth(1).unwrap();
+    let code = include_str!("../../src/frontend/cargo_test/mod.rs").split("//! ```\n").nth(1).unwrap();
     let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
     let readme = include_str!("../../../README.md");
     for line in shown.filter(|line| !line.starts_with("# ")) {

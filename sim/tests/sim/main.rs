@@ -1,6 +1,7 @@
 //! Tests of the library and of the program `seaworthy` from outside. They are one program, because each would compile
 //! the generic code and link again.
 
+mod amount;
 mod program;
 mod test_directory;
 #[path = "../skip/mod.rs"]

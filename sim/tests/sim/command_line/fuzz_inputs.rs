@@ -1,5 +1,6 @@
 //! `replay`, `shrink` and `keep` take the artifact of a fuzzer.
 
+use crate::amount::short_or_full;
 use crate::test_directory::TestDirectory;
 use std::fs;
 
@@ -37,8 +38,9 @@ fn an_artifact_repeats_its_run_under_any_name_and_is_saved() {
 fn an_artifact_is_shrunk_and_kept() {
     let directory = TestDirectory::new();
     fs::write(directory.path("artifact"), compressed(&failing())).unwrap();
-    directory.run("shrink artifact --candidates 30").expect(0, "violates linearizability");
-    directory.run("keep --fuzz-input artifact --candidates 30 -o kept.json").expect(0, "kept as kept.json");
+    let limit = short_or_full("--candidates 2", "--candidates 30");
+    directory.run(&format!("shrink artifact {limit}")).expect(0, "violates linearizability");
+    directory.run(&format!("keep --fuzz-input artifact {limit} -o kept.json")).expect(0, "kept as kept.json");
     directory.run("run kept.json").expect(1, "VIOLATION linearizability");
 }
 

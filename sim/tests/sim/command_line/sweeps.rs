@@ -1,5 +1,6 @@
 //! `seaworthy sweep`: which runs it makes, and its summary.
 
+use crate::amount::short_or_full;
 use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
@@ -73,7 +74,8 @@ fn a_removed_server_that_survives_with_a_quorum_is_no_violation() {
 #[test]
 fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     let directory = TestDirectory::new();
-    let result = directory.run("sweep --seeds 0..1 --swarm-seeds 0..3 --format json");
+    let seeds = short_or_full(1, 3);
+    let result = directory.run(&format!("sweep --seeds 0..1 --swarm-seeds 0..{seeds} --format json"));
     assert_eq!(result.code, 0, "{}{}", result.stdout, result.stderr);
     let summary = json(&result.stdout);
     let bundled = seaworthy_sim::scenario::bundled();
@@ -90,7 +92,7 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     };
     let listed_seeds = bundled.iter().flat_map(listed).count();
     // Each seed of the swarm stands for a hundred runs.
-    assert_eq!(summary["runs"], (bundled.len() + with_bugs + listed_seeds) as u64 + 3 * 100);
+    assert_eq!(summary["runs"], (bundled.len() + with_bugs + listed_seeds) as u64 + seeds * 100);
     let control = "injected/votes-twice#without-bugs";
     assert!(scenarios.iter().any(|scenario| scenario["argument"] == control), "{scenarios:#?}");
     let result = directory.run(&format!("run {control}"));

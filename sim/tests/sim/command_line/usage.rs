@@ -1,5 +1,6 @@
 //! Tests of the command line without long runs: help, errors and exit codes.
 
+use crate::amount::short_or_full;
 use crate::program::seaworthy;
 use std::io::Read;
 use std::process::{Output, Stdio};
@@ -293,9 +294,10 @@ fn the_run_that_finds_a_bug_can_be_shrunk() {
 
 #[test]
 fn a_study_has_three_levels_of_visibility_and_runs_without_a_bug() {
-    let study = search(&["--seeds", "0..3", "--study"]);
-    // Two searches with three seeds, each of which stands for a hundred runs.
-    assert_eq!(study["control"]["runs"], 600);
+    let seeds = short_or_full(1, 3);
+    let study = search(&["--seeds", &format!("0..{seeds}"), "--study"]);
+    // Two searches, in which each seed stands for a hundred runs.
+    assert_eq!(study["control"]["runs"], 2 * seeds * 100);
     assert_eq!(study["control"]["failed"], 0);
     let [all, nodes, clients] = ["all", "nodes", "clients"].map(|visibility| {
         let results = study["bugs"][1]["results"].as_array().unwrap();

@@ -1,6 +1,7 @@
 //! A process that serves several runs at once gives the same results as one that does not.
 
 use super::{PYTHON, Seaworthy};
+use crate::amount::short_or_full;
 use serde_json::Value;
 
 fn batched(statement: &str, run_key: &str) -> String {
@@ -11,13 +12,15 @@ fn batched(statement: &str, run_key: &str) -> String {
 /// The runs of a sweep, and whether a batch had more inputs than those of the check of determinism.
 fn runs(system: &str, jobs: u32, code: i32) -> (Vec<Value>, bool) {
     let seaworthy = Seaworthy::new();
-    let command = format!("sweep calm.json --seeds 12 --jobs {jobs} --max-failures 12 --format jsonl -q");
+    let seeds = short_or_full(6, 12);
+    let command =
+        format!("sweep calm.json --seeds {seeds} --jobs {jobs} --max-failures 12 --format jsonl -q");
     let text = seaworthy.expect(system, &command, code, &[]);
     let lines = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
     let result =
         |run: Value| Value::from_iter(["seed", "fingerprint", "violation"].map(|key| run[key].clone()));
     let runs = Vec::from_iter(lines.filter(|line| line["type"] == "run").map(result));
-    assert_eq!(runs.len(), 12, "{text}");
+    assert_eq!(runs.len(), seeds, "{text}");
     (runs, seaworthy.read("batches").lines().any(|size| 3 < size.parse().unwrap()))
 }
 

@@ -6,6 +6,7 @@ mod batches;
 mod other_systems;
 mod same_commands;
 
+use crate::amount::short_or_full;
 use crate::program::{CommandResult, seaworthy, shell};
 use crate::skip;
 use std::process::Command;
@@ -75,7 +76,9 @@ fn after_start(command: &str) -> String {
 fn a_correct_raft_passes_and_each_thread_starts_one_process() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = format!("echo >> starts; {}", broken(""));
-    seaworthy.expect(&system, "sweep message-orders --seeds 30 --jobs 2", 0, &["ok: 30 runs"]);
+    let seeds = short_or_full(8, 30);
+    let sweep = format!("sweep message-orders --seeds {seeds} --jobs 2");
+    seaworthy.expect(&system, &sweep, 0, &[&format!("ok: {seeds} runs")]);
     // The check of determinism takes one for all nodes, and one for each of three.
     assert!(seaworthy.read("starts").len() <= 2 + 4);
     seaworthy.expect(&system, "run calm.json --verify-determinism", 0, &[]);

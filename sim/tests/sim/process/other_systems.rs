@@ -1,6 +1,7 @@
 //! Processes that are no Raft, and the marks, fault points and notes of any process.
 
 use super::{PYTHON, Seaworthy, broken};
+use crate::amount::short_or_full;
 
 const FOLDER: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -32,13 +33,14 @@ fn the_default_sweep_finds_the_bug_of_the_example_and_it_is_kept() {
     let system = format!("'{}' -S '{path}'", *PYTHON);
     let text = seaworthy.expect(
         &system,
-        "sweep --max-failures 1 --jobs 1",
+        &format!("sweep{} --max-failures 1 --jobs 1", short_or_full(" --seeds 1", "")),
         1,
         &["no_lost_updates", "was acknowledged"],
     );
     assert!(text.contains(" write ⇨") && !text.contains("of session"), "{text}");
     let saved = text.split_whitespace().find(|word| word.starts_with("seaworthy.out/")).unwrap();
-    seaworthy.expect(&system, &format!("keep {saved} --candidates 30 -o kept.json"), 0, &[]);
+    let candidates = short_or_full(3, 30);
+    seaworthy.expect(&system, &format!("keep {saved} --candidates {candidates} -o kept.json"), 0, &[]);
     seaworthy.expect(&system, "run kept.json --trace", 1, &[" writes ", " state: clock ", " logs: version "]);
     let kept = seaworthy.read("kept.json");
     assert!(!kept.contains("\"commands\"") && !kept.contains("\"keys\""), "{kept}");
@@ -46,7 +48,7 @@ fn the_default_sweep_finds_the_bug_of_the_example_and_it_is_kept() {
     seaworthy.expect(&fixed, "run kept.json", 0, &[]);
     seaworthy.expect(
         &fixed,
-        "sweep swarm --seeds 4",
+        &format!("sweep swarm --seeds {}", short_or_full(2, 4)),
         0,
         &["marks: ignored an older write", "fired: gossips one key"],
     );
@@ -82,7 +84,7 @@ fn what_does_not_apply_to_the_system_gets_a_warning() {
 fn random_scenarios_have_none_of_rafts_words() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = format!("'{}' -S '{FOLDER}/../examples/python/last_writer_wins.py' --fixed", *PYTHON);
-    let texts = Vec::from_iter((0..4).map(|seed| {
+    let texts = Vec::from_iter((0..short_or_full(1, 4)).map(|seed| {
         seaworthy.expect(&system, &format!("new {seed}.json --swarm {seed}"), 0, &[]);
         let text = seaworthy.read(&format!("{seed}.json"));
         let report = seaworthy.expect(&system, &format!("run {seed}.json"), 0, &[]);
@@ -118,7 +120,7 @@ fn a_compare_and_set_must_run_at_most_once() {
     let commands = r#""commands": [{"type": "write", "key": "a", "value": "$small"}, {"type": "read", "key": "a"},
         {"type": "cas", "key": "a", "from": "$small", "to": "$small"}]"#;
     seaworthy.expect(&server(commands, ""), "process check", 0, &["ok       disk", "ok       determinism"]);
-    seaworthy.expect(&server(commands, ""), "sweep swarm --seeds 4", 0, &[]);
+    seaworthy.expect(&server(commands, ""), &format!("sweep swarm --seeds {}", short_or_full(1, 4)), 0, &[]);
     let retried = server(&format!(r#"{commands}, "requests": "retried""#), "");
     seaworthy.expect(&retried, "sweep swarm --seeds 50 --max-failures 1", 1, &["linearizability"]);
 }

@@ -1,6 +1,7 @@
 //! A system in another process gets the same search and the same options as our Raft.
 
 use super::{PYTHON, Seaworthy};
+use crate::amount::is_full;
 use serde_json::Value;
 
 fn mistakes() -> String {
@@ -17,12 +18,15 @@ fn bugs_prints_the_table_and_obeys_its_options() {
     let parts =
         ["found votes_twice at seed", "found by", "median", "monotonicity", "shrunk", "ok: 1 bug tested"];
     seaworthy.expect(&mistakes(), "bugs votes_twice --searches 1 --shrink --budget 1s", 0, &parts);
-    seaworthy.expect(
-        &mistakes(),
-        "bugs votes_twice --searches 1 --seeds 1 --study",
-        0,
-        &["83 runs", "| votes_twice |"],
-    );
+    // The smallest study makes hundreds of runs.
+    if is_full() {
+        seaworthy.expect(
+            &mistakes(),
+            "bugs votes_twice --searches 1 --seeds 1 --study",
+            0,
+            &["83 runs", "| votes_twice |"],
+        );
+    }
 
     let lines =
         json_lines(&seaworthy.expect(&mistakes(), "bugs votes_twice --searches 2 --format json", 0, &[]));

@@ -1,5 +1,6 @@
 //! Random tests of the scenario reader: valid scenarios survive their text, and other bytes never cause a panic.
 
+use crate::amount::short_or_full;
 use seaworthy_sim::fault::FAULTS;
 use seaworthy_sim::randomness::{Randomness, Stream};
 use seaworthy_sim::scenario::model::*;
@@ -316,7 +317,7 @@ impl Draw {
 
 #[test]
 fn every_valid_scenario_survives_its_text() {
-    for seed in 0..500 {
+    for seed in 0..short_or_full(100, 500) {
         let scenario = Draw::new(seed).scenario();
         validate(&scenario).unwrap_or_else(|problems| panic!("seed {seed}: {problems:#?}"));
         let text = scenario.to_json();
@@ -331,7 +332,7 @@ fn every_valid_scenario_survives_its_text() {
 
 #[test]
 fn files_and_scenarios_built_in_rust_are_checked_alike() {
-    for seed in 0..500 {
+    for seed in 0..short_or_full(100, 500) {
         let mut draw = Draw::new(seed);
         let mut scenario = draw.scenario();
         // These changes make most scenarios invalid.
@@ -398,7 +399,8 @@ fn mutated_scenarios_are_valid_or_refused() {
     ];
     let mut draw = Draw::new(2026);
     let mut valid = 0;
-    for _ in 0..5_000 {
+    let mutants = short_or_full(500, 5_000);
+    for _ in 0..mutants {
         let mut bytes = sources[draw.below(sources.len() as u64) as usize].clone();
         for _ in 0..=draw.below(3) {
             let at = draw.below(bytes.len() as u64) as usize;
@@ -420,7 +422,10 @@ fn mutated_scenarios_are_valid_or_refused() {
         }
         valid += u32::from(judge(&bytes));
     }
-    assert!((100..4_000).contains(&valid), "some mutations are valid and some are not: {valid}");
+    assert!(
+        (mutants / 50..mutants * 4 / 5).contains(&valid),
+        "some mutations are valid and some are not: {valid}"
+    );
 }
 
 #[test]
@@ -434,13 +439,15 @@ fn a_truncated_text_is_refused() {
 
 #[test]
 fn the_number_of_reported_errors_is_limited() {
-    let events = "{\"at\":\"99s\",\"do\":{\"crash\":[99]}},".repeat(120_000);
+    let count = short_or_full(12_000, 120_000);
+    let events = "{\"at\":\"99s\",\"do\":{\"crash\":[99]}},".repeat(count);
     let text = format!("{{\"name\":\"a\",\"claim\":\"b\",\"timeline\":[{}]}}", events.trim_end_matches(','));
     let problems = parse("large.json", &text).expect_err("full of mistakes");
-    assert_eq!((problems.problems.len(), problems.omitted), (100, 240_001 - 100));
+    assert_eq!((problems.problems.len(), problems.omitted), (100, 2 * count + 1 - 100));
     assert!(problems.to_string().len() < 100_000);
 
-    let fields: Vec<String> = (0..200_000).map(|number| format!("\"f{number}\":0")).collect();
+    let fields: Vec<String> =
+        (0..short_or_full(2_000, 200_000)).map(|number| format!("\"f{number}\":0")).collect();
     let problems =
         parse("fields.json", &format!("{{{}}}", fields.join(","))).expect_err("full of unknown fields");
     assert_eq!(problems.problems.len(), 100);

@@ -1,5 +1,6 @@
 //! The study of what checkers gain from seeing inside a cluster.
 
+use crate::amount::short_or_full;
 use seaworthy_sim::bug_catalogue::find;
 use seaworthy_sim::check::VISIBILITIES;
 use seaworthy_sim::injected_bug_search::BugSearch;
@@ -17,7 +18,12 @@ fn each_visibility_finds_in_the_same_run_what_it_finds_alone() {
     let never = AtomicBool::new(false);
     let mut later = [0; VISIBILITIES.len()];
     let bugs = ["votes_twice", "vote_not_persisted", "commit_regresses", "no_noop"];
-    for (bug, seeds) in bugs.into_iter().flat_map(|bug| [0..12, 40..52].map(|seeds| (bug, seeds))) {
+    let count = short_or_full(2, 12);
+    for (bug, seeds) in bugs
+        .into_iter()
+        .flat_map(|bug| [0..count, 40..40 + count].map(|seeds| (bug, seeds)))
+        .step_by(short_or_full(2, 1))
+    {
         let search = swarm(bug);
         let together = search_by_visibility(&search, &seeds, &never, &|| Duration::ZERO);
         for (position, visibility) in VISIBILITIES.into_iter().enumerate() {

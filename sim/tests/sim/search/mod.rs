@@ -3,13 +3,14 @@
 mod detection_study;
 mod shrink;
 
+use crate::amount::short_or_full;
 use seaworthy_sim::scenario::{parse, validate};
 use seaworthy_sim::swarm::{generate, random_message_order, transitions};
 
 #[test]
 fn every_scenario_is_valid_and_survives_its_text() {
     let kinds = [generate, random_message_order::generate, transitions::generate];
-    for scenario in (0..2_000).flat_map(|seed| kinds.map(|generate| generate(seed))) {
+    for scenario in (0..short_or_full(50, 2_000)).flat_map(|seed| kinds.map(|generate| generate(seed))) {
         assert_eq!(validate(&scenario), Ok(()), "{}", scenario.name);
         let read = parse("drawn.json", &scenario.to_json());
         assert_eq!(read.as_ref(), Ok(&scenario), "{}", scenario.name);

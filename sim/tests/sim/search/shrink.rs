@@ -1,5 +1,6 @@
 //! Shrinking.
 
+use crate::amount::short_or_full;
 use seaworthy_sim::report::Verdict;
 use seaworthy_sim::run::{Simulator, run};
 use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
@@ -13,6 +14,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 fn injected(name: &str, seed: u64) -> Scenario {
     assert!(bug_catalogue::find(name).is_some(), "there is no injected bug {name}");
     Scenario { injected: vec![name.into()], ..swarm::generate(seed) }
+}
+
+/// The first random scenario from the seed `first` on in which a bug shows, with its seed and the violated property.
+fn first_failure(name: &str, first: u64) -> (Scenario, u64, Property) {
+    let generate =
+        short_or_full::<fn(u64) -> Scenario>(swarm::random_message_order::generate, swarm::generate);
+    let fails = |seed| {
+        let scenario = Scenario { injected: vec![name.into()], ..generate(seed) };
+        broken(&scenario, seed).map(|property| (scenario, seed, property))
+    };
+    (first..first + 1_000).find_map(fails).expect("the bug is found soon")
 }
 
 fn shrunk(scenario: &Scenario, seed: u64, jobs: usize, candidates: u64) -> ShrunkScenario {
@@ -39,10 +51,8 @@ fn a_shrunk_scenario_is_small_and_fails_at_every_seed() {
         // If the snapshot interval did not shrink, the failure would take two hundred operations.
         ("first_append_taken_again", 28, 4),
     ];
-    for (name, first, most) in bounds {
-        let fails = |seed| Some((seed, broken(&injected(name, seed), seed)?));
-        let (seed, property) = (first..).find_map(fails).expect("the bug is found soon");
-        let scenario = injected(name, seed);
+    for (name, first, most) in bounds.into_iter().take(short_or_full(1, bounds.len())) {
+        let (scenario, seed, property) = first_failure(name, first);
         let shrunk = shrunk(&scenario, seed, 2, 2_500);
         let Size { faults, operations, .. } = shrunk.size;
         assert!(faults + operations <= most, "{name}: {}\n{}", shrunk.size, shrunk.scenario);
@@ -63,8 +73,8 @@ fn a_shrunk_scenario_is_small_and_fails_at_every_seed() {
 
 #[test]
 fn the_result_does_not_depend_on_the_number_of_threads() {
-    let scenario = injected("no_up_to_date_check", 0);
-    let [one, three] = [1, 3].map(|jobs| shrunk(&scenario, 0, jobs, 300));
+    let (scenario, seed, _) = first_failure("no_up_to_date_check", 0);
+    let [one, three] = [1, 3].map(|jobs| shrunk(&scenario, seed, jobs, short_or_full(100, 300)));
     assert_eq!((one.scenario, one.seed, one.candidates), (three.scenario, three.seed, three.candidates));
     assert_eq!(one.size, three.size);
 }
@@ -74,7 +84,7 @@ fn the_result_does_not_depend_on_the_number_of_threads() {
 fn a_stopped_search_returns_the_best_scenario_so_far() {
     let scenario = injected("no_up_to_date_check", 0);
     let property = broken(&scenario, 0).unwrap();
-    for enough in [1, 20, 120] {
+    for enough in short_or_full([1, 4, 12], [1, 20, 120]) {
         let asked = AtomicU64::new(0);
         let stop = || enough < asked.fetch_add(1, Ordering::Relaxed);
         let options = Options {
@@ -160,9 +170,14 @@ fn a_failure_in_the_recovery_check_becomes_a_timeline() {
 /// The claim names the injected bug and its source, the events, and the two facts that contradict each other.
 #[test]
 fn the_claim_of_a_shrunk_scenario_describes_its_failure() {
-    let shrunk = shrunk(&injected("votes_twice", 14), 14, 2, 2_500);
+    let small = parse("small.json", include_str!("../../../../scenarios/injected/votes-twice.json")).unwrap();
+    let (name, scenario) = short_or_full(
+        ("shrunk_bundled_scenario", small),
+        ("shrunk_random_scenario", injected("votes_twice", 14)),
+    );
+    let shrunk = shrunk(&scenario, 14, 2, 2_500);
     assert_eq!(shrunk.scenario.name, "votes-twice");
-    insta::assert_snapshot!(shrunk.scenario.to_short_json());
+    insta::assert_snapshot!(name, shrunk.scenario.to_short_json());
 }
 
 /// Shrinks the scenario with these fields at seed 0.
