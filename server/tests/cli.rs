@@ -1,5 +1,7 @@
 //! The command line: what users type, and what the program prints.
 
+#[cfg(feature = "simulator")]
+mod script_interface;
 mod server_process;
 
 use seaworthy_core::kv;
@@ -427,4 +429,10 @@ fn bench_reports_every_cluster_operation_and_number_of_clients() {
     assert_eq!(mixed["keys"], 100);
     // A busy machine may stall during one measurement, but not during all of them.
     assert!(figures.iter().any(|figure| is_positive(&figure["per_second"])), "{report}");
+}
+
+#[cfg(feature = "simulator")]
+#[test]
+fn flags_exit_codes_and_json_keys_are_those_of_the_release() {
+    script_interface::assert_kept("tests/releases/681aaf6e/scripts", env!("CARGO_BIN_EXE_seaworthy-server"));
 }

@@ -104,11 +104,22 @@ clusters! {
     files_of_2111e44_open_after_a_kill: "2111e44/cluster-files-killed.tar.gz", "files", 0x7ae4b9e50e9b866a;
     json_of_2111e44_opens_after_a_stop: "2111e44/cluster-json-clean.tar.gz", "json", 0x1402160d68fed6f2;
     json_of_2111e44_opens_after_a_kill: "2111e44/cluster-json-killed.tar.gz", "json", 0x7ae4b9e50e9b866a;
+    files_of_681aaf6e_open_after_a_stop: "681aaf6e/cluster-files-clean.tar.gz", "files", 0x8c600f550745ada5;
+    files_of_681aaf6e_open_after_a_kill: "681aaf6e/cluster-files-killed.tar.gz", "files", 0x8c600f550745ada5;
+    json_of_681aaf6e_opens_after_a_stop: "681aaf6e/cluster-json-clean.tar.gz", "json", 0xab1faa4a8fdeefb6;
+    json_of_681aaf6e_opens_after_a_kill: "681aaf6e/cluster-json-killed.tar.gz", "json", 0xab1faa4a8fdeefb6;
 }
 
 #[tokio::test]
 async fn a_backup_of_the_store_is_restored() -> Result {
-    let (root, backup) = (tempfile::tempdir()?, stored("2111e44/store.backup"));
+    for name in ["2111e44/store.backup", "681aaf6e/store.backup", "681aaf6e/recovered.backup"] {
+        assert_backup_is_restored(name).await?;
+    }
+    Ok(())
+}
+
+async fn assert_backup_is_restored(name: &str) -> Result {
+    let (root, backup) = (tempfile::tempdir()?, stored(name));
     let data = root.path().join("data");
     let mut restore = program();
     restore
@@ -118,7 +129,7 @@ async fn a_backup_of_the_store_is_restored() -> Result {
     let output = restore.output()?;
     assert!(output.status.success(), "{output:?}");
     let server = ServerProcess::start(&data, "1", &["--cluster", "restored"]);
-    assert_has_the_stored_answers(std::slice::from_ref(&server.address), "store.backup").await
+    assert_has_the_stored_answers(std::slice::from_ref(&server.address), name).await
 }
 
 #[test]

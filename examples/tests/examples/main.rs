@@ -12,4 +12,5 @@ mod campaign;
 mod command_line;
 mod own_words;
 mod real_servers;
+mod releases;
 mod documentation;

@@ -1,0 +1,1 @@
+../../../tests/script_interface.rs
