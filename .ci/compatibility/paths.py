@@ -1,12 +1,7 @@
 """Asks the compiler whether paths exist and are public. Hidden and deprecated items count."""
 
-import json
-import subprocess
-import sys
-import tempfile
-from pathlib import Path
-
-from release import LIST, ROOT, PublicPath
+from compiler import Libraries, wrong_lines
+from release import PublicPath
 
 # For each kind of path, code that compiles only if another crate can name it.
 USES = {
@@ -36,37 +31,12 @@ CONTROLS = [
 ]
 
 
-def released() -> list[PublicPath]:
-    return [PublicPath.parse(line) for line in LIST.read_text().splitlines() if not line.startswith("#")]
+def use_of(path: PublicPath) -> str:
+    parent, name = path.path.rsplit("::", 1)
+    return USES[path.kind].format(path=path.path, parent=parent, name=name)
 
 
-def missing(paths: list[PublicPath], libraries: dict[str, Path]) -> dict[PublicPath, str]:
+def missing(paths: list[PublicPath], libraries: Libraries) -> dict[PublicPath, str]:
     """The paths that these compiled libraries lack, each with the compiler's error."""
-    # An import that fails ends the compilation before the members are looked up.
-    items, members = [path for path in paths if path.kind == "item"], [path for path in paths if path.kind != "item"]
-    return compile_uses(items, libraries) | compile_uses(members, libraries)
-
-
-def compile_uses(paths: list[PublicPath], libraries: dict[str, Path]) -> dict[PublicPath, str]:
-    source = ""
-    for number, path in enumerate(paths):
-        parent, name = path.path.rsplit("::", 1)
-        source += f"fn use_{number}() {{ {USES[path.kind].format(path=path.path, parent=parent, name=name)} }}\n"
-    command = ["rustc", "-", "--edition=2024", "--crate-type=lib", "--emit=metadata", "--cap-lints=allow"]
-    for name, file in libraries.items():
-        command += [f"--extern={name}={file}", f"-Ldependency={file.parent}"]
-    with tempfile.TemporaryDirectory() as folder:
-        command += ["--error-format=json", f"--out-dir={folder}"]
-        result = subprocess.run(command, cwd=ROOT, input=source, capture_output=True, text=True, check=False)
-    if result.returncode not in (0, 1):
-        sys.exit(result.stderr)
-    found: dict[PublicPath, str] = {}
-    for error in map(json.loads, result.stderr.splitlines()):
-        is_summary = error["level"] != "error" or error["message"].startswith("aborting due to")
-        if is_summary or (error["code"] or {}).get("code") in AMBIGUOUS:
-            continue
-        lines = [span["line_start"] for span in error["spans"] if span["is_primary"] and span["file_name"] == "<anon>"]
-        if not lines:
-            sys.exit(error["rendered"])
-        found |= {paths[line - 1]: error["message"] for line in lines}
-    return found
+    path_of = {use_of(path): path for path in paths}
+    return {path_of[use]: error for use, error in wrong_lines(list(path_of), libraries, AMBIGUOUS).items()}

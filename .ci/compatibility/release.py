@@ -1,4 +1,4 @@
-"""The release with which today's code must stay compatible, and the list of its public paths."""
+"""The releases with which today's code must stay compatible."""
 
 import subprocess
 import sys
@@ -6,15 +6,12 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-COMMIT = "2111e44c5ea9b5b44637a6df3a99a17bc8adf4c5"
-LIST = Path(__file__).parent / "2111e44/paths.txt"
 CRATES = ["seaworthy-core", "seaworthy-executor", "seaworthy-history", "seaworthy-server", "seaworthy-sim"]
-CRATES_WITH_FEATURES = ["seaworthy-core", "seaworthy-sim"]
 
 
 @dataclass(frozen=True, order=True)
 class PublicPath:
-    """A line of the list, such as `field seaworthy_core::config::Config::pre_vote`."""
+    """A line of paths.txt, such as `field seaworthy_core::config::Config::pre_vote`."""
 
     path: str
     # One of the keys of `USES` in paths.py.
@@ -33,10 +30,40 @@ class PublicPath:
         return self.path.split("::")[0].replace("_", "-")
 
 
-def extract(folder: Path, *paths: str) -> None:
-    """Writes these files and folders of the release, or all of them, into `folder`."""
-    archive = subprocess.run(["git", "archive", COMMIT, *paths], cwd=ROOT, stdout=subprocess.PIPE, check=False)
-    if archive.returncode != 0:
-        sys.exit(f"this needs the commit {COMMIT[:7]}; in a shallow clone, run: git fetch --unshallow")
-    folder.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["tar", "--extract"], cwd=folder, input=archive.stdout, check=True)
+@dataclass(frozen=True)
+class Release:
+    name: str
+    commit: str
+    crates_with_features: list[str]
+    has_signatures: bool = True
+
+    def __str__(self) -> str:
+        return self.name
+
+    @property
+    def folder(self) -> Path:
+        return Path(__file__).resolve().with_name(self.name)
+
+    def paths(self) -> list[PublicPath]:
+        lines = (self.folder / "paths.txt").read_text().splitlines()
+        return [PublicPath.parse(line) for line in lines if not line.startswith("#")]
+
+    def extract(self, folder: Path, *paths: str) -> None:
+        """Writes these files and folders of the release, or all of them, into `folder`."""
+        archive = subprocess.run(["git", "archive", self.commit, *paths], cwd=ROOT, stdout=subprocess.PIPE, check=False)
+        if archive.returncode != 0:
+            sys.exit(f"this needs the commit {self}; in a shallow clone, run: git fetch --unshallow")
+        folder.mkdir(parents=True, exist_ok=True)
+        # With the times of the commit, cargo would take the files for those of another release that it has checked.
+        subprocess.run(["tar", "--extract", "--touch"], cwd=folder, input=archive.stdout, check=True)
+
+
+RELEASES = [
+    # Some of its types have more variants or fields in the next release: see CHANGELOG.md.
+    Release(
+        "2111e44", "2111e44c5ea9b5b44637a6df3a99a17bc8adf4c5", ["seaworthy-core", "seaworthy-sim"], has_signatures=False
+    ),
+    Release(
+        "681aaf6e", "681aaf6ea8f04f771cae34c8ebcf945d6dab3619", ["seaworthy-core", "seaworthy-server", "seaworthy-sim"]
+    ),
+]
