@@ -118,7 +118,7 @@ class Syntax:
             return self.lifetime(inner)
         if kind == "use":
             return f"use<{', '.join(self.lifetime(tagged(each)[1]) for each in inner)}>"
-        return binder(inner) + "?" * (inner["modifier"] == "maybe") + self.path(inner["trait"])
+        return binder(inner) + ("?" if inner["modifier"] == "maybe" else "") + self.path(inner["trait"])
 
     def generics(self, generics: Json) -> Generics:
         lifetimes, parameters, bounded = [], [], []
