@@ -1,114 +1,8 @@
 //! Finds modules that import each other in a circle.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use super::imports::{Imports, Modules};
+use std::collections::{BTreeSet, VecDeque};
 use std::path::Path;
-
-/// For each top-level module of a crate the others that it names, each with the first line that does so.
-pub(crate) type Imports = BTreeMap<String, BTreeMap<String, String>>;
-
-/// Returns the text of a file, or `None` if there is no such file.
-pub(crate) type ReadSource<'a> = &'a dyn Fn(&Path) -> Option<String>;
-
-/// The module that leads former names to current ones. It imports from all others, and they offer its names.
-const FORMER_NAMES: &str = "released";
-
-/// What each module that the file `root` declares names after `prefix`, which is the path of `root`, such as `crate::`.
-/// Everything inside a module's folder belongs to it.
-pub(crate) fn named_by_modules(root: &Path, prefix: &str, read: ReadSource) -> Imports {
-    let mut found = Imports::new();
-    collect(root, &read(root).expect("the root exists"), (prefix, &[]), read, &mut found);
-    found.remove(FORMER_NAMES);
-    for imported in found.values_mut() {
-        imported.remove(FORMER_NAMES);
-    }
-    found
-}
-
-/// The imports between those modules.
-pub(crate) fn imports(root: &Path, prefix: &str, read: ReadSource) -> Imports {
-    let mut found = named_by_modules(root, prefix, read);
-    let modules: BTreeSet<String> = found.keys().cloned().collect();
-    for (module, imported) in &mut found {
-        // All other names are items of the root.
-        imported.retain(|name, _| name != module && modules.contains(name));
-    }
-    found
-}
-
-/// Adds the imports of `file` and of the files that it declares. `module` is its path from the root.
-fn collect(
-    file: &Path,
-    text: &str,
-    (prefix, module): (&str, &[&str]),
-    read: ReadSource,
-    found: &mut Imports,
-) {
-    let code = without_comments_and_tests(text);
-    if let Some(top) = module.first() {
-        let imported = found.entry((*top).to_owned()).or_default();
-        for root in [prefix.to_owned(), "super::".repeat(module.len())] {
-            for (start, _) in code.match_indices(&root) {
-                let number = code[..start].matches('\n').count();
-                let line = text.lines().nth(number).unwrap_or_default().trim();
-                for name in first_names(&code[start + root.len()..]) {
-                    let place = || format!("{}:{}: {line}", file.display(), number + 1);
-                    imported.entry(name.to_owned()).or_insert_with(place);
-                }
-            }
-        }
-    }
-    let declared = code.lines().filter_map(|line| line.strip_suffix(';')?.split_once("mod "));
-    for (_, child) in declared {
-        let has_own_folder = module.is_empty() || file.ends_with("mod.rs");
-        let folder = if has_own_folder { file.with_file_name("") } else { file.with_extension("") };
-        let places = [folder.join(child).with_extension("rs"), folder.join(child).join("mod.rs")];
-        let (file, text) = places
-            .iter()
-            .find_map(|file| Some((file, read(file)?)))
-            .unwrap_or_else(|| panic!("neither of {places:?} exists"));
-        collect(file, &text, (prefix, &[module, &[child]].concat()), read, found);
-    }
-}
-
-/// The source with the lines of comments and of items under `#[cfg(test)]` left empty.
-fn without_comments_and_tests(text: &str) -> String {
-    let mut in_test = false;
-    let mut code = String::new();
-    for line in text.lines() {
-        in_test |= line == "#[cfg(test)]";
-        if !in_test && !line.trim_start().starts_with("//") {
-            code += line;
-        }
-        code.push('\n');
-        let ends_item = line == "}" || !line.starts_with(' ') && line.ends_with(';');
-        in_test &= !ends_item;
-    }
-    code
-}
-
-/// The first name of the path with which `text` begins, or of each path in a group such as `{a, b::{C, D}}`.
-fn first_names(text: &str) -> Vec<&str> {
-    let mut depth = 0;
-    let mut starts = Vec::new();
-    for (position, character) in text.char_indices() {
-        match character {
-            '{' => depth += 1,
-            '}' => depth -= 1,
-            _ => {}
-        }
-        if depth == 0 {
-            break;
-        }
-        if depth == 1 && matches!(character, '{' | ',') {
-            starts.push(position + 1);
-        }
-    }
-    if starts.is_empty() {
-        starts.push(0);
-    }
-    let name = |start| text[start..].trim_start().split(|c: char| !c.is_alphanumeric() && c != '_').next();
-    starts.into_iter().filter_map(name).collect()
-}
 
 /// The shortest circle: one line of source per import in it.
 pub(crate) fn shortest_circle(imports: &Imports) -> Option<Vec<&str>> {
@@ -145,11 +39,38 @@ fn a_circle_is_found_with_the_lines_that_close_it() {
         }
     };
     let circle = |disk| {
-        let imports = imports(Path::new("src/lib.rs"), "crate::", &sources(disk));
+        let imports = Modules::read("src/lib.rs", &sources(disk)).between_siblings();
         shortest_circle(&imports).map(|lines| lines.join("\n"))
     };
     assert_eq!(circle("#[cfg(test)]\nmod tests {\n    use crate::world::World;\n}\n"), None);
     let lines = "src/disk.rs:2: fn run(world: &crate::world::World) {}\n\
                  src/world/node.rs:2: use super::super::{time, disk::{self, Disk}};";
     assert_eq!(circle("\nfn run(world: &crate::world::World) {}\n").as_deref(), Some(lines));
+}
+
+#[test]
+fn a_circle_is_found_in_any_folder_however_its_paths_are_written() {
+    let has_circle = |import: &'static str| {
+        let read = |path: &Path| {
+            let text = match path.to_str()? {
+                "lib.rs" => "mod a;\npub use a::b::Alias;\n",
+                "a.rs" => "mod b;\n",
+                "a/b/mod.rs" => {
+                    "mod one;\nmod other;\npub use one::{\n    One as Alias,\n};\nstruct Shared;\n"
+                }
+                "a/b/one.rs" => "use super::other::Other;\n",
+                "a/b/other.rs" => import,
+                _ => return None,
+            };
+            Some(text.to_owned())
+        };
+        shortest_circle(&Modules::read("lib.rs", &read).between_siblings()).is_some()
+    };
+    for import in
+        ["use super::one::*;", "use crate::a::{b::{one}};", "use super::Alias;", "crate::Alias::new()"]
+    {
+        assert!(has_circle(import), "{import}");
+    }
+    assert!(!has_circle("use super::Shared;"));
+    assert!(!has_circle("mod inner {\n    use super::Alias;\n}\n"));
 }

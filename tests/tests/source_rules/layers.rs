@@ -1,11 +1,11 @@
 //! The order of the folders of `sim/src`, which `ARCHITECTURE.md` shows.
 
-use super::import_cycles::{Imports, named_by_modules};
+use super::imports::{Imports, Modules};
 use super::{code, read, relative, sources};
 use std::path::Path;
 
 /// Each layer, from the lowest, with those from which it may import.
-pub(crate) const LAYERS: [(&str, &[&str]); 9] = [
+const LAYERS: [(&str, &[&str]); 9] = [
     ("base", &[]),
     ("interface", &["base"]),
     ("checking", &["base"]),
@@ -17,15 +17,20 @@ pub(crate) const LAYERS: [(&str, &[&str]); 9] = [
     ("frontend", &["base", "interface", "checking", "scenario", "engine", "systems", "output", "search"]),
 ];
 
+/// The module that leads former names to current ones. It imports from all layers, and only `lib.rs` names it.
+const FORMER_NAMES: &str = "released";
+
 /// The lines that break the order. A re-export of `lib.rs` would hide the layer of an item, so only the top one may use it.
 fn violations(imports: &Imports) -> Vec<String> {
     let mut found = Vec::new();
-    for (module, imported) in imports {
+    for (module, imported) in imports.iter().filter(|(module, _)| *module != FORMER_NAMES) {
         let Some((_, allowed)) = LAYERS.iter().find(|(layer, _)| layer == module) else {
             found.push(format!("{module} is no layer"));
             continue;
         };
-        let is_allowed = |name: &str| name == module || module == "frontend" || allowed.contains(&name);
+        let is_allowed = |name: &str| {
+            name == module || module == "frontend" && name != FORMER_NAMES || allowed.contains(&name)
+        };
         found.extend(imported.iter().filter(|(name, _)| !is_allowed(name)).map(|(_, line)| line.clone()));
     }
     found
@@ -33,16 +38,17 @@ fn violations(imports: &Imports) -> Vec<String> {
 
 #[test]
 fn each_layer_imports_only_from_those_below_it() {
-    let imports = named_by_modules(Path::new("sim/src/lib.rs"), "crate::", &read);
+    let imports = Modules::read("sim/src/lib.rs", &read).of_top_level();
     assert_eq!(violations(&imports), [] as [&str; 0]);
-    assert_eq!(imports.len(), LAYERS.len());
+    assert_eq!(imports.len(), LAYERS.len() + 1);
 }
 
 #[test]
 fn an_import_from_above_or_through_the_root_is_found() {
     let read = |path: &Path| {
         let text = match path.to_str()? {
-            "src/lib.rs" => "mod base;\nmod search;\nmod helpers;\n",
+            "src/lib.rs" => "mod base;\nmod search;\nmod helpers;\nmod frontend;\n",
+            "src/frontend.rs" => "use crate::released::Old;\n",
             "src/base/mod.rs" => "use crate::engine::World;\n",
             "src/search/mod.rs" => {
                 "use crate::engine::World;\nuse crate::systems::Raft;\nuse crate::world::World;\n"
@@ -54,11 +60,12 @@ fn an_import_from_above_or_through_the_root_is_found() {
     };
     let expected = [
         "src/base/mod.rs:1: use crate::engine::World;",
+        "src/frontend.rs:1: use crate::released::Old;",
         "helpers is no layer",
         "src/search/mod.rs:2: use crate::systems::Raft;",
         "src/search/mod.rs:3: use crate::world::World;",
     ];
-    assert_eq!(violations(&named_by_modules(Path::new("src/lib.rs"), "crate::", &read)), expected);
+    assert_eq!(violations(&Modules::read("src/lib.rs", &read).of_top_level()), expected);
 }
 
 /// These defaults are our Raft, and need no import.

@@ -1,9 +1,11 @@
 //! Rules for the source code that a test can check.
 
+mod imports;
 mod import_cycles;
 mod layers;
 
-use import_cycles::{imports, shortest_circle};
+use import_cycles::shortest_circle;
+use imports::Modules;
 use seaworthy_tests::{files, root};
 use std::path::{Path, PathBuf};
 
@@ -114,13 +116,8 @@ fn checkers_see_only_observations() {
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    let crates =
-        ["core", "history", "sim", "server"].map(|name| (format!("{name}/src/lib.rs"), "crate::".to_owned()));
-    // The other layers hold several modules. `scenario` is one.
-    let layers = layers::LAYERS.iter().filter(|(name, _)| *name != "scenario");
-    let layers = layers.map(|(name, _)| (format!("sim/src/{name}/mod.rs"), format!("crate::{name}::")));
-    for (file, prefix) in crates.into_iter().chain(layers) {
-        let imports = imports(Path::new(&file), &prefix, &read);
+    for name in ["core", "history", "sim", "server", "executor"] {
+        let imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));
         }
