@@ -18,4 +18,4 @@ pub(crate) mod observation;
 pub mod history;
 pub mod capabilities;
 pub(crate) mod node_role;
-pub(crate) mod contract;
+pub(crate) mod declaration;

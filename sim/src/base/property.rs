@@ -77,11 +77,17 @@ impl fmt::Display for Property {
 
 /// The properties that are switched off.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Unchecked(pub(crate) Vec<Property>);
+pub(crate) struct Unchecked {
+    /// Those that the system is not meant to have.
+    pub(crate) by_system: &'static [Property],
+    /// Those of `System::without` and `--without`, and those that a search looks past.
+    pub(crate) by_user: Vec<Property>,
+}
 
 impl Unchecked {
     pub(crate) fn contains(&self, property: Property) -> bool {
-        self.0.contains(&property) && property.can_be_switched_off()
+        (self.by_system.contains(&property) || self.by_user.contains(&property))
+            && property.can_be_switched_off()
     }
 
     /// Drops a violation of one of them.

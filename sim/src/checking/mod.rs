@@ -42,8 +42,8 @@ pub(crate) use progress::{ProgressSettings, Reliability};
 pub use raft::availability::Patience;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::base::capabilities::{Activation, Capabilities, Shows};
-use crate::base::node_role::NodeRoles;
+use crate::base::capabilities::{Activation, Shows};
+use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::time::{Span, Time};
@@ -130,21 +130,17 @@ impl Checkers {
     }
 
     /// Checks only the properties that apply to a system, and are not switched off.
-    pub(crate) fn for_system(
-        mut self,
-        system: &Capabilities,
-        roles: NodeRoles,
-        unchecked: Unchecked,
-    ) -> Self {
+    pub(crate) fn for_system(mut self, declaration: &Declaration) -> Self {
+        let system = &declaration.capabilities;
         if !system.shows_raft_state() {
             self.visibility = Visibility::Clients;
-            self.without_raft_state = Some(WithoutRaftState::new(system.shows, roles));
+            self.without_raft_state = Some(WithoutRaftState::new(system.shows, declaration.roles));
         }
         if system.shows == Shows::Answers {
             // Such a node may be catching up for any time.
             self.progress = None;
         }
-        Self { unchecked, activation: system.activation, ..self }
+        Self { unchecked: declaration.unchecked.clone(), activation: system.activation, ..self }
     }
 
     /// Also checks when sessions expire. `limits` are those with which the cluster starts.
@@ -185,7 +181,7 @@ impl Checkers {
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
         if let Visibility::AllExcept(property) = visibility {
-            self.unchecked.0.push(property);
+            self.unchecked.by_user.push(property);
         }
         // A system without Raft's state shows less already.
         Self { visibility: self.visibility.max(visibility), ..self }

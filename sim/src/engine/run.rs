@@ -1,14 +1,17 @@
 //! Runs one scenario with one seed, on any system.
 
+use crate::base::declaration::Declaration;
+#[cfg(feature = "system-cli")]
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::report::RunReport;
 use crate::engine::specification::Specification;
 use crate::engine::trace::Recording;
-use crate::engine::world::{Declaration, Options, World};
+use crate::engine::world::{Options, World};
 use crate::interface::replica::Replica;
 use crate::scenario::{Scenario, SystemDescription};
+use std::any::Any;
 use std::sync::Arc;
 
 /// The default limit of steps. The longest runs of the swarm take some hundred thousand.
@@ -17,13 +20,24 @@ pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
 type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
 
 /// How a run is observed.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy)]
 pub(crate) struct Settings<'a> {
     pub(crate) options: Options,
     pub(crate) visibility: Visibility,
-    /// The properties that are switched off, instead of those in the specification.
-    pub(crate) unchecked: &'a [Property],
+    pub(crate) declaration: &'a Declaration,
     pub(crate) keeps_records: bool,
+}
+
+impl<'a> Settings<'a> {
+    /// All checkers of the system, and no recording.
+    pub(crate) fn of(system: &'a SystemDescription) -> Self {
+        Self {
+            options: Options::default(),
+            visibility: Visibility::All,
+            declaration: &system.declaration,
+            keeps_records: false,
+        }
+    }
 }
 
 /// Runs scenarios on one system, whose types it hides: sweeps, shrinking and the command line are compiled once for all
@@ -64,17 +78,12 @@ impl Simulator {
     /// The same without a property that can be switched off.
     #[cfg(feature = "system-cli")]
     pub(crate) fn without(mut self, property: Property) -> Self {
-        self.system.unchecked.push(property);
+        self.system.declaration.unchecked.by_user.push(property);
         self
     }
 
     fn settings(&self, options: Options) -> Settings<'_> {
-        Settings {
-            options,
-            visibility: self.visibility,
-            unchecked: &self.system.unchecked,
-            keeps_records: false,
-        }
+        Settings { options, visibility: self.visibility, ..Settings::of(&self.system) }
     }
 
     /// The system, to read and validate scenarios for it.
@@ -158,14 +167,14 @@ impl Default for Options {
 
 /// Runs a scenario with replicas `R`.
 pub(crate) fn run_world<R: Replica>(
-    declaration: Declaration<'_>,
+    context: &dyn Any,
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, unchecked, keeps_records }: Settings<'_>,
+    Settings { options, visibility, declaration, keeps_records }: Settings<'_>,
 ) -> (RunReport, Recording) {
-    let specification = Specification { unchecked: unchecked.to_vec(), ..specification.clone() };
-    let mut world = World::<R>::with_declaration(declaration, &specification, scenario, random, options);
+    let mut world =
+        World::<R>::with_declaration(declaration.clone(), context, specification, scenario, random, options);
     if keeps_records {
         world.keep_records();
     }

@@ -2,7 +2,6 @@
 
 use crate::base::capabilities::Shows;
 use crate::base::history::{ClientId, key_text};
-use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::linearizability::ApplicationModel;
 use crate::checking::{
@@ -69,7 +68,6 @@ pub struct Specification<A: Application> {
     pub(crate) linearizability: Arc<MakeChecker<A>>,
     pub(crate) mistakes: Option<Arc<MakeChecker<A>>>,
     pub(crate) properties: Vec<CustomProperty<A>>,
-    pub(crate) unchecked: Vec<Property>,
 }
 
 /// Commands and answers in scenario files, traces and histories.
@@ -100,7 +98,6 @@ impl<A: Application> Specification<A> {
             linearizability: checker_of(ApplicationModel::<A>(PhantomData)),
             mistakes: Some(Arc::new(|_, _| Box::new(ApplicationMistakes::new()))),
             properties: Vec::new(),
-            unchecked: Vec::new(),
         }
     }
 }
@@ -185,7 +182,6 @@ impl DefaultSpecification<Store> for ByHand {
             // Its model is written without its code, and finds such mistakes.
             mistakes: None,
             properties: Vec::new(),
-            unchecked: Vec::new(),
         }
     }
 }

@@ -1,9 +1,9 @@
 //! A system under test, with the properties, commands and model of its user.
 
+use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::engine::run::{Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
-use crate::engine::world::Declaration;
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::Replica;
 use crate::scenario::SystemDescription;
@@ -73,6 +73,8 @@ pub type AnswerOf<S> = <<S as Simulated>::Application as Application>::Answer;
 #[must_use]
 pub struct System<S: Simulated> {
     pub(crate) specification: Specification<S::Application>,
+    /// The arguments of [`System::without`].
+    pub(crate) switched_off: Vec<Property>,
 }
 
 impl<S: Simulated> Default for System<S> {
@@ -90,7 +92,7 @@ impl<S: Simulated> From<System<S>> for Simulator {
 impl<S: Simulated> System<S> {
     /// The system with the built-in properties that apply to it.
     pub fn new() -> Self {
-        Self { specification: S::Application::specification() }
+        Self { specification: S::Application::specification(), switched_off: Vec::new() }
     }
 
     /// Adds a property that must hold after every step.
@@ -133,7 +135,7 @@ impl<S: Simulated> System<S> {
             property.can_be_switched_off(),
             "{property:?} cannot be switched off: other checkers rely on it"
         );
-        self.specification.unchecked.push(property);
+        self.switched_off.push(property);
         self
     }
 
@@ -165,36 +167,33 @@ impl<S: Simulated> System<S> {
         Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
             if scenario.injected.is_empty() {
-                run_world::<S::Replica>(
-                    Declaration::of::<S::Replica>(),
-                    specification,
-                    scenario,
-                    random,
-                    settings,
-                )
+                run_world::<S::Replica>(&(), specification, scenario, random, settings)
             } else {
-                let declaration = Declaration::of::<S::ReplicaWithBugs>();
-                run_world::<S::ReplicaWithBugs>(declaration, specification, scenario, random, settings)
+                run_world::<S::ReplicaWithBugs>(&(), specification, scenario, random, settings)
             }
         })
     }
 
+    pub(crate) fn declaration(&self) -> Declaration {
+        let mut declaration = Declaration::of::<S::Replica>();
+        declaration.unchecked.by_user.clone_from(&self.switched_off);
+        declaration
+    }
+
     pub(crate) fn description(&self) -> SystemDescription {
-        let Specification { has_store_commands, properties, unchecked, .. } = &self.specification;
-        let Declaration { capabilities, contract, .. } = Declaration::of::<S::Replica>();
-        let name = match *has_store_commands || contract.converges {
+        let Specification { has_store_commands, properties, .. } = &self.specification;
+        let declaration = self.declaration();
+        let name = match *has_store_commands || declaration.converges {
             true => S::Replica::SYSTEM.to_owned(),
             false => format!("{} on {}", short_name::<S::Application>(), S::Replica::SYSTEM),
         };
         let (bugs, commands) = (S::ReplicaWithBugs::declared_bugs(), Arc::new(self.specification.clone()));
         let description = SystemDescription {
             properties: properties.iter().map(|custom| (custom.property, custom.when)).collect(),
-            unchecked: unchecked.clone(),
             marks: S::Replica::MARKS,
             fault_points: S::Replica::FAULT_POINTS,
             type_in_tests: Some(short_name::<S>()),
-            contract,
-            ..SystemDescription::new(name, capabilities, bugs, commands)
+            ..SystemDescription::new(name, declaration, bugs, commands)
         };
         S::describe(description, &self.specification)
     }

@@ -2,12 +2,12 @@
 
 use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent, Workload};
 use super::restrictions::restrict;
-use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::contract::Contract;
+use crate::base::capabilities::Feature;
+use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
-use crate::base::property::{Property, Unchecked};
+use crate::base::property::Property;
 use crate::interface::custom_property::When;
 use crate::interface::replica::InjectedBug;
 use std::fmt;
@@ -21,8 +21,7 @@ const LISTED_BUGS_MAX: usize = 20;
 #[derive(Clone)]
 pub struct SystemDescription {
     pub(crate) name: String,
-    pub(crate) capabilities: Capabilities,
-    pub(crate) contract: Contract,
+    pub(crate) declaration: Declaration,
     /// The narrowest class of bundled scenarios that it must pass.
     pub(crate) class: HoldsFor,
     pub(crate) bugs: Arc<[InjectedBug]>,
@@ -31,8 +30,6 @@ pub struct SystemDescription {
     pub(crate) fault_points: &'static [&'static str],
     pub(crate) commands: Arc<dyn CommandText>,
     pub(crate) properties: Vec<(Property, When)>,
-    /// Properties that the user has switched off, besides those that the capabilities name.
-    pub(crate) unchecked: Vec<Property>,
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) type_in_tests: Option<String>,
@@ -68,21 +65,23 @@ impl SystemDescription {
     /// A system without properties of its own.
     pub(crate) fn new(
         name: String,
-        capabilities: Capabilities,
+        declaration: Declaration,
         bugs: Vec<InjectedBug>,
         commands: Arc<dyn CommandText>,
     ) -> Self {
         Self {
             name,
-            capabilities,
-            contract: Contract::default(),
-            class: if capabilities.shows_raft_state() { HoldsFor::AnyRaft } else { HoldsFor::AnySystem },
+            class: if declaration.capabilities.shows_raft_state() {
+                HoldsFor::AnyRaft
+            } else {
+                HoldsFor::AnySystem
+            },
+            declaration,
             bugs: bugs.into(),
             marks: &[],
             fault_points: &[],
             commands,
             properties: Vec::new(),
-            unchecked: Vec::new(),
             type_in_tests: None,
             program: None,
             saves_found_bugs: true,
@@ -97,7 +96,8 @@ impl SystemDescription {
     /// The name, and the properties that the user has switched off.
     #[cfg(feature = "system-cli")]
     pub(crate) fn name_with_unchecked(&self) -> String {
-        let unchecked: crate::base::sorted_map::SortedSet<_> = self.unchecked.iter().collect();
+        let unchecked: crate::base::sorted_map::SortedSet<_> =
+            self.declaration.unchecked.by_user.iter().collect();
         unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))
     }
 
@@ -111,8 +111,7 @@ impl SystemDescription {
 
     /// Whether a property applies to the system, and is not switched off.
     pub fn checks(&self, property: Property) -> bool {
-        let unchecked = Unchecked([self.capabilities.unchecked, &self.unchecked].concat());
-        self.contract.applies(&self.capabilities, property) && !unchecked.contains(property)
+        self.declaration.checks(property)
     }
 
     /// The properties that are checked: the built-in ones, and then the custom ones.
@@ -124,19 +123,19 @@ impl SystemDescription {
     }
 
     pub(crate) fn has(&self, feature: Feature) -> bool {
-        self.capabilities.has(feature)
+        self.declaration.capabilities.has(feature)
     }
 
     pub(crate) fn supports(&self, fault: FaultKind) -> bool {
-        self.capabilities.supports(fault)
+        self.declaration.capabilities.supports(fault)
     }
 
     pub(crate) fn shows_raft_state(&self) -> bool {
-        self.capabilities.shows_raft_state()
+        self.declaration.capabilities.shows_raft_state()
     }
 
     pub(crate) fn min_voters(&self) -> u64 {
-        self.capabilities.min_voters
+        self.declaration.capabilities.min_voters
     }
 
     /// The injected bug with this name.
@@ -166,14 +165,19 @@ impl SystemDescription {
             class => self.class == class,
         };
         applies
-            && scenario.needs_features.iter().all(|feature| self.capabilities.has(*feature))
-            && !self.unchecked.iter().any(|property| scenario.expects_violation_of(*property))
+            && scenario.needs_features.iter().all(|feature| self.declaration.capabilities.has(*feature))
+            && !self
+                .declaration
+                .unchecked
+                .by_user
+                .iter()
+                .any(|property| scenario.expects_violation_of(*property))
     }
 
     /// Makes a scenario suit this system that was not drawn for it: that of a user's function, or of a fuzzer's bytes.
     /// `None` if the result is not valid.
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
-        restrict(&mut scenario, &self.capabilities);
+        restrict(&mut scenario, &self.declaration.capabilities);
         self.add_commands_and_fault_points(&mut scenario, seed);
         self.validate(&scenario).is_ok().then_some(scenario)
     }

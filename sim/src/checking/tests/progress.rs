@@ -2,8 +2,9 @@
 
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::capabilities::Capabilities;
+use crate::base::declaration::Declaration;
 use crate::base::observation::{Environment, Fact, HostFacts, RequestKind};
-use crate::base::property::{Property, Unchecked};
+use crate::base::property::Property;
 use crate::base::time::{Span, Time};
 use crate::checking::{Checkers, ProgressSettings, Reliability};
 use seaworthy_core::raft::ReadMode;
@@ -103,8 +104,7 @@ fn a_follower_must_answer_reads_if_it_is_healthy_and_keeps_up() {
 #[test]
 fn without_raft_state_the_answers_of_other_nodes_show_that_the_cluster_works() {
     let basic = || {
-        let shows_less =
-            |it: Checkers| it.for_system(&Capabilities::BASIC, Default::default(), Unchecked::default());
+        let shows_less = |it: Checkers| it.for_system(&Declaration::new(Capabilities::BASIC));
         let mut cluster = cluster(SETTINGS, healthy()).map_checkers(shows_less);
         cluster.step(1);
         cluster

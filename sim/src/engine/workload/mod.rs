@@ -17,8 +17,7 @@ pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_smal
 pub(crate) use command_source::{CommandSource, Wanted};
 pub(crate) use store_commands::StoreCommands;
 
-use crate::base::capabilities::Shows;
-use crate::base::contract::{Contract, Requests};
+use crate::base::declaration::{Declaration, Requests};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::sorted_map::SortedMap;
@@ -154,11 +153,11 @@ impl<A: Application> Clients<A> {
     }
 
     /// The same clients, which send their requests as a system wants them.
-    pub(crate) fn for_system(mut self, contract: &Contract, shows: Shows) -> Self {
-        self.shared.nodes.retain(|node| contract.roles.of(*node).has_clients);
-        self.shared.has_sessions = contract.has_sessions(shows);
-        self.shared.at_most_once = contract.requests == Requests::AtMostOnce;
-        Self { converges: contract.converges, ..self }
+    pub(crate) fn for_system(mut self, declaration: &Declaration) -> Self {
+        self.shared.nodes.retain(|node| declaration.roles.of(*node).has_clients);
+        self.shared.has_sessions = declaration.has_sessions();
+        self.shared.at_most_once = declaration.requests == Requests::AtMostOnce;
+        Self { converges: declaration.converges, ..self }
     }
 
     /// Begins the workload. Each client waits for a random time before its first operation.

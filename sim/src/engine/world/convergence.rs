@@ -1,10 +1,10 @@
 //! Shows the nodes and the clients of a convergent system to its checkers.
 
 use super::World;
-use crate::base::contract::Contract;
+use crate::base::declaration::Declaration;
 use crate::base::history::HistoryEvent;
 use crate::base::node_role::NodeRoles;
-use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
 use crate::checking::convergent::{
     ConvergentHistory, Replicas, SessionGuarantees, Text, difference, unequal,
@@ -40,16 +40,11 @@ struct States<R: Replica> {
 
 impl<R: Replica> Convergence<R> {
     /// `None` if the system promises only linearizability.
-    pub(super) fn new(
-        contract: &Contract,
-        text: &TextForm<R::Application>,
-        unchecked: &Unchecked,
-    ) -> Option<Box<Self>> {
-        if !(contract.converges || contract.read_your_writes || contract.monotonic_reads) {
+    pub(super) fn new(declaration: &Declaration, text: &TextForm<R::Application>) -> Option<Box<Self>> {
+        if !(declaration.converges || declaration.read_your_writes || declaration.monotonic_reads) {
             return None;
         }
-        let is_checked =
-            |property| contract.applies(&R::CAPABILITIES, property) && !unchecked.contains(property);
+        let is_checked = |property| declaration.checks(property);
         let mut guarantees = R::guarantees();
         guarantees.update_id.take_if(|_| !is_checked(Property::NO_LOST_UPDATES));
         let sessions = SessionGuarantees::new(
@@ -58,7 +53,7 @@ impl<R: Replica> Convergence<R> {
         );
         Some(Box::new(Self {
             history: ConvergentHistory::new(Text { command: text.command, answer: text.answer }, sessions),
-            states: States { guarantees, roles: contract.roles, crashed: VecDeque::new() },
+            states: States { guarantees, roles: declaration.roles, crashed: VecDeque::new() },
         }))
     }
 }
@@ -84,12 +79,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(super) fn have_values_converged(&self) -> bool {
-        self.convergent().is_none_or(|(history, nodes)| history.has_converged(&nodes, &self.unchecked))
+        self.convergent()
+            .is_none_or(|(history, nodes)| history.has_converged(&nodes, &self.declaration.unchecked))
     }
 
     pub(super) fn check_convergence(&self) -> Result<(), Violation> {
         self.convergent()
-            .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &self.unchecked))
+            .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &self.declaration.unchecked))
     }
 
     /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.

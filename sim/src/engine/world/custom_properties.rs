@@ -28,7 +28,7 @@ impl<R: Replica> World<'_, R> {
             Some(RunningNode {
                 has_applied,
                 has_lost_disk: host.wiped,
-                role: self.declaration.contract.roles.of(host.id),
+                role: self.declaration.roles.of(host.id),
                 view: &host.view,
                 application: replica.application(),
                 commands,

@@ -4,7 +4,8 @@
 //! without the checker that ended it. Checkers do not influence the events, so this is the same run, only longer. If the
 //! expected violation never comes, the result is that of the first run.
 
-use super::{Declaration, Options, World};
+use super::{Options, World};
+use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
@@ -14,9 +15,11 @@ use crate::engine::trace::Recording;
 use crate::interface::replica::Replica;
 use crate::scenario::model::{Expectation, Scenario};
 use seaworthy_core::Application;
+use std::any::Any;
 
 /// What a run is repeated from.
 pub(super) struct Beginning<A: Application> {
+    declaration: Declaration,
     specification: Specification<A>,
     random: Randomness,
     /// `None` if the checkers see all that the system shows.
@@ -27,10 +30,12 @@ impl<A: Application> Beginning<A> {
     /// `None` if the scenario expects no violation.
     pub(super) fn of(
         scenario: &Scenario,
+        declaration: &Declaration,
         specification: &Specification<A>,
         random: &Randomness,
     ) -> Option<Self> {
         scenario.expect.iter().any(Expectation::is_violation).then(|| Self {
+            declaration: declaration.clone(),
             specification: specification.clone(),
             random: random.clone(),
             visibility: None,
@@ -40,7 +45,7 @@ impl<A: Application> Beginning<A> {
     /// The run that goes on after the violation in `first`; `None` if it does not end with an expected violation.
     pub(super) fn run_to_expected_violation<R: Replica<Application = A>>(
         mut self,
-        declaration: Declaration<'_>,
+        context: &dyn Any,
         scenario: &Scenario,
         options: Options,
         first: &RunReport,
@@ -49,7 +54,8 @@ impl<A: Application> Beginning<A> {
         while self.switch_off(property) {
             let mut random = self.random.clone();
             let mut world = World::<R>::with_declaration(
-                declaration,
+                self.declaration.clone(),
+                context,
                 &self.specification,
                 scenario,
                 &mut random,
@@ -69,7 +75,7 @@ impl<A: Application> Beginning<A> {
 
     /// Keeps `property` from ending the next run. Returns false if that is not possible.
     fn switch_off(&mut self, property: Property) -> bool {
-        let unchecked = &mut self.specification.unchecked;
+        let unchecked = &mut self.declaration.unchecked.by_user;
         match property {
             // The other checkers of nodes rely on these two. Those of clients and of the user do not.
             Property::Order | Property::StateMachineSafety => {

@@ -33,12 +33,11 @@ mod tests;
 #[cfg(test)]
 mod toy_replica;
 
-use crate::base::capabilities::Capabilities;
-use crate::base::contract::Contract;
+use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::{LogFacts, View};
-use crate::base::property::{Unchecked, Violation};
+use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
@@ -103,26 +102,6 @@ impl From<Violation> for Stop {
     }
 }
 
-/// What a system declares. A process does so at run time, all other systems in the constants of [`Replica`].
-#[derive(Clone, Copy)]
-pub(crate) struct Declaration<'a> {
-    pub(crate) capabilities: Capabilities,
-    pub(crate) contract: Contract,
-    /// Each node gets this when it starts.
-    pub(crate) context: &'a dyn Any,
-}
-
-impl Declaration<'static> {
-    /// That of a system in this process. Panics if its roles are not valid.
-    pub(crate) fn of<R: Replica>() -> Self {
-        let contract = R::guarantees().contract(R::ROLES);
-        if let Err(mistake) = contract.validate(&R::CAPABILITIES) {
-            panic!("the `ROLES` of {} are not valid: {mistake}", R::SYSTEM);
-        }
-        Self { capabilities: contract.capabilities(R::CAPABILITIES), contract, context: &() }
-    }
-}
-
 /// The largest number of future events, so that a run in which messages keep causing more messages ends before it uses
 /// up the memory. Ordinary runs have at most some thousand.
 const MAX_PENDING: usize = 200_000;
@@ -130,7 +109,9 @@ const MAX_PENDING: usize = 200_000;
 /// A simulated cluster of replicas `R` with its hosts, network, clients and faults.
 pub struct World<'a, R: Replica> {
     scenario: &'a Scenario,
-    declaration: Declaration<'a>,
+    declaration: Declaration,
+    /// Each node gets this when it starts: the connection to a process.
+    context: &'a dyn Any,
     bugs: InjectedBugs,
     random: &'a mut Randomness,
     options: Options,
@@ -148,7 +129,6 @@ pub struct World<'a, R: Replica> {
     custom: Option<CustomCheckers<R::Application>>,
     /// `None` if the system promises only linearizability.
     convergence: Option<Box<Convergence<R>>>,
-    unchecked: Unchecked,
     /// `None` if the scenario expects no violation.
     beginning: Option<Beginning<R::Application>>,
     founders: Membership,
@@ -209,21 +189,19 @@ impl<'a, R: Replica> World<'a, R> {
     where
         R::Application: TestedApplication,
     {
-        Self::with_specification(&R::Application::specification(), scenario, random, options)
-    }
-
-    /// The same with the commands and properties of a user.
-    pub(crate) fn with_specification(
-        specification: &Specification<R::Application>,
-        scenario: &'a Scenario,
-        random: &'a mut Randomness,
-        options: Options,
-    ) -> Self {
-        Self::with_declaration(Declaration::of::<R>(), specification, scenario, random, options)
+        Self::with_declaration(
+            Declaration::of::<R>(),
+            &(),
+            &R::Application::specification(),
+            scenario,
+            random,
+            options,
+        )
     }
 
     pub(crate) fn with_declaration(
-        declaration: Declaration<'a>,
+        declaration: Declaration,
+        context: &'a dyn Any,
         specification: &Specification<R::Application>,
         scenario: &'a Scenario,
         random: &'a mut Randomness,
@@ -236,21 +214,19 @@ impl<'a, R: Replica> World<'a, R> {
         let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
         let membership = Membership { learners, ..Membership::new(voters) };
         let bugs = deviations(&R::declared_bugs(), scenario.injected.iter().map(String::as_str));
-        let unchecked = Unchecked([declaration.capabilities.unchecked, &specification.unchecked].concat());
-        let custom = specification.properties.iter().filter(|custom| !unchecked.contains(custom.property));
-        let checkers = || setup::checkers(scenario, &declaration, &nodes, &membership, &unchecked);
+        let custom = specification.properties.iter().filter(|custom| declaration.checks(custom.property));
+        let checkers = || setup::checkers(scenario, &declaration, &nodes, &membership);
         let mut world = Self {
             scenario,
-            declaration,
+            context,
             bugs,
-            beginning: Beginning::of(scenario, specification, random),
+            beginning: Beginning::of(scenario, &declaration, specification, random),
             random,
             options,
             queue: Queue::default(),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
             network: Network::new(scenario),
-            clients: Clients::new(scenario, (specification.commands)(scenario))
-                .for_system(&declaration.contract, declaration.capabilities.shows),
+            clients: Clients::new(scenario, (specification.commands)(scenario)).for_system(&declaration),
             nemeses: Nemeses::new(scenario),
             operators: Operators::default(),
             recovery_check: RecoveryCheck::new(
@@ -258,14 +234,14 @@ impl<'a, R: Replica> World<'a, R> {
             ),
             observers: Observers::new(
                 options.check.then(checkers),
-                setup::operations(specification, scenario, &declaration, &unchecked, options),
+                setup::operations(specification, scenario, &declaration, options),
                 specification,
                 options,
             ),
             descriptions: None,
             custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
-            convergence: Convergence::new(&declaration.contract, &specification.text, &unchecked),
-            unchecked,
+            convergence: Convergence::new(&declaration, &specification.text),
+            declaration,
             founders: membership,
             written_configurations: Vec::new(),
             answered_last_write: None,
@@ -285,7 +261,7 @@ impl<'a, R: Replica> World<'a, R> {
             client_effects: Vec::new(),
             actions: Vec::new(),
         };
-        if declaration.capabilities.assumes_ordered_links {
+        if world.declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
         }
         world.arm_fault_points();

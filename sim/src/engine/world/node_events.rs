@@ -371,7 +371,7 @@ impl<R: Replica> World<'_, R> {
         self.begin_effects(node);
         let drawn = self.random.word(Stream::Timers(self.hosts[node].id));
         let host = &mut self.hosts[node];
-        if !self.declaration.contract.roles.of(host.id).has_disk {
+        if !self.declaration.roles.of(host.id).has_disk {
             host.disk.wipe();
         }
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
@@ -383,8 +383,8 @@ impl<R: Replica> World<'_, R> {
             limits: session_limits(self.scenario),
             injected: &self.scenario.injected,
             bugs: self.bugs,
-            context: self.declaration.context,
-            roles: self.declaration.contract.roles,
+            context: self.context,
+            roles: self.declaration.roles,
         };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);

@@ -1,7 +1,6 @@
 //! Watches whether a run tests what its scenario says: whether rules match and actions change something, and whether the
 //! marks, messages and snapshots that it expects occur.
 
-use super::Declaration;
 use super::{Stop, World};
 use crate::base::capabilities::Shows;
 use crate::base::fault::FaultKind;
@@ -161,7 +160,7 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn take_unused(&mut self) -> Unused {
         self.note_unmatched_rules();
         let mut unused = std::mem::take(&mut self.scenario_use.unused);
-        unused.roles = self.declaration.contract.roles;
+        unused.roles = self.declaration.roles;
         let triggers = self.effects.fault_points.triggers.iter().enumerate();
         let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= self.now());
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
@@ -188,13 +187,12 @@ impl<R: Replica> World<'_, R> {
     /// What the system lacks, if the verdict on `predicate` says nothing about it.
     fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
         use Predicate::*;
-        let Declaration { capabilities, contract, .. } = &self.declaration;
+        let capabilities = &self.declaration.capabilities;
         let (is_missing, help) = match predicate {
-            Violated(property) => {
-                let is_checked =
-                    contract.applies(capabilities, *property) && !self.unchecked.contains(*property);
-                (!is_checked, "this property does not apply to the system, or is switched off")
-            }
+            Violated(property) => (
+                !self.declaration.checks(*property),
+                "this property does not apply to the system, or is switched off",
+            ),
             _ if capabilities.shows_raft_state() => return None,
             LeaderExists(_) | Leads(_) | DoesNotLead(_) | ElectionsAtMost(_) | ElectionsAtLeast(_) => (
                 self.counts.elections == 0,

@@ -1,10 +1,11 @@
 //! Builds the hosts, the settings and the checkers that a scenario describes.
 
 use super::client_operations::ClientOperations;
-use super::{Declaration, Options, environment_report};
+use super::{Options, environment_report};
 use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::declaration::Declaration;
 use crate::base::observation::{HardStateFact, View};
-use crate::base::property::{Property, Unchecked};
+use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::checking::{Checkers, Limits};
@@ -31,30 +32,27 @@ use std::sync::Arc;
 pub(super) fn operations<A: Application>(
     specification: &Specification<A>,
     scenario: &Scenario,
-    Declaration { capabilities, contract, .. }: &Declaration<'_>,
-    unchecked: &Unchecked,
+    declaration: &Declaration,
     options: Options,
 ) -> ClientOperations<A> {
-    let is_linearizable = !contract.converges && !unchecked.contains(Property::Linearizability);
+    let is_linearizable = declaration.checks(Property::Linearizability);
     let linearizability = is_linearizable.then_some(&specification.linearizability);
     // It follows commands by their sessions, and runs them on the application.
-    let mistakes = specification
-        .mistakes
-        .iter()
-        .filter(|_| !contract.converges && contract.has_sessions(capabilities.shows));
+    let mistakes =
+        specification.mistakes.iter().filter(|_| !declaration.converges && declaration.has_sessions());
     let makers = mistakes.chain(linearizability).filter(|_| options.check);
-    let checkers = makers.map(|make| make(scenario, capabilities.shows)).collect();
-    ClientOperations::new(checkers, unchecked.clone(), !specification.properties.is_empty())
+    let checkers = makers.map(|make| make(scenario, declaration.capabilities.shows)).collect();
+    ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty())
 }
 
 /// The checkers that `scenario` needs.
 pub(super) fn checkers(
     scenario: &Scenario,
-    Declaration { capabilities: system, contract, .. }: &Declaration<'_>,
+    declaration: &Declaration,
     nodes: &[NodeId],
     membership: &Membership,
-    unchecked: &Unchecked,
 ) -> Checkers {
+    let system = &declaration.capabilities;
     let config = config(scenario, system, nodes[0], 0);
     let checkers = Checkers::new(nodes, membership, Limits::of(&config));
     let patience = environment_report::patience(scenario);
@@ -64,7 +62,7 @@ pub(super) fn checkers(
         checkers = checkers.with_availability_checks(patience);
     }
     let checkers = checkers.with_progress_checks(environment_report::progress_settings(scenario, system));
-    checkers.for_system(system, contract.roles, unchecked.clone())
+    checkers.for_system(declaration)
 }
 
 /// The limits with which all members start.

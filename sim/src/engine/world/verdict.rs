@@ -25,11 +25,11 @@ impl<R: Replica> World<'_, R> {
     /// [`World::step`].
     pub fn run(mut self) -> (RunReport, Recording) {
         let beginning = self.beginning.take().filter(|_| self.steps() == 0);
-        let (declaration, scenario, options) = (self.declaration, self.scenario, self.options);
+        let (context, scenario, options) = (self.context, self.scenario, self.options);
         let first = self.run_to_first_stop();
         beginning
             .and_then(|beginning| {
-                beginning.run_to_expected_violation::<R>(declaration, scenario, options, &first.0)
+                beginning.run_to_expected_violation::<R>(context, scenario, options, &first.0)
             })
             .unwrap_or(first)
     }
@@ -84,11 +84,12 @@ impl<R: Replica> World<'_, R> {
         };
         // The recovery check begins only after the others.
         let verdict = self
+            .declaration
             .unchecked
             .filter(liveness(self.missing_for_convergence()))
             .and_then(|()| self.check_convergence())
             .and_then(|()| self.check_custom(When::Eventually))
-            .and_then(|()| self.unchecked.filter(liveness(self.recovery_check.outstanding())));
+            .and_then(|()| self.declaration.unchecked.filter(liveness(self.recovery_check.outstanding())));
         let Err(violation) = verdict else { return Err(Stop::Ended) };
         if self.decommission_disruptive_server()? {
             self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
@@ -153,7 +154,7 @@ impl<R: Replica> World<'_, R> {
         let checkers = &self.observers.operations.checkers;
         let recording = Recording {
             has_own_words: self.observers.trace.has_own_words(),
-            lacks_sessions: !self.declaration.contract.has_sessions(self.declaration.capabilities.shows),
+            lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),
             history: self.observers.history.unwrap_or_default(),
@@ -206,7 +207,7 @@ impl<R: Replica> World<'_, R> {
             nodes: self
                 .nodes()
                 .map(|(up, view)| {
-                    (up && (!is_about_state || self.declaration.contract.roles.of(view.node).has_state), view)
+                    (up && (!is_about_state || self.declaration.roles.of(view.node).has_state), view)
                 })
                 .collect(),
             log_terms: &|node| self.log(node).iter().map(|entry| entry.id.term).collect(),

@@ -113,7 +113,7 @@ impl<S: Simulated> Sweep<S> {
     /// Uses the commands and the model of `system`, and adds its properties.
     pub fn system(mut self, mut system: System<S>) -> Self {
         system.specification.properties.append(&mut self.system.specification.properties);
-        system.specification.unchecked.append(&mut self.system.specification.unchecked);
+        system.switched_off.append(&mut self.system.switched_off);
         Self { system, ..self }
     }
 

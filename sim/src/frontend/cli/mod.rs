@@ -115,7 +115,7 @@ impl Simulator {
 /// Makes the examples of the help suit this program: its name, and scenarios and bugs of its system.
 fn for_program(mut command: clap::Command, name: &str, system: &SystemDescription) -> clap::Command {
     if let Some(mut help) = command.get_after_help().map(ToString::to_string) {
-        if !system.capabilities.shows_raft_state() {
+        if !system.shows_raft_state() {
             help = help
                 .replace("elections/first-election  ", "any-system/no-faults      ")
                 .replace("elections/first-election", "any-system/no-faults")
@@ -125,7 +125,7 @@ fn for_program(mut command: clap::Command, name: &str, system: &SystemDescriptio
                     system.bugs.first().map_or("NAME", |bug| bug.name),
                 );
         }
-        if !system.capabilities.shows_raft_state() || !cfg!(feature = "process") {
+        if !system.shows_raft_state() || !cfg!(feature = "process") {
             help = help.split_inclusive('\n').filter(|line| !line.contains("raft.js")).collect();
         }
         command = command.after_help(help.replace("seaworthy ", &format!("{name} ")));

@@ -1,10 +1,10 @@
 //! What a system promises: linearizability, or convergence with optional guarantees for the reads of each client.
 
-pub use crate::base::contract::Requests;
+pub use crate::base::declaration::Requests;
 pub use crate::base::node_role::NodeRole;
 
 use super::Replica;
-use crate::base::contract::Contract;
+use crate::base::declaration::Declaration;
 use crate::base::node_role::NodeRoles;
 use seaworthy_core::Application;
 use seaworthy_core::encoding::Encoding;
@@ -91,15 +91,23 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
     pub fn requests(self, requests: Requests) -> Self {
         Self { requests, ..self }
     }
+}
 
-    pub(crate) fn contract(&self, roles: &'static [NodeRole]) -> Contract {
-        Contract {
-            converges: self.state.is_some(),
-            read_your_writes: self.read_your_writes.is_some(),
-            monotonic_reads: self.monotonic_reads.is_some(),
-            requests: self.requests,
-            roles: NodeRoles(roles),
-        }
+impl Declaration {
+    /// That of a system in this process. Panics if its roles are not valid.
+    pub(crate) fn of<R: Replica>() -> Self {
+        let guarantees = R::guarantees();
+        let declared = Self {
+            converges: guarantees.state.is_some(),
+            read_your_writes: guarantees.read_your_writes.is_some(),
+            monotonic_reads: guarantees.monotonic_reads.is_some(),
+            requests: guarantees.requests,
+            roles: NodeRoles(R::ROLES),
+            ..Self::new(R::CAPABILITIES)
+        };
+        declared
+            .completed()
+            .unwrap_or_else(|mistake| panic!("the `ROLES` of {} are not valid: {mistake}", R::SYSTEM))
     }
 }
 

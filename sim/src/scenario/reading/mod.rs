@@ -28,7 +28,7 @@ impl SystemDescription {
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
         normalize::normalize(&mut tree, schema_tree::scenario(), &mut diagnostics);
-        node_roles::replace(&mut tree, schema_tree::scenario(), self.contract.roles, &mut diagnostics);
+        node_roles::replace(&mut tree, schema_tree::scenario(), self.declaration.roles, &mut diagnostics);
         structure::check(&tree, schema_tree::scenario(), &json_path::Path::ROOT, &mut diagnostics);
         if !diagnostics.problems.is_empty() {
             repair::validate_rest(&mut tree, self, &mut diagnostics);

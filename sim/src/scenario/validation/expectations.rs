@@ -77,7 +77,7 @@ impl Validator<'_> {
                 let help = "add `invoke` actions or a `workload`";
                 self.report("E0211", &that.key("answered_within"), "no operation is issued by then", help);
             }
-            Predicate::LeaderlessAtMost(_) if !self.system.capabilities.shows_raft_state() => {
+            Predicate::LeaderlessAtMost(_) if !self.system.shows_raft_state() => {
                 let message = format!("{} does not show which node leads", self.system.name);
                 self.report("E0220", &that.key("leaderless_at_most"), message, "use `answered_within`");
             }
@@ -85,7 +85,7 @@ impl Validator<'_> {
                 self.installed_snapshot(&that.key("installed_snapshot"), *node)
             }
             Predicate::Delivered(kind)
-                if !matches!(kind, MessageKind::Other(_)) && !self.system.capabilities.shows_raft_state() =>
+                if !matches!(kind, MessageKind::Other(_)) && !self.system.shows_raft_state() =>
             {
                 let message = format!("{} does not support Raft's message {kind}", self.system.name);
                 let help = format!("one of its own is written `{{ \"other\": \"{kind}\" }}`");
@@ -110,7 +110,7 @@ impl Validator<'_> {
 
     fn installed_snapshot(&mut self, path: &Path<'_>, node: u64) {
         self.node(path, node);
-        let capabilities = &self.system.capabilities;
+        let capabilities = &self.system.declaration.capabilities;
         if !capabilities.shows_raft_state() || !capabilities.has(Feature::Snapshots) {
             let message = format!("{} does not show snapshots", self.system.name);
             self.report("E0220", path, message, "use `marked` with a mark in its code, or `delivered`");

@@ -131,7 +131,7 @@ impl Validator<'_> {
 
     /// Refuses what the system under test does not support.
     fn capabilities(&mut self) {
-        let SystemDescription { name, capabilities, .. } = self.system;
+        let (name, capabilities) = (&self.system.name, &self.system.declaration.capabilities);
         let cluster = &self.scenario.cluster;
         // A cluster without any voter is wrong for every system, and is reported as such.
         if (1..capabilities.min_voters).contains(&cluster.nodes.saturating_sub(cluster.learners.len() as u64))
@@ -189,7 +189,7 @@ impl Validator<'_> {
                 _ => format!("the cluster has {}, numbered from 1 to {nodes}", count(nodes, "node")),
             };
             let spares = number.saturating_sub(self.scenario.cluster.nodes);
-            let can_grow = self.system.capabilities.has(Feature::MembershipChanges);
+            let can_grow = self.system.has(Feature::MembershipChanges);
             if can_grow && (1..=MAX_NODES).contains(&number) {
                 help += &format!("; for a node that joins later, write `\"spares\": {spares}` in `cluster`");
             }

@@ -18,6 +18,7 @@ mod swarm;
 pub(crate) mod tests;
 
 use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::engine::specification::TestedApplication;
 use crate::scenario::{Scenario, SystemDescription};
@@ -197,7 +198,12 @@ generators! {
 /// The system for which scenarios are drawn if a program names none.
 static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     let commands = Arc::new(Store::specification());
-    SystemDescription::new("a Raft with all features".into(), Capabilities::FULL_RAFT, Vec::new(), commands)
+    SystemDescription::new(
+        "a Raft with all features".into(),
+        Declaration::new(Capabilities::FULL_RAFT),
+        Vec::new(),
+        commands,
+    )
 });
 
 impl Generator {

@@ -9,7 +9,7 @@ use language::draw::Draw;
 
 fn system_with(capabilities: Capabilities) -> SystemDescription {
     let mut system = FULL_RAFT.clone();
-    system.capabilities = capabilities;
+    system.declaration.capabilities = capabilities;
     system
 }
 
@@ -50,7 +50,7 @@ fn each_scenario_is_valid_as_it_is_drawn() {
                     Ok(()),
                     "{} for {:?}",
                     scenario.name,
-                    system.capabilities
+                    system.declaration.capabilities
                 );
                 assert_eq!(system.adapt(scenario.clone(), seed), Some(scenario));
             }
@@ -71,7 +71,7 @@ fn a_seed_gives_all_systems_the_same_actions_as_far_as_they_support_them() {
     for generator in [SWARM, MESSAGE_ORDERS, TRANSITIONS] {
         for seed in 0..300 {
             let mut supported = (generator.for_full_raft)(seed).timeline;
-            supported.retain(|event| basic.capabilities.supports_action(&event.action));
+            supported.retain(|event| basic.declaration.capabilities.supports_action(&event.action));
             assert_eq!(generator.scenario(seed, &basic).timeline, supported, "{} {seed}", generator.name);
         }
     }

@@ -1,6 +1,7 @@
 use super::mutation::Mutant;
 use super::*;
 use crate::base::capabilities::Capabilities;
+use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
@@ -70,7 +71,8 @@ fn most_mutations_suit_a_system_that_supports_little() {
         features: &[],
         ..Capabilities::FULL_RAFT
     };
-    let system = SystemDescription { capabilities, ..SystemDescription::default() };
+    let system =
+        SystemDescription { declaration: Declaration::new(capabilities), ..SystemDescription::default() };
     let scenario = calm(1, &system);
     let Parent { input, moments, .. } = search.examine(FuzzInput { scenario, seed: 1 });
     let mutants =

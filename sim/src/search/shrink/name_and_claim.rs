@@ -107,7 +107,7 @@ fn separated(name: &str) -> String {
 }
 
 fn statement(system: &SystemDescription, property: Property) -> String {
-    statement_for(property, system.capabilities.shows_raft_state())
+    statement_for(property, system.shows_raft_state())
 }
 
 /// The facts that contradict each other, without a full stop.

@@ -28,7 +28,7 @@ impl Mix {
         // One generator stays, so that a system which no scenario suits gets an error and no empty sweep.
         let generators = if MAX_NODES < system.min_voters() { &[SWARM] } else { GENERATORS };
         let is_part = |generator: &&Generator| {
-            0 < generator.shares.of(system) && (generator.applies_to)(&system.capabilities)
+            0 < generator.shares.of(system) && (generator.applies_to)(&system.declaration.capabilities)
         };
         Self::new(
             generators.iter().filter(is_part).map(|part| Selection::of_generator(part, system)).collect(),
@@ -102,7 +102,7 @@ mod tests {
     fn a_kind_whose_clusters_are_too_small_for_the_system_is_left_out() {
         let kinds = |min_voters| {
             let mut system = SystemDescription::default();
-            system.capabilities.min_voters = min_voters;
+            system.declaration.capabilities.min_voters = min_voters;
             Mix::random(&system).sources().map(|source| source.argument().to_owned()).collect::<Vec<_>>()
         };
         assert_eq!(kinds(3), kinds(1));
@@ -119,13 +119,18 @@ mod tests {
                 (false, false) => 96,
             };
             for min_voters in 0..=16 {
-                system.capabilities.min_voters = min_voters;
+                system.declaration.capabilities.min_voters = min_voters;
                 let expected = match min_voters {
                     0..=5 => of_few_voters,
                     6..=15 => of_few_voters - 11,
                     _ => 1,
                 };
-                assert_eq!(Mix::random(&system).runs_per_seed(), expected, "{:?}", system.capabilities);
+                assert_eq!(
+                    Mix::random(&system).runs_per_seed(),
+                    expected,
+                    "{:?}",
+                    system.declaration.capabilities
+                );
             }
         }
     }

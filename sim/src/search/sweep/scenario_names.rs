@@ -27,7 +27,10 @@ pub(super) fn names_where(
 
 /// The names of the random and the bundled scenarios that a system must pass.
 pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
-    names_where(|random| (random.applies_to)(&system.capabilities), |entry| holds_for(entry, system))
+    names_where(
+        |random| (random.applies_to)(&system.declaration.capabilities),
+        |entry| holds_for(entry, system),
+    )
 }
 
 /// Those of them in the topic that `argument` names; `None` if it names no topic.
@@ -35,7 +38,7 @@ pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Opti
     let wanted = Some(topic(argument)).filter(|topic| !topic.is_empty())?;
     names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
     let names = names_where(
-        |random| topic_of(random.name) == wanted && (random.applies_to)(&system.capabilities),
+        |random| topic_of(random.name) == wanted && (random.applies_to)(&system.declaration.capabilities),
         |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
     );
     Some(names.collect())

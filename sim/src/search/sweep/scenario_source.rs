@@ -220,7 +220,7 @@ mod tests {
 
     fn of_three_voters(argument: &'static str, generate: fn(u64) -> Scenario) -> Source {
         let mut system = SystemDescription::default();
-        (system.capabilities.min_voters, system.capabilities.features) = (3, &[]);
+        (system.declaration.capabilities.min_voters, system.declaration.capabilities.features) = (3, &[]);
         Source::Generated { argument, generate, system: None }.for_system(&system)
     }
 

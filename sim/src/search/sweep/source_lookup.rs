@@ -84,7 +84,7 @@ impl Source {
             return Ok(Self::find(argument, system)?.with_bug(bug));
         }
         if let Some(generator) = Generator::named(argument) {
-            if !(generator.applies_to)(&system.capabilities) {
+            if !(generator.applies_to)(&system.declaration.capabilities) {
                 return Err(SourceError::Unsupported {
                     argument: generator.name,
                     system: system.name.clone(),
@@ -154,7 +154,9 @@ impl Source {
     pub(crate) fn find_generator(argument: &str, system: &SystemDescription) -> Result<Self, String> {
         let name = argument.split_once(INJECT).map_or(argument, |(name, _)| name);
         if Generator::named(name).is_none() {
-            let applying = GENERATORS.iter().filter(|generator| (generator.applies_to)(&system.capabilities));
+            let applying = GENERATORS
+                .iter()
+                .filter(|generator| (generator.applies_to)(&system.declaration.capabilities));
             let names = Vec::from_iter(applying.map(|generator| generator.name)).join(", ");
             return Err(format!("there is no generator {name:?}; {} has: {names}", system.name));
         }

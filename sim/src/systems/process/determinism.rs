@@ -95,10 +95,10 @@ impl ProcessSystem {
             ..Scenario::named("sample", "Outputs depend on the inputs alone.")
         };
         (sample.cluster.snapshot_interval, sample.cluster.trailing_entries) = (10, 0);
-        sample.cluster.nodes = sample.cluster.nodes.max(self.description.capabilities.min_voters);
+        sample.cluster.nodes = sample.cluster.nodes.max(self.description.declaration.capabilities.min_voters);
         sample.liveness.check = false;
         let sample = self.description.adapt(sample.clone(), 0).unwrap_or(sample);
-        self.first_difference(&sample, 0, Settings::default()).map_or(Ok(()), Err)
+        self.first_difference(&sample, 0, Settings::of(&self.description)).map_or(Ok(()), Err)
     }
 }
 

@@ -4,7 +4,7 @@ use super::line::parse;
 use super::promises::Promises;
 use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
-use crate::base::contract::Contract;
+use crate::base::declaration::Declaration;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::interface::replica::InjectedBug;
@@ -138,26 +138,30 @@ impl Hello {
             );
         }
         promises.validate()?;
-        promises.contract().validate(&self.capabilities()).map_err(|mistake| format!("in `roles`, {mistake}"))
+        self.declaration().map(drop).map_err(|mistake| format!("in `roles`, {mistake}"))
     }
 
     /// The system as scenarios see it. Its few lists are leaked, because those of all other systems are constants.
     pub(super) fn description(&self, commands: Arc<dyn CommandText>) -> SystemDescription {
         let leaked =
             |names: &[String]| &*Vec::from_iter(names.iter().map(|name| &*name.clone().leak())).leak();
-        let contract = self.promises.as_ref().map_or_else(Contract::default, Promises::contract);
         let bugs = leaked(&self.bugs).iter().copied().map(InjectedBug::named).collect();
         SystemDescription {
-            contract,
             marks: leaked(&self.marks),
             fault_points: leaked(&self.fault_points),
             ..SystemDescription::new(
                 self.name.clone(),
-                contract.capabilities(self.capabilities()),
+                self.declaration().expect("`parse` has checked it"),
                 bugs,
                 commands,
             )
         }
+    }
+
+    fn declaration(&self) -> Result<Declaration, String> {
+        let capabilities = self.capabilities();
+        let promised = self.promises.as_ref().map(|promises| promises.declaration(capabilities));
+        promised.unwrap_or_else(|| Declaration::new(capabilities)).completed()
     }
 
     fn capabilities(&self) -> Capabilities {

@@ -125,7 +125,6 @@ pub(super) fn specification(templates: Vec<Value>, converges: bool) -> Specifica
         linearizability: Arc::new(|_, _| Box::new(LinearizableBySearch::new(Keyed(Register::default())))),
         mistakes: None,
         properties: Vec::new(),
-        unchecked: Vec::new(),
     }
 }
 

@@ -41,7 +41,6 @@ use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::{Settings, Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
-use crate::engine::world::Declaration;
 use crate::scenario::{Scenario, SystemDescription};
 use any_system::AnyReplica;
 use child::Child;
@@ -129,7 +128,7 @@ impl ProcessSystem {
 
     /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB.
     pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
-        self.transcript_with(scenario, seed, Settings::default())
+        self.transcript_with(scenario, seed, Settings::of(&self.description))
     }
 
     pub(crate) fn transcript_with(
@@ -173,12 +172,10 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
         let connection = Rc::new(RefCell::new(connection));
-        let SystemDescription { capabilities, contract, .. } = self.description;
-        let declaration = Declaration { capabilities, contract, context: &connection };
         let (mut report, recording) = match &self.kind {
-            Kind::Raft(store) => run_world::<ProcessReplica>(declaration, store, scenario, random, settings),
+            Kind::Raft(store) => run_world::<ProcessReplica>(&connection, store, scenario, random, settings),
             Kind::Other(commands) => {
-                run_world::<AnyReplica>(declaration, commands, scenario, random, settings)
+                run_world::<AnyReplica>(&connection, commands, scenario, random, settings)
             }
         };
         let mut connection = connection.borrow_mut();

@@ -1,7 +1,8 @@
 //! The fields of `hello` that only a process with a `guarantee` has.
 
 use super::json_commands::{Command, default_templates, sample};
-use crate::base::contract::{Contract, Requests};
+use crate::base::capabilities::Capabilities;
+use crate::base::declaration::{Declaration, Requests};
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::systems::process::shared_fields::or_default;
 use serde::Deserialize;
@@ -89,7 +90,7 @@ impl Promises {
     }
 
     /// The roles are leaked, because those of all other systems are constants.
-    pub(super) fn contract(&self) -> Contract {
+    pub(super) fn declaration(&self, capabilities: Capabilities) -> Declaration {
         let role = |json: &RoleJson| {
             let name: &str = json.name.clone().leak();
             let mut role = json.count.map_or(NodeRole::rest(name), |count| NodeRole::fixed(name, count));
@@ -97,7 +98,7 @@ impl Promises {
                 [json.disk, json.state, json.clients].map(|has| has.unwrap_or(true));
             role
         };
-        Contract {
+        Declaration {
             converges: self.converges(),
             read_your_writes: self.session_guarantees.contains(&SessionGuarantee::ReadYourWrites),
             monotonic_reads: self.session_guarantees.contains(&SessionGuarantee::MonotonicReads),
@@ -106,6 +107,7 @@ impl Promises {
                 Some(RequestsJson::Retried) => Requests::Retried,
             },
             roles: NodeRoles(Vec::from_iter(self.roles.iter().map(role)).leak()),
+            ..Declaration::new(capabilities)
         }
     }
 }

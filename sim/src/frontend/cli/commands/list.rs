@@ -100,7 +100,7 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
         kind: "property",
         name: property.name().to_owned(),
         description: match property.custom_name().and(system.when(property)) {
-            None => statement_for(property, system.capabilities.shows_raft_state()),
+            None => statement_for(property, system.shows_raft_state()),
             Some(When::Always) => "Holds after every step.".into(),
             Some(When::Eventually) => "Holds at some step after the last fault.".into(),
             Some(When::AtEnd) => "Holds at the end of a run.".into(),

@@ -30,7 +30,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
     #[cfg(feature = "process")]
     let simulator = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(simulator);
     let simulator = &arguments.without.apply(simulator)?;
-    output::set_raft(simulator.system().capabilities.shows_raft_state());
+    output::set_raft(simulator.system().shows_raft_state());
     let mut output = Output::stdout();
     match arguments.command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),

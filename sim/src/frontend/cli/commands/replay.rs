@@ -94,7 +94,9 @@ fn by_artifact(
     }
     // Without its checker, the failure would look fixed.
     let violated = artifact.result.run.violation.as_ref().map(|violation| violation.property);
-    if let Some(property) = violated.filter(|property| simulator.system().unchecked.contains(property)) {
+    if let Some(property) =
+        violated.filter(|property| simulator.system().declaration.unchecked.by_user.contains(property))
+    {
         return Err(Error::Input(format!("this run violates {property}, which is switched off")));
     }
     let seed = artifact.result.run.seed;

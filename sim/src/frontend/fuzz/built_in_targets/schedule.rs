@@ -65,8 +65,14 @@ fn assert_holds<S: Simulated>(
 ) -> RunReport {
     let options = Options { max_steps, ..Options::default() };
     let mut random = Randomness::from_bytes(randomness);
-    let mut world =
-        World::<S::Replica>::with_specification(&system.specification, &scenario, &mut random, options);
+    let mut world = World::<S::Replica>::with_declaration(
+        system.declaration(),
+        &(),
+        &system.specification,
+        &scenario,
+        &mut random,
+        options,
+    );
     let (mut steps, mut before) = (world.steps(), None);
     let stop = loop {
         if let Err(stop) = world.step() {

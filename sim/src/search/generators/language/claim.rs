@@ -94,7 +94,7 @@ pub fn describe(scenario: &Scenario) -> String {
 
 /// The same, without the settings of a Raft that mean nothing to `system`.
 pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
-    let capabilities = &system.capabilities;
+    let capabilities = &system.declaration.capabilities;
     if capabilities.shows_raft_state() {
         return describe(scenario);
     }
@@ -106,7 +106,7 @@ pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> S
         (cluster.snapshot_interval, cluster.max_chunk_bytes) =
             (usual.snapshot_interval, usual.max_chunk_bytes);
     }
-    if !system.contract.has_sessions(capabilities.shows) {
+    if !system.declaration.has_sessions() {
         (cluster.max_sessions, cluster.session_lifetime) = (usual.max_sessions, usual.session_lifetime);
     }
     if let Some(workload) = scenario.workload.as_mut().filter(|_| !capabilities.has(Feature::FollowerReads)) {

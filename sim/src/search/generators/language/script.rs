@@ -59,13 +59,14 @@ impl<'a> Script<'a> {
             "no scenario suits the capabilities of {system:?}: a cluster has at most {MAX_NODES} nodes"
         );
         let mut scenario = Scenario::named("", "");
-        (scenario.network.fifo, scenario.disk.files) = (system.capabilities.assumes_ordered_links, false);
+        (scenario.network.fifo, scenario.disk.files) =
+            (system.declaration.capabilities.assumes_ordered_links, false);
         Self {
             seed,
             draw: Draw::seeded(seed),
             system,
             scenario,
-            schedule: Schedule::new(&system.capabilities),
+            schedule: Schedule::new(&system.declaration.capabilities),
             leader: FIRST_LEADER,
             victim: FIRST_LEADER + 1,
             voters: Vec::new(),
@@ -93,7 +94,7 @@ impl<'a> Script<'a> {
 
     /// Adds a fault at random times, unless the system does not support it.
     pub(crate) fn add_nemesis(&mut self, nemesis: Nemesis) {
-        if self.system.capabilities.supports_nemesis(nemesis.fault)
+        if self.system.declaration.capabilities.supports_nemesis(nemesis.fault)
             && (nemesis.fault != Fault::Stragglers || self.allows_stragglers())
         {
             self.scenario.nemesis.push(nemesis);
@@ -103,7 +104,7 @@ impl<'a> Script<'a> {
     /// Whether single messages may be very late. On links that are ordered only for the system's sake, they would hold up all
     /// others for longer than the generator expects, so that a healed cluster could not make progress.
     pub(crate) fn allows_stragglers(&self) -> bool {
-        self.wanted.ordered_links || !self.system.capabilities.assumes_ordered_links
+        self.wanted.ordered_links || !self.system.declaration.capabilities.assumes_ordered_links
     }
 
     /// Makes the first leader campaign.

@@ -107,7 +107,7 @@ impl Script<'_> {
             ChunkBytes(limits) => cluster.max_chunk_bytes = draw.of(limits),
             OrderedLinks(odds) => {
                 wanted.ordered_links = draw.happens(odds);
-                network.fifo = wanted.ordered_links || system.capabilities.assumes_ordered_links;
+                network.fifo = wanted.ordered_links || system.declaration.capabilities.assumes_ordered_links;
             }
             Files(odds) => {
                 wanted.files = draw.happens(odds);
@@ -149,7 +149,7 @@ impl Script<'_> {
         network.client_latency = Distribution::Constant(Span::millis(1));
         disk.sync = Distribution::Constant(SYNC);
         self.choose(&[
-            OrderedLinks(Odds::OneIn(3).only_if(!self.system.capabilities.assumes_ordered_links)),
+            OrderedLinks(Odds::OneIn(3).only_if(!self.system.declaration.capabilities.assumes_ordered_links)),
             SurvivingQuorum(Odds::OneIn(3).only_if(self.system.has(Feature::MinorityDown))),
         ]);
     }

@@ -107,7 +107,9 @@ impl Mutation<'_> {
             before: None,
             verdict,
         };
-        let rules = if self.system.capabilities.assumes_ordered_links && rule.verdict != Verdict::Drop {
+        let rules = if self.system.declaration.capabilities.assumes_ordered_links
+            && rule.verdict != Verdict::Drop
+        {
             // The later messages of the link wait, too.
             vec![Rule { before: Some(Span(aim.at.0 + 1)), ..rule }]
         } else {

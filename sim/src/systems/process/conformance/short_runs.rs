@@ -60,7 +60,7 @@ fn requests(system: &ProcessSystem, promises: &Promises) -> CheckResult {
 
 /// All nodes start from what they have written.
 fn restart(system: &ProcessSystem) -> CheckResult {
-    if !system.description.capabilities.supports(FaultKind::Crash) {
+    if !system.description.supports(FaultKind::Crash) {
         return CheckResult::Skipped("the fault `crash` is not supported".into());
     }
     let timeline = json!([{"at": "1500ms", "do": {"crash": "all"}}]);
@@ -107,7 +107,7 @@ fn run(
 fn scenario(system: &ProcessSystem, mut fields: Value) -> Result<Scenario, String> {
     fields["name"] = "conformance".into();
     fields["claim"] = "The process speaks the protocol.".into();
-    fields["cluster"] = json!({"nodes": system.description.capabilities.min_voters.max(3)});
+    fields["cluster"] = json!({"nodes": system.description.declaration.capabilities.min_voters.max(3)});
     let parsed = system.description.parse("conformance.json", &fields.to_string());
     parsed.map(|(scenario, _)| scenario).map_err(|diagnostics| diagnostics.to_string())
 }
