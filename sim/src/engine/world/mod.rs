@@ -16,6 +16,8 @@ mod interactive;
 mod link_actions;
 mod marks_and_fault_points;
 mod node_events;
+mod step_effects;
+mod crashes_and_starts;
 mod membership_operator;
 mod scenario_use;
 mod step_facts;

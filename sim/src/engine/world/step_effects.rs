@@ -1,0 +1,152 @@
+//! Carries out the effects of a step: writes, messages and replies.
+
+use super::apply_action::memberships_in;
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::observation::{CarriedEntries, Fact};
+use crate::base::randomness::Stream;
+use crate::engine::event::Event;
+use crate::engine::host::position;
+use crate::engine::network::LossCause;
+use crate::engine::trace::{Detail, Record};
+use crate::interface::replica::Replica;
+use seaworthy_core::types::NodeId;
+
+impl<R: Replica> World<'_, R> {
+    /// Carries out the effects of a step: writes, messages that wait for no write, then replies. If `crash_mid_step` is
+    /// set the node crashes after a random number of them.
+    pub(super) fn apply_effects(&mut self, node: usize) -> Result<(), Stop> {
+        self.hold_back_messages(node);
+        let host = &mut self.hosts[node];
+        let effects = &mut self.effects;
+        let count = effects.writes.len() + self.outgoing.len() + effects.replies.len();
+        let crashes = host.crash_mid_step && count > 0;
+        if crashes {
+            let stream = Stream::Disk(host.id);
+            let mut left = self.random.below(stream, count as u64 + 1) as usize;
+            // The records of an atomic write are lost together.
+            if let Some(&(lost, _)) = effects.writes.get(left) {
+                left = effects.writes.partition_point(|(seq, _)| *seq < lost);
+            }
+            effects.writes.truncate(left);
+            left -= effects.writes.len();
+            self.outgoing.truncate(left);
+            left -= self.outgoing.len();
+            effects.replies.truncate(left);
+        }
+        for (seq, write) in effects.writes.drain(..) {
+            if self.scenario.liveness.surviving_quorum {
+                self.written_configurations.extend(memberships_in::<R>(&write));
+            }
+            host.disk.write(seq, write);
+        }
+        self.send_outgoing(node)?;
+        self.send_replies(node);
+        if crashes {
+            // After the event, this state is gone.
+            self.check_custom_properties()?;
+            self.counts.fault(FaultKind::CrashMidStep);
+            // The writes of the step may already be in progress.
+            self.hosts[node].disk.begin_sync();
+            return self.crash(node);
+        }
+        self.begin_sync(node);
+        self.arm_timer(node);
+        Ok(())
+    }
+
+    /// Moves messages that may be sent now into `outgoing`. The others wait for their write.
+    fn hold_back_messages(&mut self, node: usize) {
+        let host = &mut self.hosts[node];
+        let durable = host.disk.synced();
+        for (after, to, message) in self.effects.sends.drain(..) {
+            if after <= durable {
+                self.outgoing.push((to, message));
+            } else {
+                self.observers.note_detail(|| Detail::Held(R::describe_message(host.id, to, &message)));
+                host.held.push((after, to, message));
+            }
+        }
+    }
+
+    pub(super) fn send_outgoing(&mut self, node: usize) -> Result<(), Stop> {
+        if self.outgoing.is_empty() {
+            return Ok(());
+        }
+        let mut outgoing = std::mem::take(&mut self.outgoing);
+        let done =
+            outgoing.drain(..).try_for_each(|(to, message)| self.send(self.hosts[node].id, to, message));
+        self.outgoing = outgoing;
+        done
+    }
+
+    fn send_replies(&mut self, node: usize) {
+        if self.effects.replies.is_empty() {
+            return;
+        }
+        let mut replies = std::mem::take(&mut self.effects.replies);
+        for (token, result) in replies.drain(..) {
+            self.send_reply(node, token, result);
+        }
+        self.effects.replies = replies;
+    }
+
+    /// Sends a message through the network.
+    fn send(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
+        let facts = R::describe_message(from, to, &message);
+        let now = self.observers.now.max(self.hosts[position(from)].busy_until);
+        assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
+        let released = Fact::Released {
+            from,
+            to,
+            term: facts.term,
+            promise: facts.promise,
+            entries: CarriedEntries { previous: facts.about.index, count: facts.entries },
+        };
+        self.observers
+            .observe(&released)
+            .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
+        self.counts.messages.sent += 1;
+        if self.scenario_use.watches_kinds {
+            self.scenario_use.note_sent(facts.kind);
+        }
+        let route = self.network.route(now, &facts, self.random);
+        if route.decided_by_rule {
+            self.counts.fault(FaultKind::Rule);
+        }
+        match route.arrival {
+            Err(cause) => {
+                match cause {
+                    LossCause::Random => self.counts.fault(FaultKind::Drop),
+                    LossCause::Full => self.counts.fault(FaultKind::Overflow),
+                    LossCause::Cut | LossCause::Rule | LossCause::Down => {}
+                }
+                self.counts.messages.dropped += 1;
+                self.observers.note(Record::Lost { message: facts, cause });
+            }
+            Ok(arrival) => {
+                self.observers.note(Record::Sent { message: facts, arrival });
+                if let Some(again) = route.second_arrival {
+                    self.counts.messages.duplicated += 1;
+                    self.counts.fault(FaultKind::Duplicate);
+                    self.observers.note(Record::Duplicated { message: facts, arrival: again });
+                    self.queue.schedule(again, Event::Deliver { from, to, message: message.clone() });
+                }
+                self.queue.schedule(arrival, Event::Deliver { from, to, message });
+            }
+        }
+        Ok(())
+    }
+
+    /// Records the loss of a message between nodes.
+    pub(super) fn record_lost_message(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &R::Message,
+        cause: LossCause,
+    ) {
+        self.counts.messages.dropped += 1;
+        self.observers.note(Record::Lost { message: R::describe_message(from, to, message), cause });
+    }
+}
