@@ -133,9 +133,7 @@ impl<B: Bugs> Node<B> {
         }
     }
 
-    /// Grants one vote per term, to the first candidate whose log is up to date (Raft §5.2, §5.4.1). A lease that was
-    /// granted to a leader holds in every term, also in this one, which the node may have learned of by another
-    /// message.
+    /// Grants one vote per term, to the first candidate whose log is up to date (Raft §5.2, §5.4.1).
     pub(super) fn on_request_vote(
         &mut self,
         now: Instant,
@@ -145,9 +143,7 @@ impl<B: Bugs> Node<B> {
         effects: &mut Effects,
     ) {
         self.campaign_sooner_if_ahead_of(now, last);
-        let has_other_vote = self.hard_state.vote.is_some_and(|vote| vote != from);
-        let lease_forbids = !transfer && self.lease_grant_excludes(now, from);
-        if has_other_vote || lease_forbids || !self.may_vote() || !self.is_up_to_date(last) {
+        if !self.may_vote_for(now, from, last, transfer) {
             self.send(from, WriteSeq::ZERO, Body::VoteReply { granted: false }, effects);
             return;
         }
@@ -161,6 +157,24 @@ impl<B: Bugs> Node<B> {
         self.election_timer.reset(now, &self.config);
         // A crash must not take back a vote that another node has counted.
         self.send(from, self.queue.hard_state(), Body::VoteReply { granted: true }, effects);
+    }
+
+    fn may_vote_for(&self, now: Instant, candidate: NodeId, last: EntryId, transfer: bool) -> bool {
+        // A second vote in a term could elect a second leader.
+        if self.hard_state.vote.is_some_and(|vote| vote != candidate) {
+            return false;
+        }
+        // A lease that was granted to a leader holds in every term, also in this one, which the node may have learned of by
+        // another message.
+        if !transfer && self.lease_grant_excludes(now, candidate) {
+            return false;
+        }
+        // A blank node may have lost its disk, and with it a vote or committed entries.
+        if !self.may_vote() {
+            return false;
+        }
+        // A candidate with an older log may lack committed entries.
+        self.is_up_to_date(last)
     }
 
     /// A candidate whose log ends with `last` asks for a vote. If that log is older, this node may be the only one that can
