@@ -32,7 +32,7 @@ pub(super) fn failure_message(
             rest.lines().next().unwrap_or_default()
         ));
     }
-    run.save(source, out);
+    run.save(out);
     // A test may run in another folder than its reader.
     let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));
     let mut lines = Vec::new();
@@ -43,7 +43,7 @@ pub(super) fn failure_message(
         let shrunk = violated.and_then(|folder| save_shrunk(simulator, &source.scenario(seed), seed, folder));
         lines.extend(shrunk.unwrap_or_else(|| explanation(Some(source), report, recording)));
     }
-    lines.extend(run.advice(simulator, source));
+    lines.extend(run.advice());
     if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
         lines.push(format!("Replay:  {program} replay {}", shell_quoted(&folder.to_string_lossy())));
     }

@@ -11,7 +11,9 @@ use crate::output::explanation::explain;
 use std::path::{Path, PathBuf};
 
 /// The outcome of a run, with what its repetition has added.
-pub(crate) struct ExaminedRun {
+pub(crate) struct ExaminedRun<'a> {
+    pub(crate) simulator: &'a Simulator,
+    pub(crate) source: &'a Source,
     pub(crate) seed: u64,
     /// If the repetition differed or panicked, that is the outcome.
     pub(crate) outcome: Outcome,
@@ -21,15 +23,15 @@ pub(crate) struct ExaminedRun {
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
 }
 
-impl ExaminedRun {
+impl<'a> ExaminedRun<'a> {
     /// Repeats a failing run with recording. With `record`, any other run is repeated, too.
     pub(crate) fn new(
-        simulator: &Simulator,
-        (source, seed): (&Source, u64),
+        simulator: &'a Simulator,
+        (source, seed): (&'a Source, u64),
         outcome: Outcome,
         record: bool,
     ) -> Self {
-        let only = |outcome| Self { seed, outcome, recording: None, artifact: None };
+        let only = |outcome| Self { simulator, source, seed, outcome, recording: None, artifact: None };
         let Outcome::Finished(report) = outcome else { return only(outcome) };
         if !fails(&report) && !record {
             return only(Outcome::Finished(report));
@@ -46,14 +48,23 @@ impl ExaminedRun {
     }
 
     /// Saves a failing run below `out`. This computes its explanation, so print its verdict first.
-    pub(crate) fn save(&mut self, source: &Source, out: &Path) {
+    pub(crate) fn save(&mut self, out: &Path) {
         let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else { return };
         if fails(report) {
-            match catch_panic(|| write(out, &source.scenario(self.seed), report, recording)) {
+            match catch_panic(|| write(out, &self.source.scenario(self.seed), report, recording)) {
                 Ok(artifact) => self.artifact = Some(artifact),
                 Err(panic) => (self.outcome, self.recording) = (Outcome::Panicked(panic), None),
             }
         }
+    }
+
+    /// How the run failed; `None` if it did not.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn failure(&self) -> Option<super::Failure> {
+        let mut failure =
+            super::Failure::of(self.source.name(), self.source.argument(), self.seed, &self.outcome)?;
+        failure.artifact = self.folder().map(Path::to_owned);
+        Some(failure)
     }
 
     /// The folder in which the run was saved.
@@ -62,7 +73,8 @@ impl ExaminedRun {
     }
 
     /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
-    pub(crate) fn advice(&self, simulator: &Simulator, source: &Source) -> Vec<String> {
+    pub(crate) fn advice(&self) -> Vec<String> {
+        let Self { simulator, source, .. } = self;
         match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();

@@ -16,6 +16,8 @@ mod summary;
 mod reached;
 mod failure_record;
 mod causes;
+#[cfg(feature = "system-cli")]
+mod failures_by_cause;
 mod plan;
 mod shard_result;
 mod merge_shards;
@@ -26,6 +28,8 @@ pub(crate) use causes::CauseGroup;
 #[cfg(feature = "system-cli")]
 pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation};
+#[cfg(feature = "system-cli")]
+pub(crate) use failures_by_cause::FailuresByCause;
 pub use merge_shards::merge;
 pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;

@@ -46,8 +46,8 @@ pub(crate) fn replay(
             let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
             let source = Source::fixed(&path.to_string_lossy(), *run.scenario);
             let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, true);
-            failure::save(&mut examined, &source, &arguments.failure.out);
-            failure::advise(simulator, output, &source, &examined)?;
+            failure::save(&mut examined, &arguments.failure.out);
+            failure::advise(output, &examined)?;
         }
     }
     Ok(report.verdict.into())

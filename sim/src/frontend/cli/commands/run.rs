@@ -5,9 +5,9 @@ use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::{Recording, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
-use crate::frontend::cli::formats::failure::save_and_count;
+use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
-use crate::frontend::cli::reporter::{EndedRun, SingleRun};
+use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit, Output, print_warnings};
@@ -91,7 +91,7 @@ fn run_one(
     );
     let wall = started.elapsed();
     let record = arguments.trace.trace || arguments.trace.html.is_some();
-    let (run, is_traced) =
+    let (mut run, is_traced) =
         (ExaminedRun::new(simulator, (source, seed), outcome, record), arguments.trace.trace);
     if let Some(recording) = run.recording.as_ref().filter(|_| is_traced) {
         print_trace(&arguments.trace, format, &recording.trace, output)?;
@@ -99,17 +99,13 @@ fn run_one(
     if let Outcome::Finished(report) = &run.outcome {
         format.reporter().verdict_of_single_run(output, report, wall)?;
     }
-    let processed = save_and_count(summary, position, source, run, &arguments.outcome.out);
-    let run = &processed.run;
-    format.reporter().single_run(
-        output,
-        EndedRun { simulator, source, processed: &processed },
-        SingleRun { is_traced },
-    )?;
+    save(&mut run, &arguments.outcome.out);
+    summary.count(position, seed, &run.outcome);
+    format.reporter().single_run(output, &run, SingleRun { is_traced })?;
     if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
         write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
     }
-    summary.failures.extend(processed.failure);
+    summary.failures.extend(run.failure());
     Ok(())
 }
 

@@ -1,20 +1,18 @@
 //! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
 
-use crate::base::sorted_map::SortedMap;
 use crate::engine::report::{VERSION, headline};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{ProcessedOutcome, save_and_count};
+use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::progress::Progress;
-use crate::frontend::cli::reporter::EndedRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, print_warnings, threads};
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Failure, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures, Source,
-    Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
+    Batch, ExaminedRun, FailuresByCause, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures,
+    Source, Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
 };
 use std::io;
 use std::ops::{ControlFlow, Range};
@@ -48,7 +46,7 @@ pub(crate) fn sweep(
             return Ok(Exit::NothingRan);
         }
     }
-    let (mut summary, smallest) = run_batches(simulator, arguments, &batches, output)?;
+    let (mut summary, failures) = run_batches(simulator, arguments, &batches, output)?;
     if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =
@@ -57,9 +55,7 @@ pub(crate) fn sweep(
     }
     let exit = Exit::from(&summary);
     for cause in summary.causes() {
-        let FailedRun { position, processed, .. } = &smallest[&cause.name];
-        let run = EndedRun { simulator, source: &batches[*position].source, processed };
-        reporter.cause_of_sweep(output, run, &cause, &summary)?;
+        reporter.cause_of_sweep(output, failures.smallest_run(&cause), &cause, &summary)?;
     }
     match arguments.shard {
         Some(shard) => reporter.shard(output, plan(simulator, arguments, &requested), shard, summary)?,
@@ -71,12 +67,12 @@ pub(crate) fn sweep(
 
 /// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the smallest run of each
 /// cause.
-fn run_batches(
-    simulator: &Simulator,
-    arguments: &SweepArguments,
-    batches: &[Batch],
+fn run_batches<'a>(
+    simulator: &'a Simulator,
+    arguments: &'a SweepArguments,
+    batches: &'a [Batch],
     output: &mut Output,
-) -> io::Result<(Summary, SortedMap<String, FailedRun>)> {
+) -> io::Result<(Summary, FailuresByCause<'a>)> {
     let total = runs(batches);
     let interrupt = interrupt::watch();
     let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
@@ -89,9 +85,8 @@ fn run_batches(
     summary.shard = arguments.shard;
     summary.declare(simulator.system());
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
-    let (failures, smallest) = (vec![Vec::new(); batches.len()], SortedMap::new());
-    let mut running =
-        RunningSweep { simulator, arguments, batches, output, summary, progress, failures, smallest };
+    let failures = FailuresByCause::new(batches.len());
+    let mut running = RunningSweep { simulator, arguments, batches, output, summary, progress, failures };
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
@@ -109,16 +104,16 @@ fn run_batches(
         })
     });
     written?;
-    let RunningSweep { mut summary, progress, failures, smallest, .. } = running;
+    let RunningSweep { mut summary, progress, failures, .. } = running;
     // The summary is the same whether or not the batches took turns.
-    summary.failures = failures.concat();
+    summary.failures = failures.in_order();
     summary.hash_in_order();
     summary.interrupted = interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
     summary.set_wall_time(progress.finish());
     let covered = covered.into_inner().expect("nothing panics while it holds the lock");
     summary.coverage = arguments.coverage.then_some(covered);
     crate::frontend::cli::formats::marks_output::warn_of_unused(&summary, batches, 0..batches.len());
-    Ok((summary, smallest))
+    Ok((summary, failures))
 }
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
@@ -159,50 +154,32 @@ fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source,
 }
 
 /// Counts and reports the outcomes of a sweep.
-struct RunningSweep<'a> {
+struct RunningSweep<'a, 'o> {
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
-    output: &'a mut Output,
+    output: &'o mut Output,
     summary: Summary,
     progress: Progress,
-    /// The failures of each batch.
-    failures: Vec<Vec<Failure>>,
-    /// By the name of its cause, the run that will be explained.
-    smallest: SortedMap<String, FailedRun>,
+    failures: FailuresByCause<'a>,
 }
 
-/// A failure, and what the final report shows of it.
-struct FailedRun {
-    size: u64,
-    position: usize,
-    processed: ProcessedOutcome,
-}
-
-impl RunningSweep<'_> {
+impl RunningSweep<'_, '_> {
     /// Counts an outcome. A failure is saved, and announced before that if its cause is new.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
-        let run = ExaminedRun::new(self.simulator, (source, seed), outcome, false);
-        let failure = Failure::of(source.name(), source.argument(), seed, &run.outcome);
+        let mut run = ExaminedRun::new(self.simulator, (source, seed), outcome, false);
+        let failure = run.failure();
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if failure.is_some() && interrupt::is_terminated() {
             return Ok(ControlFlow::Break(()));
         }
-        if failure.is_some_and(|failure| !self.smallest.contains_key(&failure.cause_name())) {
+        if failure.is_some_and(|failure| !self.failures.has_cause_of(&failure)) {
             self.progress.print(&announcement(source, seed, &run.outcome));
         }
-        let processed = save_and_count(&mut self.summary, position, source, run, &self.arguments.outcome.out);
-        let run = EndedRun { simulator: self.simulator, source, processed: &processed };
-        self.arguments.outcome.format.reporter().swept_run(self.output, run)?;
-        if let Some(failure) = processed.failure.clone() {
-            let (cause, size) = (failure.cause_name(), self.summary.size_of(&failure));
-            // The order is that of `Summary::causes`.
-            if self.smallest.get(&cause).is_none_or(|best| (size, position) < (best.size, best.position)) {
-                self.smallest.insert(cause, FailedRun { size, position, processed });
-            }
-            self.failures[position].push(failure);
-        }
+        save(&mut run, &self.arguments.outcome.out);
+        self.arguments.outcome.format.reporter().swept_run(self.output, &run)?;
+        self.failures.count(&mut self.summary, position, run);
         let failed = self.summary.tally.failed();
         self.progress.advance(failed);
         let has_time = self.arguments.time_limit.is_none_or(|limit| self.progress.elapsed() < limit.into());

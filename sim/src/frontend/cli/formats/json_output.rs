@@ -2,13 +2,13 @@
 
 #[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
-use super::failure::ProcessedOutcome;
 use crate::engine::report::{Reached, RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
 use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
+use crate::search::sweep::ExaminedRun;
 use crate::search::sweep::{CauseGroup, Failure, Outcome, ShardResult, Summary};
 use serde::Serialize;
 use std::io;
@@ -72,14 +72,10 @@ pub(crate) fn report(output: &mut Output, report: &RunReport, wall: Option<Durat
     output.flush()
 }
 
-/// Prints the outcome of a run, with its real time if `wall` is given.
-pub(crate) fn run(
-    output: &mut Output,
-    processed: &ProcessedOutcome,
-    wall: Option<Duration>,
-) -> io::Result<()> {
-    match (&processed.run.outcome, &processed.failure) {
-        (Outcome::Finished(finished), _) => report(output, finished, wall)?,
+/// Prints the outcome of a run.
+pub(crate) fn run(output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
+    match (&run.outcome, &run.failure()) {
+        (Outcome::Finished(finished), _) => report(output, finished, None)?,
         (_, Some(failure)) => output.json(&Line::Failure(Versioned::new(failure)))?,
         (_, None) => unreachable!("a run without a report is a failure"),
     }

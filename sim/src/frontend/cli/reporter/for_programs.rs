@@ -1,11 +1,11 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
-use super::{EndedRun, Reporter, SingleRun, TracePrinter};
+use super::{Reporter, SingleRun, TracePrinter};
 use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::advise;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
-use crate::search::sweep::{Outcome, Plan, Shard, ShardResult, Summary};
+use crate::search::sweep::{ExaminedRun, Outcome, Plan, Shard, ShardResult, Summary};
 use std::io;
 use std::time::Duration;
 
@@ -36,15 +36,15 @@ impl Reporter for Json {
         json_output::report(output, report, Some(wall))
     }
 
-    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, _: SingleRun) -> io::Result<()> {
-        if !matches!(run.processed.run.outcome, Outcome::Finished(_)) {
-            json_output::run(output, run.processed, None)?;
+    fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, _: SingleRun) -> io::Result<()> {
+        if !matches!(run.outcome, Outcome::Finished(_)) {
+            json_output::run(output, run)?;
         }
         advise_on_stderr(run)
     }
 
-    fn swept_run(&self, output: &mut Output, run: EndedRun<'_>) -> io::Result<()> {
-        if self.has_swept_runs { json_output::run(output, run.processed, None) } else { Ok(()) }
+    fn swept_run(&self, output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
+        if self.has_swept_runs { json_output::run(output, run) } else { Ok(()) }
     }
 
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
@@ -57,7 +57,7 @@ impl Reporter for Json {
 }
 
 impl Reporter for Junit {
-    fn single_run(&self, _: &mut Output, run: EndedRun<'_>, _: SingleRun) -> io::Result<()> {
+    fn single_run(&self, _: &mut Output, run: &ExaminedRun<'_>, _: SingleRun) -> io::Result<()> {
         advise_on_stderr(run)
     }
 
@@ -71,7 +71,7 @@ impl Reporter for Junit {
 }
 
 impl Reporter for Github {
-    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, _: SingleRun) -> io::Result<()> {
+    fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, _: SingleRun) -> io::Result<()> {
         self.swept_run(output, run)?;
         advise_on_stderr(run)
     }
@@ -80,11 +80,8 @@ impl Reporter for Github {
         self.sweep(output, summary)
     }
 
-    fn swept_run(&self, output: &mut Output, run: EndedRun<'_>) -> io::Result<()> {
-        run.processed
-            .failure
-            .iter()
-            .try_for_each(|failure| github_output::error(output, run.source.file(), failure))
+    fn swept_run(&self, output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
+        run.failure().iter().try_for_each(|failure| github_output::error(output, run.source.file(), failure))
     }
 
     fn merged_failures(&self, output: &mut Output, plan: &Plan, summary: &Summary) -> io::Result<()> {
@@ -99,9 +96,9 @@ impl Reporter for Github {
     }
 }
 
-fn advise_on_stderr(EndedRun { simulator, source, processed }: EndedRun<'_>) -> io::Result<()> {
-    match processed.failure {
-        Some(_) => advise(simulator, &mut Output::stderr(), source, &processed.run),
+fn advise_on_stderr(run: &ExaminedRun<'_>) -> io::Result<()> {
+    match run.failure() {
+        Some(_) => advise(&mut Output::stderr(), run),
         None => Ok(()),
     }
 }

@@ -1,6 +1,6 @@
 //! The reporter whose output people read.
 
-use super::{EndedRun, Reporter, SingleRun, TracePrinter};
+use super::{Reporter, SingleRun, TracePrinter};
 use crate::base::short_text::printable;
 use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
@@ -9,7 +9,7 @@ use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{human_output, marks_output, sweep_coverage};
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
-use crate::search::sweep::{CauseGroup, Outcome, Plan, Source, Summary};
+use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 use std::time::Duration;
 
@@ -32,9 +32,9 @@ impl Reporter for Human {
         marks_output::print_run(output, &report.reached)
     }
 
-    fn single_run(&self, output: &mut Output, ended: EndedRun<'_>, how: SingleRun) -> io::Result<()> {
-        let EndedRun { simulator, source, processed } = ended;
-        let (run, has_failed) = (&processed.run, processed.failure.is_some());
+    fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()> {
+        let ExaminedRun { simulator, source, .. } = run;
+        let has_failed = run.failure().is_some();
         if let Outcome::Finished(report) = &run.outcome {
             if matches!(source, Source::Generated { .. }) && !is_quiet() {
                 human_output::swarm_features(output, simulator.system(), &source.scenario(run.seed))?;
@@ -43,24 +43,23 @@ impl Reporter for Human {
                 print_explanation(output, Some(source), report, recording)?;
             }
         }
-        if has_failed { advise(simulator, output, source, run) } else { Ok(()) }
+        if has_failed { advise(output, run) } else { Ok(()) }
     }
 
     fn cause_of_sweep(
         &self,
         output: &mut Output,
-        ended: EndedRun<'_>,
+        run: &ExaminedRun<'_>,
         cause: &CauseGroup,
         summary: &Summary,
     ) -> io::Result<()> {
-        let run = &ended.processed.run;
         if let Outcome::Finished(report) = &run.outcome {
             human_output::verdict_and_identity(output, report)?;
             if let Some(recording) = &run.recording {
-                print_explanation(output, Some(ended.source), report, recording)?;
+                print_explanation(output, Some(run.source), report, recording)?;
             }
         }
-        advise(ended.simulator, output, ended.source, run)?;
+        advise(output, run)?;
         other_runs(output, cause, summary)
     }
 

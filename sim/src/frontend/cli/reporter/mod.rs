@@ -5,24 +5,15 @@ mod for_programs;
 
 use super::Output;
 use super::arguments::Format;
-use super::formats::failure::ProcessedOutcome;
 use crate::engine::report::RunReport;
-use crate::engine::run::Simulator;
 use crate::engine::trace::TraceLine;
-use crate::search::sweep::{CauseGroup, Plan, Shard, Source, Summary};
+use crate::search::sweep::ExaminedRun;
+use crate::search::sweep::{CauseGroup, Plan, Shard, Summary};
 use std::io;
 use std::time::Duration;
 
 /// Prints a line of a trace.
 pub(super) type TracePrinter = fn(&mut Output, &TraceLine) -> io::Result<()>;
-
-/// A run that has ended.
-#[derive(Clone, Copy)]
-pub(super) struct EndedRun<'a> {
-    pub(super) simulator: &'a Simulator,
-    pub(super) source: &'a Source,
-    pub(super) processed: &'a ProcessedOutcome,
-}
 
 /// How `run` made a run.
 #[derive(Clone, Copy)]
@@ -54,7 +45,7 @@ pub(super) trait Reporter {
     }
 
     /// `run` has made a run, and saved it if it has failed.
-    fn single_run(&self, output: &mut Output, run: EndedRun<'_>, how: SingleRun) -> io::Result<()>;
+    fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()>;
 
     /// `run` has made all runs.
     fn all_single_runs(&self, _: &mut Output, _: &Summary) -> io::Result<()> {
@@ -62,12 +53,18 @@ pub(super) trait Reporter {
     }
 
     /// `sweep` has made a run.
-    fn swept_run(&self, _: &mut Output, _: EndedRun<'_>) -> io::Result<()> {
+    fn swept_run(&self, _: &mut Output, _: &ExaminedRun<'_>) -> io::Result<()> {
         Ok(())
     }
 
     /// `sweep` has ended, and this run is the smallest with its cause. [`sweep`](Self::sweep) follows the last one.
-    fn cause_of_sweep(&self, _: &mut Output, _: EndedRun<'_>, _: &CauseGroup, _: &Summary) -> io::Result<()> {
+    fn cause_of_sweep(
+        &self,
+        _: &mut Output,
+        _: &ExaminedRun<'_>,
+        _: &CauseGroup,
+        _: &Summary,
+    ) -> io::Result<()> {
         Ok(())
     }
 

@@ -150,10 +150,10 @@ fn save(simulator: &Simulator, input: FuzzInput, report: RunReport, out: &Path) 
     let mut lines = vec![format!("{word} {rest}"), run_identity(&report)];
     let source = Source::fixed("INPUT", input.scenario);
     let mut run = ExaminedRun::new(simulator, (&source, input.seed), Outcome::Finished(report), true);
-    run.save(&source, out);
+    run.save(out);
     match &run.artifact {
         Some(Err(error)) => lines.push(format!("the run could not be saved: {error}")),
-        _ => lines.extend(run.advice(simulator, &source)),
+        _ => lines.extend(run.advice()),
     }
     lines.join("\n")
 }

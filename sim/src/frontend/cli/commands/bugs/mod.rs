@@ -9,7 +9,7 @@ use crate::base::property::Property;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
 use crate::frontend::cli::commands::bugs::parallel_bug_searches::{SearchWatch, search_all};
-use crate::frontend::cli::formats::failure::{advise, process_outcome};
+use crate::frontend::cli::formats::failure::{advise, save};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::terminal::interrupt;
@@ -19,7 +19,7 @@ use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{out_of_environment, shell_quoted};
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
-use crate::search::sweep::{Batch, Mix, SWARM, Seeds, Source, Summary, run_seed};
+use crate::search::sweep::{ExaminedRun, Mix, SWARM, Source, run_seed};
 use anstyle::Style;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -132,11 +132,10 @@ fn save_found(
     let (Some(seed), Some(found_in)) = (bug.first_seed, &bug.first_source) else { return Ok(()) };
     let source = Source::fixed(bug.bug, search.scenario(found_in, seed));
     let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
-    let mut summary = Summary::new(&[Batch { source: source.clone(), seeds: Seeds::only(seed) }]);
-    let processed =
-        process_outcome(simulator, &mut summary, (0, &source, seed), outcome, &out_of_environment(), false);
-    match (format, &processed.failure) {
-        (HumanOrJson::Json, _) => json_output::run(output, &processed, None),
+    let mut run = ExaminedRun::new(simulator, (&source, seed), outcome, false);
+    save(&mut run, &out_of_environment());
+    match (format, run.failure()) {
+        (HumanOrJson::Json, _) => json_output::run(output, &run),
         (HumanOrJson::Human, None) => Ok(()),
         (HumanOrJson::Human, Some(failure)) => {
             output.line(format_args!(
@@ -144,7 +143,7 @@ fn save_found(
                 bug.bug,
                 failure.headline()
             ))?;
-            advise(simulator, output, &source, &processed.run)?;
+            advise(output, &run)?;
             output.line("")
         }
     }
