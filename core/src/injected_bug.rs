@@ -16,6 +16,11 @@ pub trait Bugs: Copy {
 
     /// Whether `bug` is injected.
     fn has(self, bug: Bug) -> bool;
+
+    /// A set with its bugs that are [injected by name](InjectedBugs::with_named). By default there are none.
+    fn named(self) -> InjectedBugs {
+        InjectedBugs::default()
+    }
 }
 
 /// No bugs: the node as it should be.
@@ -31,6 +36,7 @@ impl Bugs for NoBugs {
 }
 
 /// A set of injected bugs.
+// The first three words have one bit per `Bug`, and the last one per `NamedBug`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InjectedBugs([u64; 4]);
 
@@ -43,6 +49,12 @@ impl InjectedBugs {
         }
         set
     }
+
+    /// Adds a bug that is no variant of [`Bug`], by its name in the simulator's catalogue. `None` if there is no such bug.
+    pub fn with_named(mut self, name: &str) -> Option<Self> {
+        self.0[3] |= 1 << NAMES.iter().position(|known| *known == name)?;
+        Some(self)
+    }
 }
 
 impl Bugs for InjectedBugs {
@@ -51,10 +63,39 @@ impl Bugs for InjectedBugs {
     fn has(self, bug: Bug) -> bool {
         self.0[bug as usize / 64] & (1 << (bug as usize % 64)) != 0
     }
+
+    fn named(self) -> Self {
+        self
+    }
 }
 
-/// One bug. The simulator's catalogue says where each really happened, and which property must catch it. There is room
-/// for 256.
+/// Declares [`NamedBug`] and [`NAMES`] from one table.
+macro_rules! named_bugs {
+    ($($(#[$description:meta])* $bug:ident = $name:literal,)*) => {
+        /// A bug that other crates know by its name only, so that a new one breaks no program.
+        #[derive(Clone, Copy)]
+        pub(crate) enum NamedBug {
+            $($(#[$description])* $bug,)*
+        }
+
+        const NAMES: &[&str] = &[$($name),*];
+        const _: () = assert!(NAMES.len() <= 64, "`InjectedBugs` needs another word");
+    };
+}
+
+named_bugs! {
+    /// A learner does not campaign, although its log is too new for it to vote for any candidate.
+    LearnerNeverCampaigns = "learner_never_campaigns",
+}
+
+impl NamedBug {
+    pub(crate) fn is_in(self, bugs: impl Bugs) -> bool {
+        bugs.named().0[3] & (1 << self as usize) != 0
+    }
+}
+
+/// One bug. The simulator's catalogue says where each really happened, and which property must catch it. Programs match on
+/// all variants, so further bugs are [injected by name](InjectedBugs::with_named).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// Grants a vote without writing it to the disk.

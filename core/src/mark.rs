@@ -4,7 +4,7 @@
 //! As with injected bugs, a type parameter decides: only a node whose parameter is [`WithMarks`] notes them. In any other
 //! the compiler removes the code.
 
-use crate::injected_bug::{Bug, Bugs};
+use crate::injected_bug::{Bug, Bugs, InjectedBugs};
 
 /// The bugs `B`, for a node that also notes its marks.
 #[derive(Clone, Copy, Debug)]
@@ -16,6 +16,10 @@ impl<Inner: Bugs> Bugs for WithMarks<Inner> {
 
     fn has(self, bug: Bug) -> bool {
         self.0.has(bug)
+    }
+
+    fn named(self) -> InjectedBugs {
+        self.0.named()
     }
 }
 

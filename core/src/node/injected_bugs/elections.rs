@@ -5,7 +5,7 @@ use super::super::progress::ProgressState;
 use super::super::role_state::{State, VoteTally};
 use super::Before;
 use crate::effect::{Effects, HardState, Record, Send};
-use crate::injected_bug::{Bug, Bugs};
+use crate::injected_bug::{Bug, Bugs, NamedBug};
 use crate::message::{AppendOutcome, Body, Entry, Message};
 use crate::role::Role;
 use crate::types::{EntryId, Instant, WriteSeq};
@@ -149,6 +149,9 @@ impl<B: Bugs> Node<B> {
     /// After a step: what it wrote and sent about terms and votes, and the role that it left behind.
     pub(super) fn distort_votes(&mut self, now: Instant, before: &Before, effects: &mut Effects) {
         let bugs = self.bugs;
+        if NamedBug::LearnerNeverCampaigns.is_in(bugs) {
+            self.blocks_candidate = false;
+        }
         let me = Some(self.config.id);
         for write in &mut effects.writes {
             let Record::HardState(written) = &mut write.record else { continue };

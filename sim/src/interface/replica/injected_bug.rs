@@ -11,7 +11,8 @@ pub struct InjectedBug {
     /// An earlier name, which scenario files may still use.
     pub former_name: Option<&'static str>,
     /// The deviations of `seaworthy-core`: the bug itself, and others that remove what would mask it. Empty for a bug of
-    /// another system, which asks [`Boot::has_bug`](super::Boot::has_bug).
+    /// another system, which asks [`Boot::has_bug`](super::Boot::has_bug). A bug that the core
+    /// [knows by name](InjectedBugs::with_named) is not listed.
     pub bugs: &'static [Bug],
     /// What the node does wrong, as a sentence without a capital letter and a full stop.
     pub wrong: &'static str,
@@ -64,8 +65,10 @@ pub(crate) fn deviations<'a>(
     declared: &[InjectedBug],
     names: impl IntoIterator<Item = &'a str>,
 ) -> InjectedBugs {
-    let named = names.into_iter().filter_map(|name| declared.iter().find(|bug| bug.has_name(name)));
-    InjectedBugs::new(named.flat_map(|bug| bug.bugs.iter().copied()))
+    let named =
+        Vec::from_iter(names.into_iter().filter_map(|name| declared.iter().find(|bug| bug.has_name(name))));
+    let variants = InjectedBugs::new(named.iter().flat_map(|bug| bug.bugs.iter().copied()));
+    named.iter().fold(variants, |bugs, bug| bugs.with_named(bug.name).unwrap_or(bugs))
 }
 
 /// A scenario that shows a bug which the swarm finds too rarely, or never.

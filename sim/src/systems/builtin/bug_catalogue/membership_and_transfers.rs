@@ -212,4 +212,16 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::ELECTION_PROGRESS, P::Liveness, P::Availability],
         2,
     ),
+    bug(
+        "learner_never_campaigns",
+        &[],
+        "a learner does not campaign, although its log is too new for it to vote for any candidate",
+        "Seaworthy 0.1.0",
+        &[P::ELECTION_PROGRESS, P::Availability, P::Liveness],
+        4,
+    )
+    .shown_by(
+        "injected/learner-never-campaigns",
+        "only the old leader must know of a promotion, and only the learner must hear the next leader",
+    ),
 ];

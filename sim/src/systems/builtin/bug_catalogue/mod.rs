@@ -98,7 +98,7 @@ mod tests {
             assert!(all_names().take(position).all(|other| other != name), "{name} is used twice");
         }
         for bug in all() {
-            assert!(!bug.source.is_empty() && !bug.bugs.is_empty(), "{}", bug.name);
+            assert!(!bug.source.is_empty() && bugs([bug.name]) != InjectedBugs::default(), "{}", bug.name);
             assert_eq!(bug.caught_by.is_empty(), bug.name == "address_leak");
             let Some(directed) = bug.directed else { continue };
             let path = format!("{}.json", directed.scenario);
