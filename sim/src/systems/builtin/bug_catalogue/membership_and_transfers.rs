@@ -217,7 +217,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[],
         "a learner does not campaign, although its log is too new for it to vote for any candidate",
         "Seaworthy 0.1.0",
-        &[P::ELECTION_PROGRESS, P::Availability, P::Liveness],
+        &[P::Availability, P::ELECTION_PROGRESS, P::Liveness],
         4,
     )
     .shown_by(
