@@ -90,7 +90,6 @@ mod tests {
     use crate::effect::HardState;
     use crate::membership::Membership;
     use crate::message::Payload;
-    use crate::snapshot::Snapshot;
     use crate::types::{Bytes, LogIndex};
     use crate::types::{NodeId, Term};
     use alloc::vec;

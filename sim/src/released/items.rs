@@ -1,16 +1,16 @@
 //! Former names in documented modules. `documented_modules` adds them to the current ones.
 
 pub(crate) mod observation {
-    pub use crate::observation::RequestKind as Asks;
+    pub use crate::base::observation::RequestKind as Asks;
     pub use crate::property::Property;
     #[deprecated = "use `CarriedEntries`"]
-    pub type Carried = crate::observation::CarriedEntries;
+    pub type Carried = crate::base::observation::CarriedEntries;
     #[deprecated = "use `property::Violation`"]
     pub type Violation = crate::property::Violation;
 }
 
 pub(crate) mod fault {
-    use crate::fault::{FAULT_KINDS, FaultKind};
+    use crate::base::fault::{FAULT_KINDS, FaultKind};
     use crate::scenario::Scenario;
     use std::collections::BTreeSet;
 
@@ -26,24 +26,24 @@ pub(crate) mod fault {
 pub(crate) mod swarm {
     #[deprecated = "use `generate`"]
     pub fn draw(seed: u64) -> crate::scenario::Scenario {
-        crate::swarm::generate(seed)
+        crate::search::swarm::generate(seed)
     }
 }
 
 pub(crate) mod run {
+    use crate::frontend::built_in_shortcuts::run::{Recording, RunReport, Simulator};
     use crate::randomness::Randomness;
     use crate::replica::Replica;
-    use crate::run::{Recording, RunReport, Simulator};
     use crate::scenario::Scenario;
     use crate::specification::TestedApplication;
     use crate::world::{Options, World};
 
-    pub use crate::report::{Cutoff, MessageCounts, OperationCounts, Verdict};
-    pub use crate::trace::TraceLine;
+    pub use crate::engine::report::{Cutoff, MessageCounts, OperationCounts, Verdict};
+    pub use crate::engine::trace::TraceLine;
     #[deprecated = "use `report::FoundViolation`"]
-    pub type Found = crate::report::FoundViolation;
+    pub type Found = crate::engine::report::FoundViolation;
     #[deprecated = "use `trace::AppliedAction`"]
-    pub type Deed = crate::trace::AppliedAction;
+    pub type Deed = crate::engine::trace::AppliedAction;
 
     #[deprecated = "use `Simulator::run_with`"]
     #[inline]
@@ -69,9 +69,9 @@ pub(crate) mod run {
 pub(crate) mod report {
     use crate::time::{Span, Time};
 
-    pub use crate::report::run_identity as identity;
+    pub use crate::engine::report::run_identity as identity;
     #[deprecated = "use `FoundViolation`"]
-    pub type ViolationRecord = crate::report::FoundViolation;
+    pub type ViolationRecord = crate::engine::report::FoundViolation;
 
     #[deprecated = "use `Time::since_start`"]
     pub fn since_start(at: Time) -> Span {
@@ -81,14 +81,14 @@ pub(crate) mod report {
 
 pub(crate) mod sweep {
     use crate::scenario::{Bundled, SystemDescription, bundled};
-    use crate::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
+    use crate::search::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
 
-    pub use crate::sweep::{
+    pub use crate::search::sweep::{
         FailureCause as Cause, catch_panic as caught, replay_command as replay_by_seed,
         run_parallel_ordered as ordered, verify_command as verify_by_seed,
     };
     #[deprecated = "use `UndecidedRun`"]
-    pub type Undecided = crate::sweep::UndecidedRun;
+    pub type Undecided = crate::search::sweep::UndecidedRun;
 
     #[deprecated = "use `run_seed`"]
     pub fn attempt(source: &Source, seed: u64, verify_determinism: bool, runner: Runner<'_>) -> Outcome {
@@ -105,15 +105,15 @@ pub(crate) mod sweep {
 }
 
 pub(crate) mod artifact {
-    pub use crate::artifact::{
+    pub use crate::output::artifact::{
         ReplayOutcome as Likeness, compare_traces as traces_part, find_artifact as is_artifact,
         next_commands as commands, shell_quoted as quoted,
     };
     #[deprecated = "use `JsonLines`"]
-    pub type Lines<T> = crate::artifact::JsonLines<T>;
+    pub type Lines<T> = crate::output::artifact::JsonLines<T>;
 }
 
 pub(crate) mod shrink {
     #[deprecated = "use `ShrunkScenario`"]
-    pub type Shrunk = crate::shrink::ShrunkScenario;
+    pub type Shrunk = crate::search::shrink::ShrunkScenario;
 }

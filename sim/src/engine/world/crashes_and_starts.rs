@@ -9,7 +9,6 @@ use crate::base::randomness::Stream;
 use crate::engine::disk::StartFailure;
 use crate::engine::trace::Record;
 use crate::interface::replica::{Boot, Replica};
-use seaworthy_core::Application;
 use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::role::Role;
 

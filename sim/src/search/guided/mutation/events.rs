@@ -1,5 +1,6 @@
 //! Changes of the actions and rules that a scenario has.
 
+use super::times::client_of;
 use super::{Moves, Mutation, times};
 use crate::base::time::Span;
 use crate::scenario::MAX_CLIENT;
@@ -9,13 +10,6 @@ use crate::scenario::scalar::Target;
 /// Such an event stays as it is: the later changes count on the voters that it leaves.
 pub(super) fn changes_membership(event: &TimelineEvent) -> bool {
     matches!(event.action, Action::ChangeMembership { .. })
-}
-
-pub(super) fn client_of(event: &TimelineEvent) -> Option<u32> {
-    match event.action {
-        Action::Invoke { client, .. } => Some(client),
-        _ => None,
-    }
 }
 
 impl Mutation<'_> {

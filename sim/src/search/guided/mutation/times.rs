@@ -1,10 +1,9 @@
 //! Changes of the times in a scenario, which leave what is before a given time as it is.
 
 use super::Moves;
-use super::events::client_of;
 use crate::base::time::Span;
 use crate::scenario::Scenario;
-use crate::scenario::model::{Verdict, Workload};
+use crate::scenario::model::{Action, TimelineEvent, Verdict, Workload};
 
 /// Adds actions and rules. The faults last until they have ended.
 pub(super) fn add(scenario: &mut Scenario, Moves { timeline, rules, end }: Moves) {
@@ -70,5 +69,12 @@ fn set_duration(scenario: &mut Scenario, duration: Span) {
         for time in [Some(&mut workload.start), workload.stop.as_mut()].into_iter().flatten() {
             *time = if *time == before { duration } else { duration.min(*time) };
         }
+    }
+}
+
+pub(super) fn client_of(event: &TimelineEvent) -> Option<u32> {
+    match event.action {
+        Action::Invoke { client, .. } => Some(client),
+        _ => None,
     }
 }
