@@ -50,7 +50,7 @@ jobs:
         env:
           PROPTEST_CASES: "200000"
         # With `--lib`, the unit tests of the simulator are optimized.
-        run: cargo test --locked -p seaworthy-core -p seaworthy-sim --lib --tests
+        run: FULL_TESTS=1 cargo test --locked -p seaworthy-core -p seaworthy-sim --lib --tests
 
   # .ci/run builds only `seaworthy` from its packages.
   packages:

@@ -1,5 +1,9 @@
 //! Runs each bundled scenario with a few seeds, to check its claim. `seaworthy sweep` does the same with many seeds.
 
+#[path = "../amount.rs"]
+mod amount;
+
+use amount::short_or_full;
 use seaworthy_sim::Raft;
 use seaworthy_sim::cargo_test::Sweep;
 use seaworthy_sim::scenario::{Scenario, bundled};
@@ -25,9 +29,9 @@ const TOPICS: [&str; 15] = [
     "transfers",
 ];
 
-/// Runs all scenarios of a topic with the seeds `0..seeds`, and panics with all failures together.
+/// Runs all scenarios of a topic with the seeds `0..seeds` or an eighth of them, and panics with all failures together.
 fn assert_holds(name: &str, seeds: u64) {
-    let scenarios = topic(name);
+    let (scenarios, seeds) = (topic(name), short_or_full(seeds.div_ceil(8), seeds));
     assert!(!scenarios.is_empty() || name == "regressions", "scenarios/{name} is empty");
     let failures: Vec<String> =
         scenarios.into_iter().filter_map(|(path, scenario)| failure(path, scenario, seeds)).collect();

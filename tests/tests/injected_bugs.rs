@@ -1,7 +1,11 @@
 //! Tests of the checkers: each injected bug must be found by one of the checkers that the catalogue names for it, and
 //! the same seeds without a bug must find nothing.
 
+#[path = "../amount.rs"]
+mod amount;
+
 use Property as P;
+use amount::short_or_full;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 use seaworthy_sim::bug_catalogue::{self, InjectedBug};
@@ -16,6 +20,7 @@ use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::run;
 use seaworthy_sim::world::{Options, World};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
+use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
 /// Seeds within which random scenarios must find every bug, unless it has a scenario of its own. Most need fewer than
@@ -29,9 +34,9 @@ fn find(name: &str) -> &'static InjectedBug {
     bug_catalogue::find(name).unwrap_or_else(|| panic!("there is no injected bug {name}"))
 }
 
-/// Searches for `bug` in random scenarios from seed `first` on. Panics if the wrong checker finds it.
-fn search(bug: &'static InjectedBug, first: u64) -> SearchResult {
-    let result = BugSearch::in_swarm(bug).run(first..SEEDS, &AtomicBool::new(false));
+/// Searches for `bug` in random scenarios. Panics if the wrong checker finds it.
+fn search(bug: &'static InjectedBug, seeds: Range<u64>) -> SearchResult {
+    let result = BugSearch::in_swarm(bug).run(seeds, &AtomicBool::new(false));
     assert!(
         result.is_rightly_found(bug) != Some(false),
         "{} was found by the wrong checker, not by one of {:?}: {:?}",
@@ -46,7 +51,7 @@ fn search(bug: &'static InjectedBug, first: u64) -> SearchResult {
 fn finds(bug: &'static InjectedBug, property: Property) -> bool {
     let mut first = 0;
     loop {
-        let result = search(bug, first);
+        let result = search(bug, first..SEEDS);
         match result.end {
             SearchEnd::Violation { found, .. } if found.property == property => return true,
             SearchEnd::Violation { .. } => first += result.runs.div_ceil(RANDOM_RUNS_PER_SEED),
@@ -55,12 +60,14 @@ fn finds(bug: &'static InjectedBug, property: Property) -> bool {
     }
 }
 
-/// Each group of the catalogue is a test of its own, so that they run in parallel.
+/// Each group of the catalogue is a test of its own, so that they run in parallel. The few seeds of the short form must find
+/// half of the bugs.
 fn assert_found_at_random(bugs: &'static [InjectedBug]) {
-    for bug in bugs.iter().filter(|bug| bug.directed.is_none() && !bug.caught_by.is_empty()) {
-        let result = search(bug, 0);
-        assert!(result.property().is_some(), "{} was not found: {}: {:?}", bug.name, bug.wrong, result.end);
-    }
+    let (seeds, missed_max) = short_or_full((3, bugs.len() / 2), (SEEDS, 0));
+    let searched = bugs.iter().filter(|bug| bug.directed.is_none() && !bug.caught_by.is_empty());
+    let missed = searched.filter(|bug| search(bug, 0..seeds).property().is_none());
+    let missed = Vec::from_iter(missed.map(|bug| bug.name));
+    assert!(missed.len() <= missed_max, "{seeds} seeds do not find {missed:?}");
 }
 
 #[test]
@@ -96,7 +103,7 @@ fn random_scenarios_find_bugs_in_storage() {
 /// The control: the same random scenarios without an injected bug.
 #[test]
 fn random_scenarios_find_nothing_without_an_injected_bug() {
-    for (scenario, seed) in random_runs(0..CLEAN_SEEDS) {
+    for (scenario, seed) in random_runs(0..short_or_full(10, CLEAN_SEEDS)) {
         let RunReport { verdict, violation, steps, .. } = run(&scenario, seed);
         assert!(verdict == Verdict::Ok, "{}: {verdict:?} {violation:?}", scenario.name);
         assert!(steps < MAX_STEPS, "{} takes {steps} steps", scenario.name);
@@ -106,7 +113,7 @@ fn random_scenarios_find_nothing_without_an_injected_bug() {
 /// With any bug, a second dispatcher steps the core. With every bug off, it must do what the right code does.
 #[test]
 fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
-    for (scenario, seed) in random_runs(0..20) {
+    for (scenario, seed) in random_runs(0..short_or_full(3, 20)) {
         let mut random = Randomness::seeded(seed);
         let world =
             World::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());
@@ -169,7 +176,7 @@ fn recent_bugs_are_found_by_their_properties() {
     let searches: u64 = std::env::var("SEARCHES").map_or(1, |number| number.parse().expect("a number"));
     let most_seeds = if searches == 1 { 200 } else { 20 };
     let property = |name: &str| {
-        let found = PROPERTIES.into_iter().find(|it| it.to_string() == name);
+        let found = properties().into_iter().find(|it| it.to_string() == name);
         found.unwrap_or_else(|| panic!("there is no property {name}"))
     };
     let text = std::fs::read_to_string(root().join("docs/recent-bugs.md")).expect("the document exists");
@@ -211,7 +218,7 @@ enum Proof {
     GossipSet,
 }
 
-/// For each property, a proof that its checker can find a bug. A new variant does not compile here without one.
+/// For each property, a proof that its checker can find a bug. A new property fails here without one.
 fn proof(property: Property) -> Proof {
     use Proof::{Example, Scenario, Swarm};
     match property {
@@ -250,56 +257,26 @@ fn proof(property: Property) -> Proof {
         P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
         P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
         P::CONVERGENCE | P::NO_LOST_UPDATES | P::READ_YOUR_WRITES | P::MONOTONIC_READS => Proof::GossipSet,
-        P::Custom(_) => Example("custom_properties.rs"),
+        P::Custom(_) => panic!("{property} has no proof"),
     }
 }
 
-const PROPERTIES: [Property; 39] = [
-    P::ElectionSafety,
-    P::VoteOnce,
-    P::LeaderQuorum,
-    P::LeaderAppendOnly,
-    P::LogMatching,
-    P::LeaderCompleteness,
-    P::StateMachineSafety,
-    P::CommitJustified,
-    P::Monotonicity,
-    P::Order,
-    P::PersistBeforeSend,
-    P::MatchSoundness,
-    P::CrashConsistency,
-    P::Durability,
-    P::ExactlyOnce,
-    P::SessionLifetime,
-    P::ReplicasAgree,
-    P::LostDisks,
-    P::MembershipSafety,
-    P::SnapshotMatchesLog,
-    P::LeaseExclusivity,
-    P::BoundedResources,
-    P::Linearizability,
-    P::StaleReads,
-    P::Liveness,
-    P::Availability,
-    P::LeaderStability,
-    P::NoPanic,
-    P::ProcessProtocol,
-    P::DeterministicApplication,
-    P::CompleteEncoding,
-    P::APPENDS_IN_TERM,
-    P::CATCH_UP,
-    P::CONVERGENCE,
-    P::ELECTION_PROGRESS,
-    P::MONOTONIC_READS,
-    P::NO_LOST_UPDATES,
-    P::NODE_AVAILABILITY,
-    P::READ_YOUR_WRITES,
-];
+/// All built-in properties.
+fn properties() -> Vec<Property> {
+    let schema: serde_json::Value = serde_json::from_str(&seaworthy_sim::scenario::schema()).unwrap();
+    let choices = schema["$defs"]["Property"]["oneOf"].as_array().unwrap().iter();
+    let all =
+        Vec::from_iter(choices.filter_map(|choice| serde_json::from_value(choice["const"].clone()).ok()));
+    assert!(
+        all.contains(&P::ElectionSafety) && all.contains(&P::CATCH_UP),
+        "the schema has variants and constants"
+    );
+    all
+}
 
 #[test]
 fn every_property_is_the_first_to_find_some_injected_bug() {
-    assert!(PROPERTIES.is_sorted_by(|one, next| one < next), "PROPERTIES has each property once");
-    for property in PROPERTIES {
+    for property in properties() {
         match proof(property) {
             // The test above checks that the scenario does violate the property.
             Proof::Scenario(name) => {

@@ -287,7 +287,7 @@ fn entries_that_contradict_compacted_entries_are_ignored() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(8000) })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(crate::amount::short_or_full(1000, 8000)) })]
 
     #[test]
     fn no_message_makes_a_node_panic(

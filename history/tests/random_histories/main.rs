@@ -23,7 +23,7 @@ use seaworthy_history::{Budget, Model, Operation, Value, Verdict, brute_force, c
 fn rounds() -> usize {
     match std::env::var("HISTORIES") {
         Ok(number) => number.parse().expect("HISTORIES is a number"),
-        Err(_) => 10_000,
+        Err(_) => 2_000,
     }
 }
 

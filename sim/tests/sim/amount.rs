@@ -1,10 +1,1 @@
-//! How much work a long test does.
-
-/// Whether the variable `FULL_TESTS` is set, as in `.ci/run`.
-pub(crate) fn is_full() -> bool {
-    std::env::var_os("FULL_TESTS").is_some()
-}
-
-pub(crate) fn short_or_full<T>(short: T, full: T) -> T {
-    if is_full() { full } else { short }
-}
+../../../tests/amount.rs

@@ -26,7 +26,8 @@ fn random_walks_break_no_property_of_figure_3() {
     }
     let mut committed = 0;
     let mut tally = Tally::new();
-    for number in 0..WALKS {
+    let walks = crate::amount::short_or_full(WALKS / 10, WALKS);
+    for number in 0..walks {
         let (count, rare) = walk(number, NoBugs).unwrap_or_else(|| {
             panic!("to reproduce: SEAWORTHY_WALK={number} cargo test -p seaworthy-core --test raft figure_3")
         });
@@ -34,7 +35,7 @@ fn random_walks_break_no_property_of_figure_3() {
         rare.into_iter().for_each(|(rare, count)| *tally.entry(rare).or_default() += count);
     }
     assert!(
-        WALKS as usize * 5 < committed,
+        walks as usize * 5 < committed,
         "only {committed} entries committed: the walks have too many faults"
     );
     for rare in [
@@ -46,7 +47,7 @@ fn random_walks_break_no_property_of_figure_3() {
         "not caught up",
     ] {
         let count = tally.get(rare).copied().unwrap_or_default();
-        assert!(WALKS as usize / 10 < count, "{rare}: only {count} times, which is not enough to test it");
+        assert!(walks as usize / 10 < count, "{rare}: only {count} times, which is not enough to test it");
     }
 }
 

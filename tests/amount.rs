@@ -1,0 +1,12 @@
+//! How much work a long test does. The tests of other packages have a link to this file.
+
+#![allow(clippy::disallowed_methods, reason = "it chooses the runs, and no run sees it")]
+
+/// Whether the variable `FULL_TESTS` is set, as in `.ci/run`.
+pub(crate) fn is_full() -> bool {
+    std::env::var_os("FULL_TESTS").is_some()
+}
+
+pub(crate) fn short_or_full<T>(short: T, full: T) -> T {
+    if is_full() { full } else { short }
+}
