@@ -6,15 +6,8 @@
 //! faults.
 //!
 //! The name of a fault in scenario files, the JSON Schema, validation, the swarm and the coverage of sweeps all follow from its
-//! row. `CONTRIBUTING.md` in the repository has the steps to add one.
-//!
-//! # To add an action
-//! Only a fault that no [`Action`](crate::scenario::model::Action) can express needs a new action. Add the variant, and
-//! the compiler asks for the rest:
-//! - `scenario/model/retarget_action.rs`: its targets;
-//! - `scenario/validation/actions_and_faults.rs`: its validation;
-//! - `scenario/possible_faults.rs`: the kind under which it is counted, which may need a row in the table of [`FaultKind`];
-//! - `world/apply_action.rs`: its effect.
+//! row. Both enums are released and exhaustive, so the tables get no more rows. `CONTRIBUTING.md` in the repository says how to
+//! add a fault.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
