@@ -4,6 +4,7 @@ use crate::base::history::ClientId;
 use crate::base::observation::View;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
+use crate::checking::Statement;
 use crate::engine::cpu::Cpu;
 use crate::engine::disk::Disk;
 use crate::engine::event::Event;
@@ -36,6 +37,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) timer: Timer,
     /// Messages whose write is not durable yet, oldest first.
     pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
+    /// The same for the facts that the node has stated, with their keys.
+    pub(crate) held_facts: VecDeque<(WriteSeq, String, Statement)>,
     /// The last index of its log when it last became leader. Entries after it are of its own term.
     pub(crate) log_end_when_elected: LogIndex,
     /// The replica's state after its last step.
@@ -97,6 +100,7 @@ impl<R: Replica> Host<R> {
         self.disk.disarm();
         self.timer.disarm();
         self.held.clear();
+        self.held_facts.clear();
         self.pending_requests.clear();
         self.background_work = 0;
     }

@@ -193,6 +193,8 @@ properties! {
         /// A read reflects the updates that earlier reads of its client have reflected (Terry et al. 1994). Only for a
         /// system that promises it.
         MONOTONIC_READS = "monotonic_reads", needs [MonotonicReads];
+        /// All nodes state the same value for each key of a fact, for the whole run. Only for a system that states facts.
+        FACTS_AGREE = "facts_agree", needs [];
     }
 }
 

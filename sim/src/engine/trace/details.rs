@@ -7,6 +7,7 @@ use crate::base::history::ClientId;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, RequestKind, View};
 use crate::base::short_text::debug_up_to;
 use crate::base::time::Time;
+use crate::checking::Disagreement;
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Token};
@@ -58,6 +59,8 @@ pub(crate) enum Detail {
     Held(MessageFacts),
     /// Sending this message violates a property, so the trace has no line for it.
     Forbidden(MessageFacts),
+    /// Two stated facts differ, which ends the run.
+    Disagreement(Box<Disagreement>),
     /// The entry that was just applied holds this request.
     AppliedRequest(SessionId, u64),
     /// A node gets the result of its background work.

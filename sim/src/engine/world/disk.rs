@@ -79,7 +79,8 @@ impl<R: Replica> World<'_, R> {
                     Fact::DurableSnapshot { node, snapshot, compacted }
                 }
             })
-        })
+        })?;
+        if host.held_facts.is_empty() { Ok(()) } else { self.count_durable_facts(position(node)) }
     }
 
     /// Stops a node whose disk operation was interrupted, before it can send anything. Only a crash stops its host, too.

@@ -21,6 +21,7 @@ mod crashes_and_starts;
 mod membership_operator;
 mod scenario_use;
 mod step_facts;
+mod stated_facts;
 mod descriptions;
 mod client_operations;
 mod custom_properties;
@@ -43,7 +44,7 @@ use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::checking::Visibility;
+use crate::checking::{FactsAgree, Visibility};
 use crate::engine::event::Event;
 use crate::engine::event_queue::Queue;
 use crate::engine::host::{Host, position};
@@ -127,6 +128,7 @@ pub struct World<'a, R: Replica> {
     observers: Observers<R::Application>,
     /// `None` unless the run is recorded with its details.
     descriptions: Option<Descriptions<R>>,
+    facts: FactsAgree,
     /// `None` if the system has no custom properties.
     custom: Option<CustomCheckers<R::Application>>,
     /// `None` if the system promises only linearizability.
@@ -241,6 +243,7 @@ impl<'a, R: Replica> World<'a, R> {
                 options,
             ),
             descriptions: None,
+            facts: FactsAgree::default(),
             custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
             convergence: Convergence::new(&declaration, &specification.text),
             declaration,

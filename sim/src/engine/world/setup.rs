@@ -110,6 +110,7 @@ pub(super) fn host<R: Replica>(
         clock: clock.map_or(Clock::new(Span::ZERO, 0), |clock| Clock::new(clock.offset, clock.drift_ppm)),
         timer: Timer::default(),
         held: Vec::new(),
+        held_facts: VecDeque::new(),
         log_end_when_elected: LogIndex::ZERO,
         view: View::new(id, Arc::new(membership.clone())),
         pending_requests: SortedMap::new(),

@@ -16,6 +16,9 @@ impl<R: Replica> World<'_, R> {
     /// Carries out the effects of a step: writes, messages that wait for no write, then replies. If `crash_mid_step` is
     /// set the node crashes after a random number of them.
     pub(super) fn apply_effects(&mut self, node: usize) -> Result<(), Stop> {
+        if !self.effects.facts.is_empty() {
+            self.take_stated_facts(node)?;
+        }
         self.hold_back_messages(node);
         let host = &mut self.hosts[node];
         let effects = &mut self.effects;

@@ -10,6 +10,7 @@ use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, Token, WriteSeq};
+use std::fmt::{Debug, Display};
 
 /// The reply of the replica `R` to a client or an operator.
 pub type ReplyOf<R> = Result<Outcome<<<R as Replica>::Application as Application>::Answer>, Refusal>;
@@ -42,6 +43,8 @@ pub struct Effects<R: Replica> {
     pub(crate) fault_points: FaultPoints,
     /// Those of this step, in order, for the trace.
     pub(crate) marks_and_firings: Vec<MarkOrFiring>,
+    /// The facts of this step: the write that must be durable before one counts, its key and its value.
+    pub(crate) facts: Vec<(WriteSeq, String, String)>,
 }
 
 pub(crate) enum MarkOrFiring {
@@ -121,6 +124,15 @@ impl<R: Replica> Effects<R> {
         self.marks_and_firings.push(MarkOrFiring::Mark(position));
     }
 
+    /// States a fact on which all nodes must agree, as in `effects.fact(format!("the leader of term {term}"), id)`. Another
+    /// value for the same key, from any node at any time, violates [`Property::FACTS_AGREE`](crate::Property::FACTS_AGREE).
+    ///
+    /// Like a message, the fact counts once all writes so far are durable. Values are compared by their `Debug` forms. A
+    /// fact changes nothing in the run, not even its fingerprint.
+    pub fn fact(&mut self, key: impl Display, value: impl Debug) {
+        self.facts.push((self.last_write(), key.to_string(), format!("{value:?}")));
+    }
+
     /// Asks whether something unusual but legal shall happen here, such as a batch that is cut short.
     ///
     /// In a random scenario each point is off for the whole run, or fires now and then. Any other scenario says in
@@ -169,6 +181,7 @@ impl<R: Replica> Default for Effects<R> {
             marks: Marks::default(),
             fault_points: FaultPoints::default(),
             marks_and_firings: Vec::new(),
+            facts: Vec::new(),
         }
     }
 }

@@ -31,6 +31,7 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
         Some(Property::NODE_AVAILABILITY | Property::CATCH_UP) => {
             selection.lack_of_progress(subjects.nodes.first().copied());
         }
+        Some(Property::FACTS_AGREE) => selection.disagreement(),
         None | Some(Property::Liveness) => {
             selection.lack_of_progress(subjects.nodes.first().copied().filter(|_| subjects.nodes.len() <= 2));
             subjects.operations.iter().take(1).for_each(|operation| selection.unanswered(*operation));

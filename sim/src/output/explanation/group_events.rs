@@ -196,6 +196,7 @@ impl<'a> Grouping<'a> {
                 self.text_write_is_durable(node, removed)
             }
             Detail::Disk { .. } => {}
+            Detail::Disagreement(ref disagreement) => self.run.add_disagreement(disagreement),
             Detail::StateText(node, ref text) => {
                 (self.node(node).state_text, self.current().state_texts.1) = (text, text);
             }

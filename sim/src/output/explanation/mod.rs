@@ -4,6 +4,7 @@
 //! 2. `subjects` reads from the text of the violation which nodes, entries and operations it is about.
 //! 3. `evidence` knows, for each property, which steps are the facts about these subjects, and which steps bear on them.
 //!    `own_evidence` does so for a system that is no Raft. `failed_writes` adds the writes that should have had no effect.
+//!    `disagreement` finds two stated facts that differ.
 //! 4. `selection` adds their causes from the `causal_past`, and ranks all of them.
 //! 5. `step_text`, `action_text` and `summary` put the best ones into words.
 //!
@@ -16,6 +17,7 @@ mod subjects;
 mod evidence;
 mod own_evidence;
 mod failed_writes;
+mod disagreement;
 mod selection;
 mod causal_past;
 mod step_text;

@@ -38,6 +38,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         states.map_or(Vec::new(), |(before, after)| role_and_vote(step, before, after)),
         Vec::from_iter(own_role(step).filter(|_| selection.run.has_own_words)),
         at_most(writes(step)),
+        step.effects.iter().filter_map(stated).collect(),
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
         applied(selection, step),
         at_most(replies(selection, step)),
@@ -346,6 +347,10 @@ fn grouped<K: PartialEq, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<(K, 
         }
     }
     groups
+}
+
+fn stated(effect: &Effect) -> Option<String> {
+    if let Effect::Stated(text) = effect { Some(text.clone()) } else { None }
 }
 
 fn other(effect: &Effect) -> Option<String> {

@@ -136,6 +136,8 @@ pub(super) enum Effect<'a> {
         caller: Caller,
         refusal: Option<&'a str>,
     },
+    /// One of the two stated facts that differ.
+    Stated(String),
     /// A line of the trace without a record.
     Other(&'a str),
 }

@@ -1,7 +1,9 @@
-//! What a node of any process can tell besides its effects: marks, notes, its state, and the fault points that it has asked.
+//! What a node of any process can tell besides its effects: marks, facts, notes, its state, and the fault points that it has asked.
 
 use super::hello::{Hello, is_name};
 use crate::interface::replica::{Effects, Replica};
+use serde::Deserialize;
+use serde_json::Value;
 
 /// These fields of one output.
 pub(super) struct Annotations<'a> {
@@ -9,6 +11,24 @@ pub(super) struct Annotations<'a> {
     pub(super) notes: &'a [String],
     pub(super) asked: &'a [String],
     pub(super) state_text: &'a Option<String>,
+}
+
+/// A fact on which all nodes must agree.
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "a fact, as in {\"key\":\"the leader of term 3\",\"value\":1}")]
+pub(super) struct FactJson {
+    key: String,
+    /// Required, because facts whose values are under another name would all agree.
+    #[serde(deserialize_with = "Value::deserialize")]
+    value: Value,
+}
+
+/// Passes on the facts of an output, after its writes.
+pub(super) fn state_facts<R: Replica>(facts: Vec<FactJson>, effects: &mut Effects<R>) {
+    for FactJson { key, mut value } in facts {
+        value.sort_all_objects();
+        effects.fact(key, format_args!("{value}"));
+    }
 }
 
 /// The annotations of one node.
@@ -35,7 +55,7 @@ impl Annotator {
     pub(super) fn with_fires(&self, mut input: String) -> String {
         if !self.fires.is_empty() {
             input.pop();
-            input += &format!(r#","fires":{}}}"#, serde_json::Value::from(self.fires.clone()));
+            input += &format!(r#","fires":{}}}"#, Value::from(self.fires.clone()));
         }
         input
     }

@@ -1,6 +1,6 @@
 //! The lines that a Raft in another process prints.
 
-use super::annotations::Annotations;
+use super::annotations::{Annotations, FactJson};
 use super::line::{error_or_invalid, parse};
 use super::message::SentMessage;
 use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
@@ -38,6 +38,8 @@ pub(super) struct Output {
     pub(super) wants_snapshot: bool,
     #[serde(default, deserialize_with = "or_default")]
     marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) facts: Vec<FactJson>,
     #[serde(default, deserialize_with = "or_default")]
     notes: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]

@@ -3,7 +3,7 @@
 use crate::base::property::Violation;
 use crate::base::short_text::printable;
 use crate::interface::replica::MessageName;
-use crate::systems::process::annotations::Annotations;
+use crate::systems::process::annotations::{Annotations, FactJson};
 use crate::systems::process::json_commands::Versions;
 use crate::systems::process::line::{QUOTED_MAX, error_or_invalid, parse};
 use crate::systems::process::shared_fields::{Number, or_default};
@@ -34,6 +34,8 @@ pub(in crate::systems::process) struct NodeOutput {
     pub(super) versions: Option<Versions>,
     #[serde(default, deserialize_with = "or_default")]
     marks: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) facts: Vec<FactJson>,
     #[serde(default, deserialize_with = "or_default")]
     notes: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]

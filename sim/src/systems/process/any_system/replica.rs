@@ -6,7 +6,7 @@ use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
-use crate::systems::process::annotations::Annotator;
+use crate::systems::process::annotations::{Annotator, state_facts};
 use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
 use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
@@ -201,6 +201,7 @@ impl AnyReplica {
             effects.writes.push((seq, record));
             self.pending_records.push_back(seq);
         }
+        state_facts(output.facts, effects);
         for message in output.sends {
             let to = self.node_count().node("to", message.fields.to.0)?;
             let after = if message.fields.early { WriteSeq::ZERO } else { effects.last_write() };

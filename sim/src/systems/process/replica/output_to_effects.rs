@@ -5,6 +5,7 @@ use crate::base::property::{Property, Violation};
 use crate::interface::replica::Effects;
 use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use crate::interface::replica::kv_service::Consensus;
+use crate::systems::process::annotations::state_facts;
 use crate::systems::process::message::Message;
 use crate::systems::process::output::{Output, Record};
 use crate::systems::process::remote_node::READ_ENTRY;
@@ -88,6 +89,7 @@ impl ProcessReplica {
             effects.writes.push((seq, write));
             self.pending_records.push_back(seq);
         }
+        state_facts(output.facts, effects);
         for sent in output.sends {
             let facts = sent
                 .fields

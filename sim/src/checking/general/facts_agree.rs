@@ -1,0 +1,98 @@
+//! Facts agree: all nodes state the same value for a key, for the whole run.
+
+use crate::base::property::{Property, Violation};
+use crate::base::short_text::printable;
+use crate::base::time::Time;
+use crate::checking::violation;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
+
+/// The most characters of a key or a value in a line.
+const LENGTH_MAX: usize = 160;
+
+/// The bytes that are shown before the first difference of two long values.
+const CONTEXT: usize = 40;
+
+/// The value that a node has given to a key in one step.
+#[derive(Clone, Debug)]
+pub(crate) struct Statement {
+    pub(crate) node: NodeId,
+    pub(crate) at: Time,
+    pub(crate) step: u64,
+    pub(crate) value: String,
+}
+
+/// Two statements about one key, the earlier first. Long values begin shortly before their first difference.
+#[derive(Clone, Debug)]
+pub(crate) struct Disagreement {
+    pub(crate) key: String,
+    pub(crate) statements: [Statement; 2],
+}
+
+/// For each key, the first statement that has counted, and the nodes that have stated the same.
+#[derive(Debug, Default)]
+pub(crate) struct FactsAgree(BTreeMap<String, (Statement, Vec<NodeId>)>);
+
+impl FactsAgree {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether the same statement of the same node has counted already.
+    pub(crate) fn is_repeated(&self, key: &str, Statement { node, value, .. }: &Statement) -> bool {
+        self.0.get(key).is_some_and(|(first, nodes)| first.value == *value && nodes.contains(node))
+    }
+
+    /// Takes a statement whose writes are durable.
+    pub(crate) fn count(&mut self, key: String, statement: Statement) -> Result<(), Box<Disagreement>> {
+        let node = statement.node;
+        let Some((first, nodes)) = self.0.get_mut(&key) else {
+            self.0.insert(key, (statement, vec![node]));
+            return Ok(());
+        };
+        if first.value != statement.value {
+            return Err(Box::new(Disagreement::new(key, [first.clone(), statement])));
+        }
+        if !nodes.contains(&node) {
+            nodes.push(node);
+        }
+        Ok(())
+    }
+}
+
+impl Statement {
+    /// `the leader of term 3 is n1`
+    pub(crate) fn text(&self, key: &str) -> String {
+        format!("{} is {}", printable(key, LENGTH_MAX), printable(&self.value, LENGTH_MAX))
+    }
+}
+
+impl Disagreement {
+    fn new(key: String, mut statements: [Statement; 2]) -> Self {
+        // On a slow disk, the earlier statement may be the second to count.
+        if statements[1].step < statements[0].step {
+            statements.reverse();
+        }
+        let [one, other] = statements.each_ref().map(|statement| statement.value.bytes());
+        let equal = one.zip(other).take_while(|(one, other)| one == other).count();
+        if LENGTH_MAX < equal + CONTEXT {
+            for Statement { value, .. } in &mut statements {
+                value.replace_range(..value.floor_char_boundary(equal - CONTEXT), "…");
+            }
+        }
+        Self { key, statements }
+    }
+
+    pub(crate) fn violation(&self) -> Violation {
+        let [earlier, later] = &self.statements;
+        let detail = format!(
+            "{} stated that {}, but at {} {} had stated that {}",
+            later.node,
+            later.text(&self.key),
+            earlier.at.since_start(),
+            earlier.node,
+            earlier.text(&self.key)
+        );
+        violation(Property::FACTS_AGREE, later.node, detail)
+    }
+}

@@ -1,0 +1,41 @@
+//! Holds the facts that nodes state until their writes are durable, and then passes them to their checker.
+
+use super::{Stop, World};
+use crate::base::property::Property;
+use crate::checking::Statement;
+use crate::engine::trace::Detail;
+use crate::interface::replica::Replica;
+
+impl<R: Replica> World<'_, R> {
+    /// Takes the facts of the step that a node has just taken.
+    #[inline(never)]
+    pub(super) fn take_stated_facts(&mut self, node: usize) -> Result<(), Stop> {
+        if !self.options.check || !self.declaration.checks(Property::FACTS_AGREE) {
+            self.effects.facts.clear();
+        }
+        let (host, observers) = (&mut self.hosts[node], &mut self.observers);
+        for (after, key, value) in self.effects.facts.drain(..) {
+            let statement = Statement { node: host.id, at: observers.now, step: observers.steps, value };
+            if !self.facts.is_repeated(&key, &statement) {
+                observers.trace.note_statement(&key, &statement);
+                host.held_facts.push_back((after, key, statement));
+            }
+        }
+        self.count_durable_facts(node)
+    }
+
+    /// Checks the facts of a node that wait for no write any more.
+    #[inline(never)]
+    pub(super) fn count_durable_facts(&mut self, node: usize) -> Result<(), Stop> {
+        let host = &mut self.hosts[node];
+        let count = host.held_facts.partition_point(|(after, ..)| *after <= host.disk.synced());
+        for (_, key, statement) in host.held_facts.drain(..count) {
+            if let Err(disagreement) = self.facts.count(key, statement) {
+                let violation = disagreement.violation();
+                self.observers.note_detail(|| Detail::Disagreement(disagreement));
+                return Err(violation.into());
+            }
+        }
+        Ok(())
+    }
+}

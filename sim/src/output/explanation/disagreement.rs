@@ -1,0 +1,35 @@
+//! The steps in which nodes have stated different values for one key.
+
+use super::selection::Rank::{Cause, Context, Fact};
+use super::selection::Selection;
+use super::steps::{Effect, Step, Steps};
+use crate::checking::Disagreement;
+use crate::engine::trace::TraceLine;
+
+impl Steps<'_> {
+    /// Puts the two statements into their steps, in place of all other facts of these steps, which could be thousands.
+    pub(super) fn add_disagreement(&mut self, Disagreement { key, statements }: &Disagreement) {
+        for statement in statements {
+            let is_its_step = |step: &&mut Step| {
+                step.number == statement.step && step.is_at(statement.node) && step.after.is_some()
+            };
+            let Some(step) = self.steps.iter_mut().find(is_its_step) else { continue };
+            step.effects
+                .retain(|effect| !matches!(effect, Effect::Other(text) if TraceLine::is_statement(text)));
+            step.effects.push(Effect::Stated(TraceLine::statement_text(key, statement)));
+        }
+    }
+}
+
+impl Selection<'_> {
+    /// Adds both steps, what led to each, and the faults that may have made its node forget something.
+    pub(super) fn disagreement(&mut self) {
+        let states = |step: &Step| step.effects.iter().any(|effect| matches!(effect, Effect::Stated(_)));
+        for position in self.last(Fact, 2, states) {
+            let node = self.run.steps[position].node;
+            self.add_causes(position, &[Cause, Cause, Context]);
+            self.last_in(0..position, Cause, 2, |step| step.node == node && step.is_disturbance());
+            self.last_in(0..position, Context, 2, |step| step.node == node && step.changes_state());
+        }
+    }
+}
