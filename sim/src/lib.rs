@@ -147,6 +147,6 @@ pub use custom_property::Cluster;
 pub use frontend::cli::main;
 pub use property::Property;
 pub use replica::guarantees::{ClientCommand, Guarantees, NodeRole, Requests, WithoutModel};
-pub use replica::{Replica, Service};
+pub use replica::{NoClients, Replica, Service};
 pub use seaworthy_core::{Application, Raft};
 pub use system::System;

@@ -31,6 +31,7 @@ pub(crate) struct Declaration {
     pub(crate) read_your_writes: bool,
     pub(crate) monotonic_reads: bool,
     pub(crate) requests: Requests,
+    pub(crate) has_clients: bool,
     pub(crate) roles: NodeRoles,
     pub(crate) unchecked: Unchecked,
 }
@@ -44,6 +45,7 @@ impl Declaration {
             read_your_writes: false,
             monotonic_reads: false,
             requests: Requests::InSessions,
+            has_clients: true,
             roles: NodeRoles::default(),
             unchecked: Unchecked { by_system: capabilities.unchecked, by_user: Vec::new() },
         }
@@ -60,7 +62,7 @@ impl Declaration {
                 ));
             }
         }
-        if self.converges {
+        if self.converges || !self.has_clients && !self.capabilities.shows_raft_state() {
             self.capabilities.shows = Shows::Answers;
         }
         self.capabilities.min_voters = self.capabilities.min_voters.max(self.roles.min_nodes());
@@ -73,7 +75,8 @@ impl Declaration {
             Need::AppliedEntries => self.capabilities.shows != Shows::Answers,
             Need::RaftState => self.capabilities.shows_raft_state(),
             Need::FollowerReads => self.capabilities.has(Feature::FollowerReads),
-            Need::Linearizability => !self.converges,
+            Need::Linearizability => !self.converges && self.has_clients,
+            Need::Clients => self.has_clients,
             Need::Convergence => self.converges,
             Need::ReadYourWrites => self.read_your_writes,
             Need::MonotonicReads => self.monotonic_reads,
@@ -83,6 +86,7 @@ impl Declaration {
     }
 
     pub(crate) fn has_sessions(&self) -> bool {
-        self.requests == Requests::InSessions || self.capabilities.shows != Shows::Answers
+        self.has_clients
+            && (self.requests == Requests::InSessions || self.capabilities.shows != Shows::Answers)
     }
 }

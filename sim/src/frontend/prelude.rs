@@ -1,10 +1,11 @@
 //! All that an application, a replica or their tests usually need: `use seaworthy_sim::prelude::*;`
 
 pub use crate::base::observation::View;
+pub use crate::interface::custom_property::ActiveFault;
 pub use crate::interface::replica::guarantees::{
     ClientCommand, Guarantees, NodeRole, Requests, WithoutModel,
 };
-pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf};
+pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf, NoClients};
 pub use crate::{Capabilities, Cluster, Feature, Property, Replica, Service, Shows, Sweep, System};
 pub use seaworthy_core::kv::{self, Store};
 pub use seaworthy_core::raft::{ReadMode, Refusal};

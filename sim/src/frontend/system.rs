@@ -114,6 +114,17 @@ impl<S: Simulated> System<S> {
         self.with(CustomProperty::new(name, When::Eventually, check))
     }
 
+    /// Adds a property that must become true and stay true. For `liveness.within` after all faults have ended, it may still
+    /// change. From then on it must hold after every step, and the run goes on until it has held for `liveness.within`
+    /// without a break. Scenarios without a liveness phase do not check it.
+    pub fn eventually_always<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        self.with(CustomProperty::new(name, When::EventuallyAlways, check))
+    }
+
     /// Adds a property that must hold when a run ends. The members have converged by then, unless the scenario has no
     /// liveness phase.
     pub fn at_end<T: PropertyResult>(
@@ -183,7 +194,7 @@ impl<S: Simulated> System<S> {
     pub(crate) fn description(&self) -> SystemDescription {
         let Specification { has_store_commands, properties, .. } = &self.specification;
         let declaration = self.declaration();
-        let name = match *has_store_commands || declaration.converges {
+        let name = match *has_store_commands || declaration.converges || !declaration.has_clients {
             true => S::Replica::SYSTEM.to_owned(),
             false => format!("{} on {}", short_name::<S::Application>(), S::Replica::SYSTEM),
         };

@@ -1,5 +1,7 @@
 //! Properties that a user writes, and the cluster as they see it.
 
+pub use super::faults::{ActiveFault, Faults};
+
 use crate::base::node_role::NodeRole;
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
@@ -8,12 +10,14 @@ use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::any::Any;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// A cluster at one moment of a run.
 pub struct Cluster<'a, A: Application> {
     pub(crate) now: Time,
     pub(crate) nodes: Vec<RunningNode<'a, A>>,
     pub(crate) answered: &'a [(A::Command, A::Answer)],
+    pub(crate) faults: &'a Faults,
 }
 
 impl<'a, A: Application> Cluster<'a, A> {
@@ -48,6 +52,16 @@ impl<'a, A: Application> Cluster<'a, A> {
     /// taken effect, since answers can be lost.
     pub fn answered(&self) -> &'a [(A::Command, A::Answer)] {
         self.answered
+    }
+
+    /// The faults that are in force, and when the others ended.
+    pub fn faults(&self) -> &'a Faults {
+        self.faults
+    }
+
+    /// How long there has been no fault at all; zero while one is in force.
+    pub fn healthy_for(&self) -> Duration {
+        self.faults.healthy_since().map_or(Duration::ZERO, |since| (self.now - since).into())
     }
 }
 
@@ -116,10 +130,12 @@ impl PropertyResult for Result<(), String> {
 }
 
 /// When a property must hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub(crate) enum When {
     Always,
     Eventually,
+    EventuallyAlways,
     AtEnd,
 }
 
@@ -168,7 +184,7 @@ impl<A: Application> CustomCheckers<A> {
             if *other != when {
                 return true;
             }
-            let Some(detail) = check(cluster) else { return when == When::Always };
+            let Some(detail) = check(cluster) else { return when != When::Eventually };
             first.get_or_insert(Violation::new(*property, detail));
             true
         });

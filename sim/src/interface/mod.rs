@@ -1,4 +1,5 @@
 //! What a user implements: a replica, and properties of their own.
 
 pub mod replica;
+mod faults;
 pub mod custom_property;

@@ -2,6 +2,7 @@
 
 use super::model::{Action, FaultPointRule, HoldsFor, Scenario, TimelineEvent, Workload};
 use super::restrictions::restrict;
+use super::scalar::Ppm;
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
@@ -184,6 +185,9 @@ impl SystemDescription {
 
     /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.
     pub(crate) fn add_commands_and_fault_points(&self, scenario: &mut Scenario, seed: u64) {
+        if !self.declaration.has_clients {
+            (scenario.workload, scenario.network.client_loss) = (None, Ppm::ZERO);
+        }
         self.adapt_commands(&mut scenario.timeline, seed);
         self.reset_fields_of_the_store(scenario);
         if scenario.fault_points.is_empty() {
@@ -202,6 +206,9 @@ impl SystemDescription {
     /// Replaces the commands of the key-value store by those of this system's application. Leaves out an operation whose text
     /// cannot be read back, such as JSON with a number that is not finite.
     pub(crate) fn adapt_commands(&self, timeline: &mut Vec<TimelineEvent>, seed: u64) {
+        if !self.declaration.has_clients {
+            timeline.retain(|event| !matches!(event.action, Action::Invoke { .. }));
+        }
         for (number, mut event) in (0_u64..).zip(std::mem::take(timeline)) {
             if let Action::Invoke { command, .. } = &mut event.action
                 && let Some(own) = self.commands.instead_of(command, seed ^ number << 32)

@@ -42,6 +42,16 @@ pub fn template_for_any_system(name: &str) -> String {
     text.split_inclusive('\n').filter(|line| !line.contains("leader_exists")).collect()
 }
 
+/// The same for a system without clients.
+#[cfg(feature = "system-cli")]
+pub(crate) fn template_without_clients(name: &str) -> String {
+    let text =
+        template(name).replace("A leader", "A node").replace(r#""isolate": "leader""#, r#""isolate": 1"#);
+    let text = text.replace("is replaced, and no data is lost", "gets them back, and all properties hold");
+    let (text, _) = text.split_once(",\n  \"expect\"").expect("the template ends with expectations");
+    text.split_inclusive('\n').filter(|line| !line.contains(r#""workload":"#)).chain(["\n}\n"]).collect()
+}
+
 /// The name of a scenario in the file `name`: in lower case with dashes, without folder and extension.
 pub fn name_for(name: &str) -> String {
     let file = name.rsplit(['/', '\\']).next().unwrap_or(name);

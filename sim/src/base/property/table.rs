@@ -28,6 +28,7 @@ pub(crate) enum Need {
     RaftState,
     FollowerReads,
     Linearizability,
+    Clients,
     Convergence,
     ReadYourWrites,
     MonotonicReads,
@@ -187,7 +188,7 @@ properties! {
         /// (Shapiro et al. 2011).
         CONVERGENCE = "convergence", needs [Convergence], is_eventual: true;
         /// A convergent system keeps each update that it has acknowledged, unless a later update overrides it.
-        NO_LOST_UPDATES = "no_lost_updates", needs [Convergence], is_eventual: true;
+        NO_LOST_UPDATES = "no_lost_updates", needs [Convergence, Clients], is_eventual: true;
         /// A read reflects the earlier updates of its client (Terry et al. 1994). Only for a system that promises it.
         READ_YOUR_WRITES = "read_your_writes", needs [ReadYourWrites];
         /// A read reflects the updates that earlier reads of its client have reflected (Terry et al. 1994). Only for a

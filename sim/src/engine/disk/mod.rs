@@ -339,6 +339,10 @@ impl<R: Replica> Disk<R> {
         self.storage.as_mut().is_some_and(|storage| std::mem::replace(&mut storage.full, full) != full)
     }
 
+    pub(crate) fn is_full(&self) -> bool {
+        self.storage.as_ref().is_some_and(|storage| storage.full)
+    }
+
     /// Makes the host crash when it reaches this point. Returns whether this changed anything.
     pub fn crash_at(&mut self, point: CrashPoint) -> bool {
         self.storage.as_mut().is_some_and(|storage| storage.crash_at.replace(point) != Some(point))

@@ -226,6 +226,23 @@ impl Network {
             || self.rules.drop_all(now, from, to)
     }
 
+    /// Whether messages of this link can be lost although it is not cut.
+    pub(crate) fn is_lossy(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let loss = self.links[position(from) * self.nodes + position(to)].loss.unwrap_or(self.loss);
+        Ppm::ZERO < loss
+            || self.capacity < u32::MAX
+            || self.rules.verdicts_on_link(now, from, to).any(|verdict| *verdict == Verdict::Drop)
+    }
+
+    /// Whether messages of this link can take longer than `limit`, or than its own latency, which by default is `usual`.
+    pub(crate) fn is_slow(&self, now: Time, from: NodeId, to: NodeId, usual: Span, limit: Span) -> bool {
+        let own = self.links[position(from) * self.nodes + position(to)].latency;
+        let limit = own.map_or(usual, |own| own.longest()).min(limit);
+        let delays = |verdict: &Verdict| matches!(verdict, Verdict::Delay(delay) if limit < *delay);
+        limit < own.unwrap_or(self.latency).longest()
+            || self.rules.verdicts_on_link(now, from, to).any(delays)
+    }
+
     /// Whether messages of this link usually arrive within `limit`: few are lost or late, and none is held back.
     pub fn is_usable(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
         /// The greatest probability of loss at which a message arrives after a few attempts.

@@ -49,6 +49,17 @@ impl Rules {
         self.unspent().filter(move |rule| !is_over(rule)).map(|rule| &rule.verdict)
     }
 
+    /// The verdicts of the rules for this link and time that apply to any number of messages.
+    pub(super) fn verdicts_on_link(
+        &self,
+        now: Time,
+        from: NodeId,
+        to: NodeId,
+    ) -> impl Iterator<Item = &Verdict> {
+        let applies = move |rule: &&Rule| rule.nth.is_none() && applies_to_link(rule, now, from, to);
+        self.unspent().filter(applies).map(|rule| &rule.verdict)
+    }
+
     fn unspent(&self) -> impl Iterator<Item = &Rule> {
         self.rules.iter().filter(|(rule, seen)| rule.nth.is_none_or(|nth| *seen < nth)).map(|(rule, _)| rule)
     }

@@ -19,14 +19,24 @@ pub struct Reached {
     /// How often each fault point has fired.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_fired: BTreeMap<String, u64>,
+    /// Only for a system without clients: whether there was no fact, custom property or expectation to check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub nothing_checked: Option<bool>,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub(crate) unused: Unused,
 }
 
 impl Reached {
+    /// Why runs without a failure show nothing about the system; `None` if they do.
+    pub(crate) fn why_unchecked(&self) -> Option<&'static str> {
+        (self.nothing_checked == Some(true))
+            .then_some("the system has no clients, and no fact or property of its own was checked")
+    }
+
     /// Adds the counts of `other`.
     pub(crate) fn add(&mut self, other: &Self) {
+        self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
         for (sums, counts) in [
             (&mut self.marks, &other.marks),
             (&mut self.fault_points_asked, &other.fault_points_asked),
@@ -48,7 +58,7 @@ impl Reached {
             marks: zeros(marks),
             fault_points_asked: zeros(fault_points),
             fault_points_fired: zeros(fault_points),
-            unused: Unused::default(),
+            ..Self::default()
         }
     }
 }

@@ -10,7 +10,10 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
     let violation = |found: &FoundViolation| found.to_string().replace('\n', "\n  ");
     match (report.verdict, &report.violation, &report.missed) {
         (Verdict::Ok, Some(found), _) => ("ok", format!("expected violation: {}", violation(found))),
-        (Verdict::Ok, None, _) => ("ok", String::new()),
+        (Verdict::Ok, None, _) => match report.reached.why_unchecked() {
+            Some(why) => ("UNCHECKED", why.to_owned()),
+            None => ("ok", String::new()),
+        },
         (Verdict::Violation, Some(found), _) => ("VIOLATION", violation(found)),
         (Verdict::Violation, None, _) => ("VIOLATION", "unknown property".to_owned()),
         (Verdict::Expectation, _, missed) => {

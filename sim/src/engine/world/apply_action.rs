@@ -15,6 +15,7 @@ use crate::engine::nemesis::target::{ClusterStatus, NodeStatus, resolve};
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::engine::workload::ScriptedOperation;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::Replica;
 use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
@@ -59,9 +60,11 @@ impl<R: Replica> World<'_, R> {
 
     /// The state of the cluster from which targets and faults are chosen.
     pub(super) fn status(&self) -> ClusterStatus {
+        let first_running = || self.hosts.iter().find(|host| host.replica.is_some()).map(|host| host.id);
+        let stand_in = if self.declaration.has_clients { self.answered_last_write } else { first_running() };
         let nodes = self.hosts.iter().map(|host| {
             let up = host.replica.is_some();
-            let stands_in = self.counts.elections == 0 && self.answered_last_write == Some(host.id);
+            let stands_in = self.counts.elections == 0 && stand_in == Some(host.id);
             let leads = (up && (host.view.role == Role::Leader || stands_in)).then_some(host.view.term);
             NodeStatus { node: host.id, up, paused: host.paused, leads, unusable: host.is_unusable() }
         });
@@ -246,6 +249,7 @@ impl<R: Replica> World<'_, R> {
             Action::JumpClock { by, .. } => {
                 host.clock.jump(*by);
                 self.note(Record::ClockJumped { node, by: *by });
+                self.note_fault(ActiveFault::ClockJump(node));
                 // A deadline may have passed by the new time.
                 self.arm_timer(position(node));
                 self.count_fault_if(FaultKind::ClockJump, true);

@@ -4,6 +4,7 @@ use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::engine::trace::Record;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Input, Replica};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{Instant, Term, WriteSeq};
@@ -71,6 +72,7 @@ impl<R: Replica> World<'_, R> {
         if Span::ZERO < jump {
             self.hosts[node].clock.jump(jump);
             self.note(Record::ClockJumped { node: id, by: jump });
+            self.note_fault(ActiveFault::ClockJump(id));
         }
         self.note(Record::Timeout { node: id });
         self.step_replica(node, Input::Timeout)

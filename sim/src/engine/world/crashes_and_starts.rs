@@ -8,6 +8,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Stream;
 use crate::engine::disk::StartFailure;
 use crate::engine::trace::Record;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Boot, Replica};
 use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::role::Role;
@@ -32,6 +33,7 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn go_down(&mut self, node: usize, pending: usize) -> Result<(), Stop> {
         self.disturb();
         self.keep_crashed_replica(node);
+        self.note_fault(ActiveFault::Down(self.hosts[node].id));
         let host = &mut self.hosts[node];
         let id = host.id;
         host.go_down();
@@ -94,6 +96,7 @@ impl<R: Replica> World<'_, R> {
         host.incarnation += 1;
         // The state of the last incarnation must not count as the state before this step.
         reset_view(&mut host.view);
+        self.note_if_slow(ActiveFault::SlowHost(self.hosts[node].id), self.hosts[node].busy_until);
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)

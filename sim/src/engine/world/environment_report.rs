@@ -56,6 +56,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn report_environment(&mut self) -> Result<(), Stop> {
+        self.find_faults(self.now());
         if self.observers.checkers.is_none() {
             return Ok(());
         }
@@ -114,7 +115,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// A host that takes longer for a hundred steps than a heartbeat interval is too slow for this cluster.
-    fn is_fast(&self, host: &Host<R>) -> bool {
+    pub(super) fn is_fast(&self, host: &Host<R>) -> bool {
         100 * host.cpu.duration(Work::default()).0 <= self.scenario.cluster.heartbeat_interval.0
     }
 

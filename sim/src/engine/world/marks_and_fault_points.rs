@@ -4,6 +4,7 @@ use super::World;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
 use crate::engine::report::Reached;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenario::scalar::Ppm;
 
@@ -63,6 +64,7 @@ impl<R: Replica> World<'_, R> {
         // As after any fault, the cluster gets time before it must answer again or keep its leader.
         if fired {
             self.disturb();
+            self.note_fault(ActiveFault::FaultPoint(self.effects.fault_points.node));
         }
     }
 
@@ -72,6 +74,7 @@ impl<R: Replica> World<'_, R> {
         let points = self.effects.fault_points.points.iter();
         Reached {
             unused,
+            nothing_checked: self.has_checked_nothing(),
             fault_points_asked: points
                 .clone()
                 .map(|point| (point.name.clone(), point.asked.iter().sum()))

@@ -25,6 +25,8 @@ mod stated_facts;
 mod descriptions;
 mod client_operations;
 mod custom_properties;
+mod faults_in_force;
+mod calm_period;
 mod convergence;
 mod time_limits;
 mod verdict;
@@ -54,11 +56,11 @@ use crate::engine::report::{Cutoff, MessageCounts, OperationCounts};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
-use crate::interface::custom_property::CustomCheckers;
 use crate::interface::replica::{Effects, Replica, deviations};
 use crate::scenario::model::Expectation;
 use crate::scenario::model::{Action, Scenario};
 use convergence::Convergence;
+use custom_properties::CustomProperties;
 use descriptions::Descriptions;
 use expected_violation::Beginning;
 use membership_operator::Operators;
@@ -130,7 +132,7 @@ pub struct World<'a, R: Replica> {
     descriptions: Option<Descriptions<R>>,
     facts: FactsAgree,
     /// `None` if the system has no custom properties.
-    custom: Option<CustomCheckers<R::Application>>,
+    custom: Option<Box<CustomProperties<R::Application>>>,
     /// `None` if the system promises only linearizability.
     convergence: Option<Box<Convergence<R>>>,
     /// `None` if the scenario expects no violation.
@@ -141,6 +143,8 @@ pub struct World<'a, R: Replica> {
     /// The node that counts as leader of a system that shows no roles.
     answered_last_write: Option<NodeId>,
     phase: Phase,
+    /// The time of the last disturbance, once a run goes on although its cluster has recovered.
+    calm_since: Option<Time>,
     /// Whether a fault began or ended in the current event, or an operator sent an instruction.
     environment_changed: bool,
     /// The time of the latest event that may be the reason for a change of leader.
@@ -244,13 +248,14 @@ impl<'a, R: Replica> World<'a, R> {
             ),
             descriptions: None,
             facts: FactsAgree::default(),
-            custom: (!specification.properties.is_empty()).then(|| CustomCheckers::new(custom)),
+            custom: (!specification.properties.is_empty()).then(|| CustomProperties::new(custom)),
             convergence: Convergence::new(&declaration, &specification.text),
             declaration,
             founders: membership,
             written_configurations: Vec::new(),
             answered_last_write: None,
             phase: Phase::Faults,
+            calm_since: None,
             environment_changed: false,
             disturbed_at: Time::ZERO,
             expectations_checked: vec![false; scenario.expect.len()],
@@ -333,11 +338,22 @@ impl<'a, R: Replica> World<'a, R> {
     /// # Errors
     /// When the run has ended. Do not call it again then.
     pub fn step(&mut self) -> Result<(), Stop> {
+        match self.next_event() {
+            Err(Stop::Ended) if self.phase == Phase::Healed => self.end_or_go_on(),
+            result => result,
+        }
+    }
+
+    #[inline(always)]
+    fn next_event(&mut self) -> Result<(), Stop> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.observers.now <= now, "virtual time never goes back");
         let before = std::mem::replace(&mut self.observers.now, now);
         if self.waits.is_some() {
             self.check_time_limits(before)?;
+        }
+        if self.custom.is_some() {
+            self.follow_rules();
         }
         let steps = self.observers.steps;
         self.handle(event)?;
@@ -351,7 +367,7 @@ impl<'a, R: Replica> World<'a, R> {
         if MAX_PENDING < self.queue.len() {
             return Err(Stop::Cutoff(Cutoff::Pending));
         }
-        if self.phase == Phase::Healed {
+        if self.phase == Phase::Healed && self.calm_since.is_none() {
             self.check_settled()?;
             // The recovery check may have sent an instruction, which the leader may carry out in the next event.
             self.report_environment_if_changed()?;
@@ -390,6 +406,7 @@ impl<'a, R: Replica> World<'a, R> {
             Event::Expect { position } => self.check_expectation(position),
             Event::Start => self.start(),
             Event::DurationElapsed => self.end_fault_phase(),
+            Event::LivenessDeadline if self.calm_since.is_some() => Err(Stop::Ended),
             Event::LivenessDeadline => self.check_liveness_deadline(),
         }
     }

@@ -7,6 +7,7 @@ use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
 use crate::engine::trace::{Detail, Record};
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Input, InputOf, Replica, Work};
 use seaworthy_core::Application;
 use seaworthy_core::membership::Change;
@@ -177,6 +178,7 @@ impl<R: Replica> World<'_, R> {
         self.effects.sends.iter().for_each(|(.., message)| work += R::message_work(message));
         work.applied += self.effects.applied.len() as u64;
         host.busy_until = self.observers.now + host.cpu.duration(work);
+        self.note_if_slow(ActiveFault::SlowHost(self.hosts[node].id), self.hosts[node].busy_until);
     }
 }
 

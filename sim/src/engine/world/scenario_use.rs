@@ -6,6 +6,7 @@ use crate::base::capabilities::Shows;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::observation::LogFacts;
+use crate::base::property::Property;
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
@@ -184,6 +185,17 @@ impl<R: Replica> World<'_, R> {
         unused
     }
 
+    /// For a system without clients, whether the run has had nothing to judge it by.
+    pub(super) fn has_checked_nothing(&self) -> Option<bool> {
+        let declaration = &self.declaration;
+        (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
+            self.facts.is_empty()
+                && !self.custom.as_ref().is_some_and(|custom| custom.was_checked)
+                && !(declaration.checks(Property::CONVERGENCE) && self.scenario.liveness.check)
+                && self.scenario.expect.iter().all(|expected| self.not_shown(&expected.that).is_some())
+        })
+    }
+
     /// What the system lacks, if the verdict on `predicate` says nothing about it.
     fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
         use Predicate::*;
@@ -197,6 +209,10 @@ impl<R: Replica> World<'_, R> {
             LeaderExists(_) | Leads(_) | DoesNotLead(_) | ElectionsAtMost(_) | ElectionsAtLeast(_) => (
                 self.counts.elections == 0,
                 "no node has said that it leads: set `role` in `Replica::view`, or expect a mark",
+            ),
+            Converged(_) => (
+                !self.declaration.has_clients && !self.declaration.converges,
+                "it has no value to compare: declare convergence, or a property of your own",
             ),
             TermAtMost(_) | TermAtLeast(_) => (
                 self.hosts.iter().all(|host| host.view.term.0 == 0),

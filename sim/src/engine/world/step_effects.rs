@@ -114,6 +114,9 @@ impl<R: Replica> World<'_, R> {
             self.scenario_use.note_sent(facts.kind);
         }
         let route = self.network.route(now, &facts, self.random);
+        if self.custom.is_some() {
+            self.note_route(from, to, route);
+        }
         if route.decided_by_rule {
             self.counts.fault(FaultKind::Rule);
         }

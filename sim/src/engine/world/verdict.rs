@@ -171,15 +171,19 @@ impl<R: Replica> World<'_, R> {
         (report, recording)
     }
 
+    /// Checks what must hold once the members have converged.
+    pub(super) fn check_final_state(&mut self) -> Result<(), Stop> {
+        self.observers.observe(&Fact::Ended)?;
+        self.observers.operations.on_end(None)?;
+        Ok(self.check_custom(When::AtEnd)?)
+    }
+
     /// Runs the last checks at the regular end of a run.
     fn end(&mut self) -> Stop {
-        if let Err(violation) = self.observers.observe(&Fact::Ended) {
-            return violation;
-        }
-        if let Err(violation) =
-            self.observers.operations.on_end(None).and_then(|()| self.check_custom(When::AtEnd))
+        if self.calm_since.is_none()
+            && let Err(violation) = self.check_final_state()
         {
-            return violation.into();
+            return violation;
         }
         if self.waits.is_some()
             && let Err(missed) = self.check_time_limits(self.now())

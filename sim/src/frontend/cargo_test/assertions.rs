@@ -75,7 +75,10 @@ pub(super) fn check(
     }
     match first {
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
-        None => marks.check(simulator.system().marks, &summary.reached),
+        None => match summary.reached.why_unchecked() {
+            Some(why) => Err(why.to_owned()),
+            None => marks.check(simulator.system().marks, &summary.reached),
+        },
     }
 }
 

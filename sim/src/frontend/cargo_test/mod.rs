@@ -135,6 +135,15 @@ impl<S: Simulated> Sweep<S> {
         Self { system: self.system.eventually(name, check), ..self }
     }
 
+    /// See [`System::eventually_always`].
+    pub fn eventually_always<T: PropertyResult>(
+        self,
+        name: &str,
+        check: impl FnMut(&Cluster<'_, S::Application>) -> T + Clone + Send + Sync + 'static,
+    ) -> Self {
+        Self { system: self.system.eventually_always(name, check), ..self }
+    }
+
     /// See [`System::at_end`].
     pub fn at_end<T: PropertyResult>(
         self,

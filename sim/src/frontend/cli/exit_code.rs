@@ -10,7 +10,7 @@ use std::process::ExitCode;
 pub(crate) enum Exit {
     /// All results are as expected.
     Ok,
-    /// There was nothing to run.
+    /// There was nothing to run, or nothing to check.
     NothingRan,
     /// A run exceeded a limit, and its verdict is unknown.
     Undecided,
@@ -64,7 +64,7 @@ impl From<&Summary> for Exit {
             (tally.not_deterministic > 0, Self::NotDeterministic),
             (tally.violations + tally.expectations > 0, Self::Failed),
             (tally.cutoffs > 0, Self::Undecided),
-            (tally.runs == 0, Self::NothingRan),
+            (tally.runs == 0 || summary.reached.why_unchecked().is_some(), Self::NothingRan),
         ])
     }
 }

@@ -3,7 +3,7 @@
 pub use crate::base::declaration::Requests;
 pub use crate::base::node_role::NodeRole;
 
-use super::Replica;
+use super::{NoClients, Replica};
 use crate::base::declaration::Declaration;
 use crate::base::node_role::NodeRoles;
 use seaworthy_core::Application;
@@ -102,6 +102,7 @@ impl Declaration {
             read_your_writes: guarantees.read_your_writes.is_some(),
             monotonic_reads: guarantees.monotonic_reads.is_some(),
             requests: guarantees.requests,
+            has_clients: !NoClients::is::<R::Application>(),
             roles: NodeRoles(R::ROLES),
             ..Self::new(R::CAPABILITIES)
         };

@@ -5,6 +5,7 @@ mod fault_points;
 mod marks;
 mod debug_forms;
 mod service;
+mod no_clients;
 mod injected_bug;
 mod message_facts;
 mod message_name;
@@ -22,6 +23,7 @@ pub(crate) use injected_bug::deviations;
 pub use injected_bug::{DirectedScenario, InjectedBug};
 pub use message_facts::{MessageFacts, MessageKind};
 pub use message_name::MessageName;
+pub use no_clients::NoClients;
 pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
 #[doc(hidden)]
@@ -94,6 +96,7 @@ pub trait Replica: Sized + 'static {
     const DEBUG_FORMS: DebugForms<Self> = DebugForms::NONE;
 
     /// The state that it replicates. [`Store`](seaworthy_core::kv::Store) has a ready workload and model.
+    /// [`NoClients`] declares a system without requests.
     type Application: Application;
     /// A message between replicas. Traces show its `Debug` form.
     type Message: Clone + Debug;

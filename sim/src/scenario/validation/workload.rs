@@ -3,10 +3,31 @@
 use super::{Validator, longest};
 use crate::base::time::Span;
 use crate::scenario::diagnostic::json_path::Path;
-use crate::scenario::model::{ReadModeName, Workload};
+use crate::scenario::model::{Action, ReadModeName, Workload};
 
 impl Validator<'_> {
+    /// Refuses all operations for a system without clients.
+    fn refuse_clients(&mut self) {
+        let message = format!("{} has no clients", self.system.name);
+        if self.scenario.workload.is_some() {
+            self.report("E0220", &Path::ROOT.key("workload"), &message, "remove the workload");
+        }
+        for (position, event) in self.scenario.timeline.iter().enumerate() {
+            if matches!(event.action, Action::Invoke { .. }) {
+                self.report(
+                    "E0220",
+                    &Path::ROOT.key("timeline").index(position),
+                    &message,
+                    "remove this operation",
+                );
+            }
+        }
+    }
+
     pub(super) fn workload(&mut self) {
+        if !self.system.declaration.has_clients {
+            return self.refuse_clients();
+        }
         let Some(workload) = &self.scenario.workload else { return };
         let root = Path::ROOT.key("workload");
         self.range(&root.key("clients"), u64::from(workload.clients), 1, 64);

@@ -178,7 +178,8 @@ impl<'a> Search<'a> {
     /// Whether a candidate can be judged if its timing changes. A liveness violation may only mean that the cluster
     /// needs more time; with injected bugs, the run without them shows whether it does.
     pub(super) fn can_judge_liveness(&self) -> bool {
-        let is_liveness = self.is_about(Property::Liveness) || self.when() == Some(When::Eventually);
+        let is_liveness = self.is_about(Property::Liveness)
+            || matches!(self.when(), Some(When::Eventually | When::EventuallyAlways));
         !is_liveness || !self.best.injected.is_empty()
     }
 

@@ -48,7 +48,9 @@ pub(super) struct Hello {
     pub(super) fault_points: Vec<String>,
     /// `None` for a Raft.
     guarantee: Option<IgnoredAny>,
-    /// That field and those that go with it.
+    /// `false` also declares a system that is no Raft.
+    clients: Option<bool>,
+    /// These two fields and those that go with them.
     #[serde(skip)]
     pub(super) promises: Option<Promises>,
 }
@@ -81,7 +83,8 @@ impl Hello {
     /// Reads a line, and checks it.
     pub(super) fn parse(line: &str) -> Result<Self, String> {
         let mut hello: Self = parse(line)?;
-        hello.promises = hello.guarantee.map(|_| parse(line)).transpose()?;
+        let is_raft = hello.guarantee.is_none() && hello.clients != Some(false);
+        hello.promises = (!is_raft).then(|| parse(line)).transpose()?;
         hello.validate()?;
         hello.promises.as_ref().map_or(Ok(()), |promises| hello.validate_promises(promises))?;
         Ok(hello)
@@ -133,8 +136,7 @@ impl Hello {
             .any(|feature| ![ProcessFeature::Persisted, ProcessFeature::MinorityDown].contains(feature))
         {
             return Err(
-                "a system with a `guarantee` can have only the features `persisted` and `minority_down`"
-                    .into(),
+                "a system that is no Raft can have only the features `persisted` and `minority_down`".into(),
             );
         }
         promises.validate()?;

@@ -1,4 +1,4 @@
-//! The fields of `hello` that only a process with a `guarantee` has.
+//! The fields of `hello` that only a process with a `guarantee`, or without clients, has.
 
 use super::json_commands::{Command, default_templates, sample};
 use crate::base::capabilities::Capabilities;
@@ -11,7 +11,8 @@ use serde_json::Value;
 /// What such a process promises, and what it is asked.
 #[derive(Debug, Deserialize)]
 pub(super) struct Promises {
-    guarantee: Guarantee,
+    guarantee: Option<Guarantee>,
+    clients: Option<bool>,
     #[serde(default, deserialize_with = "or_default")]
     commands: Vec<Value>,
     requests: Option<RequestsJson>,
@@ -56,7 +57,11 @@ struct RoleJson {
 
 impl Promises {
     pub(super) fn converges(&self) -> bool {
-        self.guarantee == Guarantee::Convergence
+        self.guarantee == Some(Guarantee::Convergence)
+    }
+
+    pub(super) fn has_clients(&self) -> bool {
+        self.clients != Some(false)
     }
 
     pub(super) fn has_session_guarantees(&self) -> bool {
@@ -75,7 +80,16 @@ impl Promises {
 
     /// Checks what the types of the fields do not, except the roles.
     pub(super) fn validate(&self) -> Result<(), String> {
-        if self.converges() && self.commands.is_empty() {
+        let of_clients = [
+            (self.guarantee == Some(Guarantee::Linearizability), "the guarantee `linearizability`"),
+            (!self.commands.is_empty(), "`commands`"),
+            (self.has_session_guarantees(), "`session_guarantees`"),
+            (self.unique_versions, "`unique_versions`"),
+        ];
+        if let Some((_, field)) = of_clients.iter().find(|(is_set, _)| *is_set && !self.has_clients()) {
+            return Err(format!("a system without clients cannot have {field}"));
+        }
+        if self.converges() && self.has_clients() && self.commands.is_empty() {
             return Err(
                 r#"`convergence` needs `commands`, as in [{"type":"add","value":"$random"},{"type":"read"}]"#
                     .into(),
@@ -100,6 +114,7 @@ impl Promises {
         };
         Declaration {
             converges: self.converges(),
+            has_clients: self.has_clients(),
             read_your_writes: self.session_guarantees.contains(&SessionGuarantee::ReadYourWrites),
             monotonic_reads: self.session_guarantees.contains(&SessionGuarantee::MonotonicReads),
             requests: match self.requests {

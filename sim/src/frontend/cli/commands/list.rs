@@ -103,6 +103,7 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
             None => statement_for(property, system.shows_raft_state()),
             Some(When::Always) => "Holds after every step.".into(),
             Some(When::Eventually) => "Holds at some step after the last fault.".into(),
+            Some(When::EventuallyAlways) => "Becomes true after the last fault, and stays true.".into(),
             Some(When::AtEnd) => "Holds at the end of a run.".into(),
         },
     };

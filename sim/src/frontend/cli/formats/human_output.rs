@@ -20,7 +20,7 @@ fn verdict(report: &RunReport) -> String {
     let (word, rest) = headline(report);
     let style = match word {
         "ok" => GOOD,
-        "UNDECIDED" => UNSURE,
+        "UNDECIDED" | "UNCHECKED" => UNSURE,
         _ => BAD,
     };
     format!("{style}{word}{style:#} {rest}").trim_end().to_owned()
@@ -233,6 +233,8 @@ pub(crate) fn verdict_of(summary: &Summary) -> (Style, String, String) {
         (UNSURE, format!("{} UNDECIDED", grouped(tally.cutoffs)))
     } else if summary.interrupted {
         (UNSURE, "INTERRUPTED".to_owned())
+    } else if let Some(why) = summary.reached.why_unchecked() {
+        return (UNSURE, "UNCHECKED".to_owned(), format!(": {}, but {why}", counted(tally.runs, "run")));
     } else {
         (GOOD, "ok".to_owned())
     };

@@ -48,6 +48,11 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         missing.case("sweep", "runs not started", &Case::Skipped, "not_started", &format!("{word}{rest}"));
         suites += &all.enclose("sweep", missing);
     }
+    if let Some(why) = summary.reached.why_unchecked() {
+        let mut unchecked = Suite::default();
+        unchecked.case("checks", "nothing was checked", &Case::Error, "unchecked", why);
+        suites += &all.enclose("checks", unchecked);
+    }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     // The schema of Jenkins allows `skipped` only on a single suite.

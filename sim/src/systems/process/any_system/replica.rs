@@ -104,10 +104,12 @@ impl Replica for AnyReplica {
         });
         start.sort_all_objects();
         node.exchange(start.to_string(), effects);
-        if node.promises().converges() && boot.roles.of(node.id).has_state && node.versions.is_none() {
-            effects
-                .violation
-                .get_or_insert(node.invalid("`start` needs `versions`, which is {} on a blank disk"));
+        let (is_missing, mistake) = match node.promises().has_clients() {
+            true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
+            false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),
+        };
+        if is_missing && node.promises().converges() && boot.roles.of(node.id).has_state {
+            effects.violation.get_or_insert(node.invalid(mistake));
         }
         node
     }
@@ -250,7 +252,7 @@ impl AnyReplica {
     }
 
     fn promises(&self) -> &Promises {
-        self.hello.promises.as_ref().expect("the process has declared a guarantee")
+        self.hello.promises.as_ref().expect("the process is no Raft")
     }
 
     fn node_count(&self) -> NodeCount {

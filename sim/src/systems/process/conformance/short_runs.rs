@@ -48,6 +48,9 @@ pub(super) fn marks_and_fault_points(system: &ProcessSystem) -> CheckResult {
 }
 
 fn requests(system: &ProcessSystem, promises: &Promises) -> CheckResult {
+    if !promises.has_clients() {
+        return CheckResult::Skipped("the system has no clients".into());
+    }
     let mut results = promises.samples().into_iter().map(|command| {
         let invoke = json!({"at": "2s", "do": {"invoke": {"client": 1, "command": command}}});
         run(system, json!({"duration": "3s", "timeline": [invoke]}), |report| {
@@ -108,6 +111,9 @@ fn scenario(system: &ProcessSystem, mut fields: Value) -> Result<Scenario, Strin
     fields["name"] = "conformance".into();
     fields["claim"] = "The process speaks the protocol.".into();
     fields["cluster"] = json!({"nodes": system.description.declaration.capabilities.min_voters.max(3)});
+    if let Some(fields) = fields.as_object_mut().filter(|_| !system.description.declaration.has_clients) {
+        fields.remove("workload");
+    }
     let parsed = system.description.parse("conformance.json", &fields.to_string());
     parsed.map(|(scenario, _)| scenario).map_err(|diagnostics| diagnostics.to_string())
 }
