@@ -1,6 +1,7 @@
 //! What a node of any process can tell besides its effects: marks, facts, notes, its state, and the fault points that it has asked.
 
 use super::hello::{Hello, is_name};
+use super::own_properties::Unmet;
 use crate::interface::replica::{Effects, Replica};
 use serde::Deserialize;
 use serde_json::Value;
@@ -10,6 +11,7 @@ pub(super) struct Annotations<'a> {
     pub(super) marks: &'a [String],
     pub(super) notes: &'a [String],
     pub(super) asked: &'a [String],
+    pub(super) unmet: &'a [Unmet],
     pub(super) state_text: &'a Option<String>,
 }
 
@@ -36,6 +38,10 @@ pub(super) fn state_facts<R: Replica>(facts: Vec<FactJson>, effects: &mut Effect
 pub(super) struct Annotator {
     /// The last `state_text` since its start.
     pub(super) state_text: Option<String>,
+    /// The properties that were false in any output of its last step.
+    pub(super) unmet: Vec<Unmet>,
+    /// Whether the current step has had an output. Not every step of the simulator reaches the process.
+    has_output: bool,
     /// The fault points that fire in the current input.
     fires: Vec<String>,
     /// Those that it has asked in the current input.
@@ -45,6 +51,7 @@ pub(super) struct Annotator {
 impl Annotator {
     /// Decides the fault points of the next input. A process cannot ask in the middle of a step.
     pub(super) fn prepare<R: Replica>(&mut self, hello: &Hello, effects: &Effects<R>) {
+        self.has_output = false;
         self.asked.clear();
         self.fires.clear();
         self.fires
@@ -63,7 +70,7 @@ impl Annotator {
     /// Passes on those of an output. The error says what is wrong with them.
     pub(super) fn take<R: Replica>(
         &mut self,
-        Annotations { marks, notes, asked, state_text }: Annotations<'_>,
+        Annotations { marks, notes, asked, unmet, state_text }: Annotations<'_>,
         hello: &Hello,
         effects: &mut Effects<R>,
     ) -> Result<(), String> {
@@ -80,6 +87,13 @@ impl Annotator {
         if !marks.iter().all(|name| is_name(name)) {
             return Err("each of `marks` must be one line of 1 to 100 bytes".into());
         }
+        if !unmet.iter().all(|unmet| hello.properties.iter().any(|own| own.name == unmet.name)) {
+            return Err("each name in `unmet` must be among the `properties` of `hello`".into());
+        }
+        if !std::mem::replace(&mut self.has_output, true) {
+            self.unmet.clear();
+        }
+        self.unmet.extend_from_slice(unmet);
         marks.iter().for_each(|name| effects.mark_by_text(name));
         notes.iter().for_each(|note| effects.log_with(|| note.clone()));
         if state_text.is_some() {

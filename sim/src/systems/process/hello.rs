@@ -1,6 +1,7 @@
 //! What a process declares in its first output.
 
 use super::line::parse;
+use super::own_properties::PropertyJson;
 use super::promises::Promises;
 use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
@@ -46,6 +47,8 @@ pub(super) struct Hello {
     pub(super) marks: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) fault_points: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) properties: Vec<PropertyJson>,
     /// `None` for a Raft.
     guarantee: Option<IgnoredAny>,
     /// `false` also declares a system that is no Raft.
@@ -117,6 +120,8 @@ impl Hello {
             Err(format!(
                 "`marks` and `fault_points` each have up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
             ))
+        } else if !are_names(&Vec::from_iter(self.properties.iter().map(|own| own.name.clone()))) {
+            Err(format!("`properties` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
         } else if !(1..=MIN_VOTERS_MAX).contains(&self.min_voters()) {
             Err(format!("`min_voters` must be from 1 to {MIN_VOTERS_MAX}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
@@ -149,6 +154,7 @@ impl Hello {
             |names: &[String]| &*Vec::from_iter(names.iter().map(|name| &*name.clone().leak())).leak();
         let bugs = leaked(&self.bugs).iter().copied().map(InjectedBug::named).collect();
         SystemDescription {
+            properties: self.properties.iter().map(|own| (Property::custom(&own.name), own.holds)).collect(),
             marks: leaked(&self.marks),
             fault_points: leaked(&self.fault_points),
             ..SystemDescription::new(

@@ -21,6 +21,7 @@ mod input;
 mod output;
 mod message;
 mod shared_fields;
+mod own_properties;
 mod annotations;
 mod replica;
 mod remote_node;
@@ -97,10 +98,16 @@ impl ProcessSystem {
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
         let other =
             hello.promises.as_ref().map(|it| json_commands::specification(it.templates(), it.converges()));
-        let (description, kind) = match other {
+        let (description, mut kind) = match other {
             Some(other) => (hello.description(Arc::new(other.clone())), Kind::Other(other)),
             None => (hello.description(Arc::new(Store::specification())), Kind::Raft(Store::specification())),
         };
+        for own in &hello.properties {
+            match &mut kind {
+                Kind::Raft(store) => store.properties.push(own.checked_on(ProcessReplica::unmet)),
+                Kind::Other(commands) => commands.properties.push(own.checked_on(AnyReplica::unmet)),
+            }
+        }
         Ok(Self {
             pool: Arc::new(Pool::new(command, timeout, child)),
             hello: Arc::new(hello),

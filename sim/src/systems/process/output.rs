@@ -3,6 +3,7 @@
 use super::annotations::{Annotations, FactJson};
 use super::line::{error_or_invalid, parse};
 use super::message::SentMessage;
+use super::own_properties::Unmet;
 use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
 use crate::base::property::Violation;
 use seaworthy_core::role::Role;
@@ -44,6 +45,8 @@ pub(super) struct Output {
     notes: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     asked: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    unmet: Vec<Unmet>,
     state_text: Option<String>,
     error: Option<IgnoredAny>,
 }
@@ -115,6 +118,7 @@ impl Output {
             marks: &self.marks,
             notes: &self.notes,
             asked: &self.asked,
+            unmet: &self.unmet,
             state_text: &self.state_text,
         }
     }

@@ -6,6 +6,7 @@ use crate::interface::replica::MessageName;
 use crate::systems::process::annotations::{Annotations, FactJson};
 use crate::systems::process::json_commands::Versions;
 use crate::systems::process::line::{QUOTED_MAX, error_or_invalid, parse};
+use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer};
@@ -40,6 +41,8 @@ pub(in crate::systems::process) struct NodeOutput {
     notes: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]
     asked: Vec<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    unmet: Vec<Unmet>,
     state_text: Option<String>,
     error: Option<IgnoredAny>,
 }
@@ -105,6 +108,7 @@ impl NodeOutput {
             marks: &self.marks,
             notes: &self.notes,
             asked: &self.asked,
+            unmet: &self.unmet,
             state_text: &self.state_text,
         }
     }

@@ -11,6 +11,7 @@ use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
 use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
 use crate::systems::process::json_commands::{Answer, Command, Commands, Versions};
+use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::promises::Promises;
 use crate::systems::process::shared_fields::NodeCount;
 use seaworthy_core::raft::Refusal;
@@ -181,6 +182,10 @@ impl Replica for AnyReplica {
 }
 
 impl AnyReplica {
+    pub(in crate::systems::process) fn unmet(&self) -> &[Unmet] {
+        &self.annotator.unmet
+    }
+
     fn exchange(&mut self, input: String, effects: &mut Effects<Self>) {
         self.annotator.prepare(&self.hello, effects);
         let input = self.annotator.with_fires(input);

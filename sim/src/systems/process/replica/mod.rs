@@ -15,6 +15,7 @@ use crate::interface::replica::kv_service::{Consensus, KvService};
 use crate::interface::replica::{
     Boot, Effects, InitialState, Input, InputOf, MessageFacts, Replica, WriteFacts,
 };
+use crate::systems::process::own_properties::Unmet;
 use seaworthy_core::config::Config;
 use seaworthy_core::kv::Store;
 use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
@@ -173,6 +174,10 @@ impl Replica for ProcessReplica {
 }
 
 impl ProcessReplica {
+    pub(super) fn unmet(&self) -> &[Unmet] {
+        &self.node.annotator.unmet
+    }
+
     fn on_persisted(&mut self, durable: WriteSeq) {
         let count = self.pending_records.partition_point(|seq| *seq <= durable);
         self.pending_records.drain(..count);
