@@ -216,6 +216,8 @@ enum Proof {
     Process,
     /// An injected bug of the example `gossip_set`.
     GossipSet,
+    /// An injected bug of the failure detector in the tests of the simulator.
+    Detector,
 }
 
 /// For each property, a proof that its checker can find a bug. A new property fails here without one.
@@ -257,6 +259,7 @@ fn proof(property: Property) -> Proof {
         P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
         P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
         P::CONVERGENCE | P::NO_LOST_UPDATES | P::READ_YOUR_WRITES | P::MONOTONIC_READS => Proof::GossipSet,
+        P::FACTS_AGREE => Proof::Detector,
         P::Custom(_) => panic!("{property} has no proof"),
     }
 }
@@ -297,6 +300,10 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
             }
             Proof::Process => assert!(
                 include_str!("../../sim/tests/sim/process/mod.rs").contains(&format!("VIOLATION {property}"))
+            ),
+            Proof::Detector => assert!(
+                include_str!("../../sim/tests/sim/without_clients/mod.rs")
+                    .contains(&format!("Property::{}", property.to_string().to_uppercase()))
             ),
             Proof::GossipSet => assert!(
                 include_str!("../../examples/tests/examples/command_line.rs")

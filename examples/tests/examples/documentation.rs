@@ -13,6 +13,7 @@ fn the_documents_show_code_that_is_compiled() {
         include_str!("../../src/bin/gossip_set.rs"),
         include_str!("convergent_counter.rs"),
         include_str!("marks_and_fault_points.rs"),
+        include_str!("../../../sim/tests/sim/without_clients/detector.rs"),
         include_str!("../../../.ci/new-crate"),
         include_str!("../../../sim/included/template/fuzz/message_orders.rs"),
         include_str!("documentation.rs")

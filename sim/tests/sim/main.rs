@@ -10,6 +10,7 @@ mod skip;
 mod scenarios;
 mod command_line;
 mod search;
+mod without_clients;
 mod process;
 mod releases;
 mod documentation;

@@ -3,6 +3,7 @@
 #![cfg(unix)]
 
 mod batches;
+mod facts_and_properties;
 mod other_systems;
 mod same_commands;
 
