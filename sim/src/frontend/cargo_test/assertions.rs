@@ -83,7 +83,7 @@ pub(super) fn check(
 }
 
 /// Prints a line at once. The test harness would hold back that of `eprintln!` until the test has ended.
-fn print_now(line: &str) {
+pub(super) fn print_now(line: &str) {
     // The message of the test repeats it, so nothing is lost if this fails.
     let _ = writeln!(io::stderr(), "{line}");
 }

@@ -80,14 +80,15 @@ impl<S: Simulated> Sweep<S> {
         Self::of(Scenarios::InCode(Box::new(scenario)))
     }
 
-    /// A sweep of a scenario file, or of all in a folder.
+    /// A sweep of a scenario file, or of all `.json` files in a folder and below it. It names the other files, and fails if
+    /// the path does not exist.
     pub fn file(path: impl AsRef<Path>) -> Self {
-        Self::of(Scenarios::Named(path.as_ref().to_string_lossy().into_owned()))
+        Self::of(Scenarios::Path(path.as_ref().to_string_lossy().into_owned()))
     }
 
     /// A sweep of a scenario that is bundled with this crate, such as `"elections/first-election"`, or of a topic.
     pub fn bundled(name: &str) -> Self {
-        Self::of(Scenarios::Named(name.to_owned()))
+        Self::of(Scenarios::Bundled(name.to_owned()))
     }
 
     /// A sweep of all bundled scenarios that hold for the system.

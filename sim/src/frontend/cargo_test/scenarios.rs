@@ -1,8 +1,11 @@
 //! The scenarios and seeds that a test runs.
 
+use super::assertions::print_now;
 use crate::engine::run::Simulator;
 use crate::scenario::Scenario;
-use crate::search::sweep::{Batch, Mix, Seeds, Source, bundled_sources, find_sources};
+use crate::search::sweep::{
+    Batch, Mix, Seeds, Source, bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths,
+};
 use std::ops::Range;
 
 /// The scenarios of a sweep. They are read when the system is complete.
@@ -10,8 +13,10 @@ pub(super) enum Scenarios {
     Mix,
     Generator(String),
     InCode(Box<Scenario>),
-    /// A file, a folder, or a bundled scenario.
-    Named(String),
+    /// A file or a folder.
+    Path(String),
+    /// A bundled scenario or a topic.
+    Bundled(String),
     AllBundled,
     Corpus(std::path::PathBuf),
 }
@@ -34,7 +39,12 @@ pub(super) fn batches(
             return Ok(batches);
         }
         Scenarios::Generator(name) => Ok(vec![Source::find_generator(&name, system)?]),
-        Scenarios::Named(name) => find_sources(&name, system),
+        Scenarios::Path(path) => {
+            refuse_topic(&path, system)?;
+            let name_skipped = || skipped_paths(&path).iter().for_each(|path| print_now(&path.to_string()));
+            find_sources(&path, system).inspect(|_| name_skipped())
+        }
+        Scenarios::Bundled(name) => find_sources(&bundled_name(&name), system),
         Scenarios::AllBundled => bundled_sources(system),
         Scenarios::InCode(scenario) => {
             system

@@ -19,7 +19,7 @@ use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
 use crate::scenario::SystemDescription;
-use crate::search::sweep::{Source, SourceError};
+use crate::search::sweep::{Source, SourceError, skipped_paths};
 use arguments::Arguments;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
@@ -153,6 +153,17 @@ fn no_failure(simulator: &Simulator, command: &str, target: &str) -> Error {
     }
     let right = format!("{} {command} {} --seed N", program(), shell_quoted(target));
     Error::Input(format!("{target:?} is not a saved failure; a scenario needs a seed: {right}"))
+}
+
+/// Names what is left out of the folder `argument`.
+fn print_skipped(argument: &str) {
+    for skipped in skipped_paths(argument) {
+        if skipped.may_be_scenario {
+            anstream::eprintln!("{}warning:{:#} {skipped}", output::UNSURE, output::UNSURE);
+        } else {
+            output::note(skipped);
+        }
+    }
 }
 
 fn print_warnings(source: &Source) {

@@ -7,6 +7,7 @@ mod parallel;
 mod seeds_and_shards;
 mod selection;
 mod scenario_source;
+mod scenario_folder;
 mod scenario_names;
 mod source_lookup;
 mod failing_run;
@@ -40,6 +41,7 @@ pub use seeds_and_shards::{Seeds, Shard, ShardError};
 pub(crate) use selection::Selection;
 pub use shard_result::ShardResult;
 pub use source_lookup::{SourceError, bundled_sources, find_sources};
+pub(crate) use source_lookup::{bundled_name, refuse_topic, skipped_paths};
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,
     verify_command,

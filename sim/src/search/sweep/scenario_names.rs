@@ -1,11 +1,11 @@
-//! The names by which scenarios are selected: of bundled and random ones, of their topics, and of files in folders.
+//! The names by which scenarios are selected: of bundled and random ones, and of their topics.
 
+use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
-use crate::base::shared_sort::SharedSort;
 use crate::output::artifact::{RESULT, shell_quoted};
 use crate::scenario::{Bundled, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// Whether a system supports a bundled scenario, and must pass it.
 pub(super) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
@@ -35,7 +35,7 @@ pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'stat
 
 /// Those of them in the topic that `argument` names; `None` if it names no topic.
 pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
-    let wanted = Some(topic(argument)).filter(|topic| !topic.is_empty())?;
+    let wanted = Some(argument).filter(|topic| !topic.is_empty())?;
     names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
     let names = names_where(
         |random| topic_of(random.name) == wanted && (random.applies_to)(&system.declaration.capabilities),
@@ -44,33 +44,11 @@ pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Opti
     Some(names.collect())
 }
 
-/// The `.json` files in a folder and in those below, in the order of their paths. Hidden folders, links to folders and saved
-/// failures are left out.
-pub(super) fn scenario_files(folder: &Path) -> Vec<PathBuf> {
-    if folder.join(RESULT).is_file() {
-        return Vec::new();
-    }
-    let mut entries: Vec<_> = folder.read_dir().into_iter().flatten().flatten().collect();
-    entries.sort_shared_by_key(std::fs::DirEntry::file_name);
-    let files = entries.into_iter().flat_map(|entry| {
-        let (path, name) = (entry.path(), entry.file_name());
-        let is_folder = entry.file_type().is_ok_and(|kind| kind.is_dir());
-        match name.to_str() {
-            Some(name) if is_folder && !name.starts_with('.') => scenario_files(&path),
-            Some(name) if !is_folder && name.ends_with(".json") && !name.ends_with(".schema.json") => {
-                vec![path]
-            }
-            _ => Vec::new(),
-        }
-    });
-    files.collect()
-}
-
 /// The right argument, if `argument` is a folder of files or of bundled scenarios; `None` if it is no folder.
 pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
-    let argument = argument.trim_end_matches('/');
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
+        let argument = argument.trim_end_matches('/');
         return Some(format!("it holds a saved failure: {} replay {}", program(), shell_quoted(argument)));
     }
     if path.is_dir() {
@@ -78,7 +56,14 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
         let files = path.read_dir().into_iter().flatten().filter_map(name);
         let first = files.filter(|name| name.ends_with(".json")).min();
         return Some(first.map_or_else(
-            || "name a scenario file; this folder contains no .json file".to_owned(),
+            || {
+                let skipped =
+                    ScenarioFolder::read(path).skipped.into_iter().map(|skipped| format!("\n  {skipped}"));
+                format!(
+                    "name a scenario file; this folder contains no .json file{}",
+                    String::from_iter(skipped)
+                )
+            },
             |first| {
                 format!("name a file in it, such as {}", shell_quoted(&path.join(first).to_string_lossy()))
             },
@@ -90,11 +75,10 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
     })
 }
 
-/// The folder of bundled scenarios that `argument` would name. `clients.json` names none, although there is a folder
-/// `clients`.
-fn topic(argument: &str) -> &str {
-    let argument = argument.strip_prefix("./").unwrap_or(argument).trim_end_matches('/');
-    argument.strip_prefix("scenarios/").unwrap_or(argument)
+/// The name that a path such as `./scenarios/clocks/` resembles. Only the name itself selects something bundled: otherwise a
+/// test of a user's missing file would pass.
+pub(super) fn name_in_path(path: &str) -> &str {
+    bare(path.trim_end_matches('/'))
 }
 
 /// `elections/first-election` for `scenarios/elections/first-election.json`.

@@ -1,11 +1,12 @@
 //! Finds the scenarios that an argument names: those of a generator, of files, or bundled ones.
 
+use super::scenario_folder::{ScenarioFolder, SkippedPath};
 use super::scenario_names::{
-    bare, folder, holds_for, names_in_topic, names_where, nearest, scenario_files, stem, topic_of,
+    bare, folder, holds_for, name_in_path, names_in_topic, names_where, nearest, stem, topic_of,
 };
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::scenario::model::Expectation;
-use crate::scenario::{Diagnostics, SystemDescription, bundled};
+use crate::scenario::{Bundled, Diagnostics, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
 
@@ -70,9 +71,8 @@ fn supported_instead(argument: &str) -> String {
 }
 
 impl Source {
-    /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its path or name, with or without
-    /// `scenarios/` before it and `.json` after it. `#without-bugs` after it leaves out its injected bugs, and
-    /// `#inject=NAME` adds one. `-` is the standard input.
+    /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its name, with or without its topic.
+    /// `#without-bugs` after it leaves out its injected bugs, and `#inject=NAME` adds one. `-` is the standard input.
     pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
             let control = Self::find(argument, system)?.without_bugs();
@@ -97,8 +97,10 @@ impl Source {
             (system.read("standard input", std::io::stdin())?, None)
         } else if path.exists() && !path.is_dir() {
             (system.load(path)?, Some(argument.to_owned()))
-        } else {
+        } else if name_in_path(argument) == argument {
             return Self::bundled(argument, system);
+        } else {
+            return Err(not_found(argument, system));
         };
         Ok(Self::parsed(argument, file, parsed))
     }
@@ -106,43 +108,24 @@ impl Source {
     /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
     /// `elections` for those of its scenarios that the system must pass.
     pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
-        // As in `find`, the names of random scenarios come before those of files.
-        let is_random =
-            GENERATORS.iter().any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
-        let files = if is_random { Vec::new() } else { scenario_files(Path::new(argument)) };
+        let files = folder_of(argument).files;
         if !files.is_empty() {
             return files.iter().map(|file| Self::find(&file.to_string_lossy(), system)).collect();
         }
-        match names_in_topic(argument, system).as_deref() {
+        match names_in_topic(argument, system).filter(|_| !Path::new(argument).is_file()).as_deref() {
             None | Some([]) => Ok(vec![Self::find(argument, system)?]),
             Some(names) => names.iter().map(|name| Self::find(name, system)).collect(),
         }
     }
 
-    /// The bundled scenario that `argument` names.
+    /// The bundled scenario that `argument` names, with or without `scenarios/` before it and `.json` after it.
     pub fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
-        let wanted = bare(argument);
-        let names = || bundled().iter().map(|entry| (bare(entry.path), entry));
-        let mut found: Vec<_> = names().filter(|(name, _)| *name == wanted).collect();
-        if found.is_empty() {
-            found = names().filter(|(name, _)| stem(name) == wanted).collect();
-        }
-        if found.is_empty() {
-            let current = crate::scenario::bundle::former_names::current(wanted);
-            found = names().filter(|(name, _)| Some(*name) == current).collect();
-        }
-        match found.as_slice() {
+        match bundled_with_name(bare(argument)).as_slice() {
             [(name, entry)] => {
                 let file = Some(format!("scenarios/{}", entry.path));
                 Ok(Self::parsed(name, file, system.parse(entry.path, entry.text)?))
             }
-            [] => {
-                if let Some(right) = folder(argument, system) {
-                    return Err(SourceError::Folder { argument: argument.to_owned(), right });
-                }
-                let near = nearest(wanted, names_where(|_| true, |_| true));
-                Err(SourceError::Unknown { argument: argument.to_owned(), near })
-            }
+            [] => Err(not_found(argument, system)),
             several => {
                 let candidates = several.iter().map(|(name, _)| (*name).to_owned()).collect();
                 Err(SourceError::Ambiguous { argument: argument.to_owned(), candidates })
@@ -167,6 +150,61 @@ impl Source {
     fn expects_violation(&self) -> bool {
         matches!(self, Self::Fixed { scenario, .. } if scenario.expect.iter().any(Expectation::is_violation))
     }
+}
+
+/// The bundled scenarios that have or had this name, each with its full name.
+fn bundled_with_name(wanted: &str) -> Vec<(&'static str, &'static Bundled)> {
+    let names = || bundled().iter().map(|entry| (bare(entry.path), entry));
+    let found = Vec::from_iter(names().filter(|(name, _)| [*name, stem(name)].contains(&wanted)));
+    let current = crate::scenario::bundle::former_names::current(wanted);
+    if found.is_empty() { names().filter(|(name, _)| Some(*name) == current).collect() } else { found }
+}
+
+/// The error for an argument that is neither a file nor the name of a scenario.
+fn not_found(argument: &str, system: &SystemDescription) -> SourceError {
+    if let Some(right) = folder(argument, system) {
+        return SourceError::Folder { argument: argument.to_owned(), right };
+    }
+    let (wanted, names) = (name_in_path(argument), || names_where(|_| true, |_| true));
+    let near = match bundled_with_name(wanted).first() {
+        Some((name, _)) => Some((*name).to_owned()),
+        None => nearest(wanted, names().chain(names().map(topic_of).filter(|topic| !topic.is_empty()))),
+    };
+    SourceError::Unknown { argument: argument.to_owned(), near }
+}
+
+/// The folder that `argument` names. As in [`Source::find`], the names of random scenarios come before those of files.
+fn folder_of(argument: &str) -> ScenarioFolder {
+    let is_random =
+        GENERATORS.iter().any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
+    if is_random { ScenarioFolder::default() } else { ScenarioFolder::read(Path::new(argument)) }
+}
+
+/// What [`Source::find_all`] has left out, if `argument` is a folder.
+pub(crate) fn skipped_paths(argument: &str) -> Vec<SkippedPath> {
+    let ScenarioFolder { files, mut skipped } = folder_of(argument);
+    if files.is_empty() && Path::new(argument).is_dir() {
+        let reason = "this name selects the built-in scenarios, and not the folder".to_owned();
+        skipped.push(SkippedPath { path: argument.into(), reason, may_be_scenario: true });
+    }
+    skipped
+}
+
+/// For a caller that asks for bundled scenarios: their name, if `argument` is their path in the repository.
+pub(crate) fn bundled_name(argument: &str) -> String {
+    let (path, changes) = argument.split_at(argument.find('#').unwrap_or(argument.len()));
+    if Path::new(path).exists() { argument.to_owned() } else { format!("{}{changes}", name_in_path(path)) }
+}
+
+/// For a caller that asks for files: an error if `path` would select a bundled topic instead.
+pub(crate) fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(), String> {
+    if names_in_topic(path, system).is_some()
+        && folder_of(path).files.is_empty()
+        && !Path::new(path).is_file()
+    {
+        return Err(format!("there is no scenario file in {path:?}; did you mean Sweep::bundled({path:?})?"));
+    }
+    Ok(())
 }
 
 /// All bundled scenarios that hold for a system.

@@ -7,6 +7,7 @@ mod replays;
 mod sweeps;
 mod shrink_and_keep;
 mod habits;
+mod paths;
 mod campaigns;
 mod error_codes;
 mod marks;

@@ -83,8 +83,9 @@ fn a_scenario_that_does_not_exist_exits_with_2() {
         [("run", "no/such-thing-at-all.json"), ("replay", "clients.json"), ("sweep", "clients.json")]
     {
         let output = in_empty_dir(&[command, file]);
+        let hint = if file == "clients.json" { "; did you mean \"clients\"?" } else { "" };
         let expected =
-            format!("exit 2\n--- stderr\nerror: there is no file and no bundled scenario {file:?}\n");
+            format!("exit 2\n--- stderr\nerror: there is no file and no bundled scenario {file:?}{hint}\n");
         assert_eq!(as_text(&output), expected, "{command}");
     }
 }
@@ -93,7 +94,12 @@ fn a_scenario_that_does_not_exist_exits_with_2() {
 #[test]
 fn a_folder_instead_of_a_scenario_exits_with_2() {
     let dir = tempfile::tempdir().unwrap();
-    for (file, text) in [("mine/b.json", "{}"), ("mine/a b.json", "{}"), ("saved/result.json", "{}")] {
+    for (file, text) in [
+        ("mine/b.json", "{}"),
+        ("mine/a b.json", "{}"),
+        ("saved/result.json", "{}"),
+        ("saved/scenario.json", "{}"),
+    ] {
         let path = dir.path().join(file);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, text).unwrap();

@@ -6,7 +6,7 @@ use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
-use crate::frontend::cli::{Error, Exit, Output};
+use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
 use crate::output::explanation::statement_for;
 use crate::scenario::SystemDescription;
@@ -67,10 +67,10 @@ fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, Source
         "scenarios" => built_in_names(system).map(|name| Source::find(name, system).map(scenario)).collect(),
         "bugs" => Ok(bugs(system)),
         "properties" => Ok(properties(system)),
-        _ => match Source::find_all(title, system) {
+        _ => match Source::find_all(title, system).inspect(|_| print_skipped(title)) {
             Err(SourceError::Unknown { argument, near }) => Err(SourceError::Unknown {
                 argument,
-                near: nearest(title, LISTS).map(str::to_owned).or(near),
+                near: nearest(title, LISTS).filter(|_| !title.contains('/')).map(str::to_owned).or(near),
             }),
             sources => Ok(sources?.into_iter().map(scenario).collect()),
         },

@@ -4,7 +4,7 @@ use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
-use crate::frontend::cli::terminal::output::UNSURE;
+use crate::frontend::cli::terminal::output::{UNSURE, note};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
 use crate::output::artifact::{RESULT, SCENARIO};
 use crate::scenario::SystemDescription;
@@ -75,12 +75,15 @@ fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
     }
 }
 
-/// The folder of a campaign also has logs and saved failures.
+/// The folder of a campaign also has logs, which are named as skipped, and saved failures.
 fn should_be_result(file: &InputFile) -> bool {
     let name = file.name();
     let path = Path::new(name.trim_end_matches(".gz").trim_end_matches(".zst"));
     let is_json = path.extension().is_some_and(|extension| extension == "json" || extension == "jsonl");
     let is_in_saved_failure = [SCENARIO, RESULT].iter().all(|name| path.with_file_name(name).exists());
+    if file.is_in_folder && !is_json && !is_in_saved_failure {
+        note(format_args!("skipped {name}: its name does not end in .json or .jsonl"));
+    }
     !file.is_in_folder || is_json && !is_in_saved_failure
 }
 

@@ -10,7 +10,7 @@ use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
-use crate::frontend::cli::{Error, Exit, Output, print_warnings};
+use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::scenario::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
@@ -62,7 +62,8 @@ pub(crate) fn sources_to_run(
     names: &[String],
     trace: &TraceArguments,
 ) -> Result<Vec<Source>, Error> {
-    let found = names.iter().map(|name| Source::find_all(name, simulator.system()));
+    let found =
+        names.iter().map(|name| Source::find_all(name, simulator.system()).inspect(|_| print_skipped(name)));
     let sources = found.collect::<Result<Vec<_>, _>>()?.concat();
     if trace.html.is_some() && sources.len() > 1 {
         return Err(Error::Input("--html shows a single run: name only one scenario".to_owned()));

@@ -7,7 +7,7 @@ use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, UNSURE};
-use crate::frontend::cli::{Error, Exit, Output, print_warnings, threads};
+use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings, threads};
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
@@ -127,7 +127,10 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
         (sources, BUNDLED_SEEDS)
     } else {
         let find = if injects { Source::find_all } else { find_sources };
-        let found = arguments.scenarios.iter().map(|argument| find(argument, simulator.system()));
+        let found = arguments
+            .scenarios
+            .iter()
+            .map(|argument| find(argument, simulator.system()).inspect(|_| print_skipped(argument)));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
     };
     let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { seeds };
