@@ -8,6 +8,7 @@
 mod terminal;
 mod exit_code;
 mod arguments;
+mod output_file;
 mod formats;
 mod reporter;
 mod inputs;

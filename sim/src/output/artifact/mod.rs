@@ -134,78 +134,118 @@ pub(crate) fn is_repetition(first: &RunReport, second: &RunReport) -> bool {
     second == first || first.violated() == Some(Property::DeterministicApplication)
 }
 
-/// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces an earlier artifact of the same run.
+/// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces the files of an earlier artifact of the same
+/// run, and leaves all others.
 pub fn write(
     out: &Path,
     scenario: &Scenario,
     report: &RunReport,
     recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
-    let target = folder_for(out, scenario, report);
+    write_sparing(None, out, scenario, report, recording)
+}
+
+/// As [`write`], but the file `input`, from which the scenario was read, keeps its content.
+pub(crate) fn write_sparing(
+    input: Option<&Path>,
+    out: &Path,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &Recording,
+) -> Result<PathBuf, ArtifactError> {
+    let target = folder_for(input, out, scenario, report);
+    // All that takes time or memory comes first, so that a process which ends meanwhile leaves no unfinished folder.
+    let files = contents(&target, scenario, report, recording).map_err(at(&target))?;
     fs::create_dir_all(out).map_err(at(out))?;
     let staging = platform::temporary_folder(out).map_err(at(out))?;
     let fresh = staging.as_ref().join("new");
     fs::create_dir(&fresh).map_err(at(&fresh))?;
-    write_files(&fresh, &target, scenario, report, recording)?;
-    // A folder cannot replace another one that is not empty. So the old artifact is first moved to the staging folder,
-    // which is removed when it goes out of scope.
-    match fs::rename(&target, staging.as_ref().join("old")) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(&target)(error)),
-        _ => {}
+    for (name, content) in &files {
+        to_file(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
-    fs::rename(&fresh, &target).map_err(at(&target))?;
+    to_file(&fresh.join(HISTORY), |file| write_lines(file, HistoryRecord::all(&recording.history)))
+        .map_err(at(&target.join(HISTORY)))?;
+    // A folder cannot replace another one that is not empty.
+    if fs::rename(&fresh, &target).is_err() {
+        for name in [HISTORY].into_iter().chain(files.map(|(name, _)| name)) {
+            fs::rename(fresh.join(name), target.join(name)).map_err(at(&target))?;
+        }
+    }
     Ok(target)
 }
 
 /// Scenarios that differ in their expectations or injected bugs can give the same run. The later ones get `<fingerprint>-2`
 /// and so on.
-fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
+fn folder_for(input: Option<&Path>, out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
     let fingerprint = Fingerprint(report.fingerprint);
     let names =
         [fingerprint.to_string()].into_iter().chain((2..).map(|number| format!("{fingerprint}-{number}")));
-    let holds_another = |folder: &Path| {
+    let holds_same_failure = |folder: &Path| {
         let json = |file| serde_json::from_slice::<Value>(&fs::read(folder.join(file)).ok()?).ok();
-        let (result, saved) = (json(RESULT)?, json(SCENARIO).unwrap_or_default());
+        let [result, saved] = [RESULT, SCENARIO].map(|file| json(file).unwrap_or_default());
         let injected = saved["injected"].as_array().map_or(&[][..], Vec::as_slice);
-        Some(result["missed"].as_str() != report.missed.as_deref() || injected != scenario.injected)
+        result["fingerprint"].is_string()
+            && result["missed"].as_str() == report.missed.as_deref()
+            && injected == scenario.injected
+    };
+    let is_edited_input = |file: &Path| {
+        input.is_some_and(|input| is_same_file(input, file))
+            && fs::read(file).is_ok_and(|saved| saved != file_text(&scenario.to_json()))
     };
     names
         .map(|name| out.join(name))
-        .find(|folder| holds_another(folder) != Some(true))
+        .find(|folder| {
+            !folder.exists() || holds_same_failure(folder) && !is_edited_input(&folder.join(SCENARIO))
+        })
         .expect("the names do not end")
 }
 
-fn write_files(
-    dir: &Path,
+/// Whether both paths lead to one file, also through links.
+pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
+    #[cfg(unix)]
+    let identity = |path: &Path| {
+        use std::os::unix::fs::MetadataExt;
+        path.metadata().ok().map(|file| (file.dev(), file.ino()))
+    };
+    #[cfg(not(unix))]
+    let identity = |path: &Path| path.canonicalize().ok();
+    identity(one).is_some_and(|one| Some(one) == identity(other))
+}
+
+/// The name and the content of each file except the history.
+fn contents(
     target: &Path,
     scenario: &Scenario,
     report: &RunReport,
     recording: &Recording,
-) -> Result<(), ArtifactError> {
+) -> io::Result<[(&'static str, Vec<u8>); 4]> {
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
     let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
-    let result = serde_json::to_string_pretty(&result).expect("a record has no keys but strings");
-    let write_text = |name: &str, text: &str| {
-        let path = dir.join(name);
-        to_file(&path, |file| writeln!(file, "{}", text.trim_end())).map_err(at(&path))
-    };
-    write_text(SCENARIO, &scenario.to_json())?;
-    write_text(RESULT, &result)?;
-    write_text(REPRO, &repro(target, report, recording))?;
+    Ok([
+        (TRACE, compressed_lines(recording.trace.iter().map(TraceRecord::from))?),
+        (REPRO, file_text(&repro(target, report, recording))),
+        (SCENARIO, file_text(&scenario.to_json())),
+        (RESULT, file_text(&serde_json::to_string_pretty(&result)?)),
+    ])
+}
 
-    let history = dir.join(HISTORY);
-    let records = HistoryRecord::all(&recording.history);
-    to_file(&history, |file| write_lines(file, records)).map_err(at(&history))?;
+fn file_text(text: &str) -> Vec<u8> {
+    format!("{}\n", text.trim_end()).into_bytes()
+}
 
-    let trace = dir.join(TRACE);
-    let records = recording.trace.iter().map(TraceRecord::from);
-    to_file(&trace, |file| platform::compress(file, |plain| write_lines(plain, records))).map_err(at(&trace))
+fn compressed_lines(records: impl Iterator<Item = impl Serialize>) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    platform::compress(&mut bytes, |plain| write_lines(plain, records))?;
+    Ok(bytes)
 }
 
 fn write_lines(file: &mut dyn Write, records: impl Iterator<Item = impl Serialize>) -> io::Result<()> {
+    let mut line = Vec::new();
     for record in records {
-        serde_json::to_writer(&mut *file, &record)?;
-        file.write_all(b"\n")?;
+        line.clear();
+        serde_json::to_writer(&mut line, &record)?;
+        line.push(b'\n');
+        file.write_all(&line)?;
     }
     Ok(())
 }

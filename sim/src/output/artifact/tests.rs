@@ -105,11 +105,13 @@ fn the_history_and_the_text_for_people_have_the_documented_format() {
 
 /// Saving the same run again replaces the artifact, and leaves no temporary files.
 #[test]
-fn an_artifact_is_replaced_as_a_whole() {
+fn an_artifact_is_replaced_and_other_files_in_its_folder_stay() {
     let (out, dir) = written();
-    fs::write(dir.join("old"), "").unwrap();
+    fs::write(dir.join("mine"), "").unwrap();
+    fs::write(dir.join(REPRO), "").unwrap();
     write(out.path(), &scenario(), &sample(7, Verdict::Violation), &recording()).unwrap();
-    assert!(!dir.join("old").exists());
+    assert!(dir.join("mine").exists());
+    assert!(fs::read(dir.join(REPRO)).unwrap().starts_with(b"VIOLATION"));
     assert_eq!(fs::read_dir(out.path()).unwrap().count(), 1);
 }
 

@@ -51,6 +51,13 @@ pub fn counterexample_page(name: &str, counterexample: &Counterexample) -> Strin
     page_of(&PageData::of_counterexample(name, counterexample))
 }
 
+/// Whether a file with this content is a page of any version.
+#[cfg(feature = "system-cli")]
+pub(crate) fn is_page(content: &[u8]) -> bool {
+    let head = String::from_utf8_lossy(&content[..content.len().min(1024)]);
+    head.starts_with("<!doctype html>") && head.contains("<title>seaworthy run</title>")
+}
+
 fn page_of(data: &PageData) -> String {
     let data = serde_json::to_string(data).expect("the keys of the data are strings");
     // The data is inserted last, so that a placeholder in it is not replaced.

@@ -6,7 +6,7 @@ use crate::base::program::test_command;
 use crate::engine::report::{RunReport, Verdict, run_identity};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
-use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write};
+use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
 use crate::output::explanation::explain;
 use std::path::{Path, PathBuf};
 
@@ -51,7 +51,10 @@ impl<'a> ExaminedRun<'a> {
     pub(crate) fn save(&mut self, out: &Path) {
         let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else { return };
         if fails(report) {
-            match catch_panic(|| write(out, &self.source.scenario(self.seed), report, recording)) {
+            let input = self.source.file().map(Path::new);
+            match catch_panic(|| {
+                write_sparing(input, out, &self.source.scenario(self.seed), report, recording)
+            }) {
                 Ok(artifact) => self.artifact = Some(artifact),
                 Err(panic) => (self.outcome, self.recording) = (Outcome::Panicked(panic), None),
             }

@@ -8,6 +8,8 @@ mod sweeps;
 mod shrink_and_keep;
 mod habits;
 mod paths;
+#[cfg(unix)]
+mod output_files;
 mod campaigns;
 mod error_codes;
 mod marks;

@@ -7,6 +7,7 @@ use crate::frontend::cli::formats::check_output::CheckedHistory;
 use crate::frontend::cli::formats::check_output::Tally;
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
+use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit, Output};
@@ -14,7 +15,6 @@ use crate::output::viewer;
 use crate::scenario::Diagnostics;
 use seaworthy_history::formats::ReadError;
 use seaworthy_history::report::{FileError, ReportedVerdict, check_file, check_while_reading};
-use std::fs;
 
 /// Checks each file. A mistake in one does not keep the others from being checked.
 pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<Exit, Error> {
@@ -120,8 +120,7 @@ fn write_page(arguments: &CheckArguments, history: &CheckedHistory) -> Result<()
         return Ok(());
     };
     let page = viewer::counterexample_page(&history.file, counterexample);
-    fs::write(path, page)
-        .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
+    OutputKind::Page.write(path, &page)?;
     note(format_args!("wrote {}; open it in a browser", path.display()));
     Ok(())
 }

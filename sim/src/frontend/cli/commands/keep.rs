@@ -28,6 +28,14 @@ pub(crate) fn keep(
     arguments: &KeepArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    if let Some(path) =
+        arguments.output.as_ref().filter(|path| *path != "-" && path.symlink_metadata().is_ok())
+    {
+        return Err(Error::Input(format!(
+            "cannot create {}: it already exists, and was not changed",
+            path.display()
+        )));
+    }
     let failure = find_failure(simulator, "keep", &arguments.failure)?;
     let scenario = match regression(simulator, &failure, arguments)? {
         Some(scenario) => scenario,

@@ -18,7 +18,8 @@ mod file_generators;
 mod new_system_crate;
 mod completions;
 
-use super::arguments::{Arguments, Command};
+use super::arguments::{Arguments, Command, FailureArguments};
+use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output};
 use crate::engine::run::Simulator;
@@ -26,6 +27,7 @@ use crate::engine::run::Simulator;
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
     output::set_quiet(arguments.quiet);
+    check_output_file(&arguments.command)?;
     let simulator = simulator.clone();
     #[cfg(feature = "process")]
     let simulator = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(simulator);
@@ -53,4 +55,24 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
             completions::completions(simulator.system(), arguments.shell, &mut output)
         }
     }
+}
+
+/// Refuses the file that the command would write, before any work is done.
+fn check_output_file(command: &Command) -> Result<(), Error> {
+    let inputs_of = |failure: &FailureArguments| {
+        let fuzz_input = failure.fuzz_input.iter().map(|path| path.to_string_lossy().into_owned());
+        Vec::from_iter(fuzz_input.chain(failure.target.clone()))
+    };
+    let (kind, path, inputs) = match command {
+        Command::Run(run) => (OutputKind::Page, run.trace.html.as_ref(), run.scenarios.clone()),
+        Command::Replay(replay) => (OutputKind::Page, replay.trace.html.as_ref(), inputs_of(&replay.failure)),
+        #[cfg(feature = "cli")]
+        Command::Check(check) => (OutputKind::Page, check.html.as_ref(), check.files.clone()),
+        Command::Shrink(shrink) => {
+            let path = shrink.output.as_ref().filter(|path| *path != "-");
+            (OutputKind::ShrunkScenario, path, inputs_of(&shrink.failure))
+        }
+        _ => return Ok(()),
+    };
+    path.map_or(Ok(()), |path| kind.check(path, &inputs))
 }

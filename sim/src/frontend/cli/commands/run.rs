@@ -7,6 +7,7 @@ use crate::engine::trace::{Recording, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
+use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::note;
@@ -14,7 +15,6 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::scenario::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
-use std::fs;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -118,8 +118,7 @@ pub(crate) fn write_page(
     recording: &Recording,
 ) -> Result<(), Error> {
     let Some(path) = &arguments.html else { return Ok(()) };
-    fs::write(path, viewer::page(scenario, report, recording))
-        .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
+    OutputKind::Page.write(path, &viewer::page(scenario, report, recording))?;
     note(format_args!("wrote {}; open it in a browser", path.display()));
     Ok(())
 }

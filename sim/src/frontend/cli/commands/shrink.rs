@@ -6,12 +6,12 @@ use crate::frontend::cli::arguments::{ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
+use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::GOOD;
 use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::artifact::shell_quoted;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
-use std::fs;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -80,8 +80,7 @@ fn write(arguments: &ShrinkArguments, shrunk: &ShrunkScenario, output: &mut Outp
     match arguments.output.as_ref().filter(|path| *path != "-") {
         None => output.text(text.as_bytes())?,
         Some(path) => {
-            fs::write(path, text)
-                .map_err(|error| Error::Input(format!("cannot write {}: {error}", path.display())))?;
+            OutputKind::ShrunkScenario.write(path, &text)?;
             let file = shell_quoted(&path.to_string_lossy());
             output.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
             output

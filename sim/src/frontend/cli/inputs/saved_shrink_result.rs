@@ -5,6 +5,7 @@ use crate::engine::report::{Fingerprint, RunReport};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
 use crate::frontend::cli::inputs::NamedRun;
+use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{RESULT, find_artifact};
 use crate::search::shrink::{CANDIDATES, ShrunkScenario};
@@ -26,6 +27,7 @@ pub(crate) fn save(
         && !had_too_few
         && let Ok(report) = catch_panic(|| simulator.run(&failure.scenario, failure.seed))
         && let Some(path) = path(arguments, &report)
+        && OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).is_ok()
     {
         // The folder may be read-only. Then `keep` shrinks again.
         let _ = fs::write(path, shrunk.scenario.to_short_json());
