@@ -2,6 +2,7 @@
 //! need.
 
 use super::drop_events::{drop_rules, drop_timeline_events};
+use super::environment::{constant_at_most, make_constant, sync_of};
 use super::firings::name_firings;
 use super::recording_to_scenario::{
     campaigns, healing, message_rules, operations, renumber, timeline_of, write_instructions,
@@ -20,7 +21,7 @@ use seaworthy_core::types::NodeId;
 /// Election timeouts that never elapse in a run that is short enough to read.
 const NEVER: (Span, Span) = (Span::seconds(60), Span::seconds(120));
 
-/// Pairs of constant durations for messages and syncs, with fast and with slow disks.
+/// Pairs of constant durations for messages and syncs, with fast and with slow disks. Links and disks that are faster stay so.
 const DELAYS: [(Span, Span); 5] = [
     (Span::millis(5), Span::millis(1)),
     (Span::millis(5), Span::millis(20)),
@@ -193,21 +194,29 @@ fn written(
     if let Some((latency, sync)) = timing.map(|timing| DELAYS[timing]) {
         let network = &mut written.network;
         (network.loss, network.duplicate, network.client_loss) = (Ppm::ZERO, Ppm::ZERO, Ppm::ZERO);
-        (network.latency, network.client_latency) = (Distribution::Constant(latency), CLIENT_LATENCY);
-        (network.capacity, network.fifo) = (None, false);
-        network.links.clear();
-        (written.disk.sync, written.disk.nodes) = (Distribution::Constant(sync), Vec::new());
+        make_constant(&mut network.client_latency, CLIENT_LATENCY);
+        let exceptions = network.links.drain(..).filter_map(|link| link.latency);
+        make_constant(
+            &mut network.latency,
+            exceptions.fold(latency, |least, own| constant_at_most(least, &own)),
+        );
+        network.capacity = None;
+        let sync = written.disk.nodes.drain(..).fold(sync, |least, own| constant_at_most(least, &own.sync));
+        make_constant(&mut written.disk.sync, sync);
         events.retain(|event| {
             !matches!(event.action, Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_))
         });
     }
     if let Messages::Uneven(slow) = writing.messages {
         let sync = |node| if node == slow.get() { SLOW } else { Span::millis(10 * node) };
-        let disk = |node| Disk { node, sync: Distribution::Constant(sync(node)) };
+        let disk = |node| Disk {
+            node,
+            sync: Distribution::Constant(constant_at_most(sync(node), sync_of(scenario, node))),
+        };
         written.disk.nodes = (1..=written.cluster.servers()).map(disk).collect();
     }
-    if writing.messages == Messages::ByRule {
-        written.rules = message_rules(recording, DELAYS[0].0);
+    if let (Messages::ByRule, &Distribution::Constant(usual)) = (writing.messages, &written.network.latency) {
+        written.rules = message_rules(recording, usual);
         if MAX_RULES < written.rules.len() {
             return None;
         }

@@ -3,8 +3,8 @@
 //!
 //! A scenario of the swarm describes many runs, and one of them fails. The shrinker replaces random events by those
 //! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it
-//! violates the same property. If bugs are injected, the property must also hold without them, so that no other bug is
-//! found.
+//! violates the same property. So that the cause stays the same, its `environment` is no worse, and it passes without each
+//! injected bug that the original needs.
 //!
 //! The steps, in the order in which to read them:
 //!
@@ -35,6 +35,8 @@ mod timing;
 mod simplify_rules;
 mod simplify_values;
 mod search;
+mod candidate_runs;
+mod environment;
 mod drop_events;
 mod missed_expectation;
 mod size;

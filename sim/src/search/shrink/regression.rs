@@ -52,6 +52,8 @@ impl ShrunkScenario {
         if !self.any_seed {
             let fails = |seed: &u64| {
                 simulator.run(&scenario, *seed).violation.is_some_and(|found| found.property == property)
+                    && (scenario.injected.is_empty()
+                        || simulator.run(&scenario.without_bugs(), *seed).violation.is_none())
             };
             let others = (0..TRIED).filter(|seed| *seed != self.seed).filter(fails);
             scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();

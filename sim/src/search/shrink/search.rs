@@ -1,5 +1,7 @@
 //! The search: candidates run in parallel, and the first in order that still fails becomes the best scenario.
 
+use super::candidate_runs::{at_all, ending, ending_at_first_violation, without_bug};
+use super::environment::is_worse;
 use super::missed_expectation::{Control, is_same_cluster, misses_alike};
 use super::name_and_claim::labelled;
 use super::raft_settings::without_raft_settings;
@@ -8,7 +10,6 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options as WorldOptions;
 use crate::interface::custom_property::When;
@@ -20,9 +21,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// A scenario that fails at all of these seeds is assumed to fail at every seed.
 const SEEDS: [u64; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
-
-/// If this many seeds give the same run, the scenario is assumed not to depend on randomness.
-const ALIKE: usize = 3;
 
 /// The approximate number of steps spent on one candidate: shorter runs are tried at more seeds.
 const STEPS: u64 = 8_000;
@@ -43,6 +41,8 @@ pub(super) struct Search<'a> {
     pub(super) failure: Failure,
     /// For a missed expectation, the change under which candidates must meet it, if there is one.
     control: Option<Control>,
+    /// The injected bugs without each of which the original passes, if it has several.
+    needed_bugs: Vec<String>,
     /// A seed at which the best fails.
     seed: u64,
     /// The size of the best scenario.
@@ -144,7 +144,12 @@ impl<'a> Search<'a> {
                     .map_err(panics)?
             }
         };
+        let is_needed = |bug: &&String| {
+            let passes = || run(&without_bug(&heals, bug), seed).0.verdict == Verdict::Ok;
+            1 < scenario.injected.len() && catch_panic(passes) == Ok(true)
+        };
         let mut search = Self {
+            needed_bugs: scenario.injected.iter().filter(is_needed).cloned().collect(),
             best: heals.clone(),
             seed,
             any_seed: false,
@@ -379,7 +384,11 @@ impl<'a> Search<'a> {
     /// Whether a candidate lacks something without which correct code would fail, too.
     fn drops_premise(&self, candidate: &Scenario) -> bool {
         let drops = |has: fn(&Scenario) -> bool| has(&self.best) && !has(candidate);
-        self.when() == Some(When::AtEnd) && drops(|scenario| scenario.liveness.check)
+        let drops_protection =
+            drops(|scenario| scenario.cluster.pre_vote) || drops(|scenario| scenario.cluster.check_quorum);
+        is_worse(candidate, &self.best)
+            || !self.can_judge_liveness() && drops_protection
+            || self.when() == Some(When::AtEnd) && drops(|scenario| scenario.liveness.check)
             || self.is_about(Property::Availability) && drops(|scenario| scenario.cluster.check_quorum)
             || matches!(self.failure, Failure::Misses(_)) && !is_same_cluster(candidate, &self.best)
     }
@@ -396,13 +405,13 @@ impl<'a> Search<'a> {
             }
         });
         let holds = |report: RunReport| report.verdict == Verdict::Ok;
-        let only_injected = || {
-            let without_bugs = scenario.without_bugs();
-            scenario.injected.is_empty()
-                || matches!(self.failure, Failure::Misses(_))
-                || at_all(self.options.simulator, &without_bugs, seeds, self.max_steps_without_bug, holds)
+        let passes = |control: Scenario| {
+            at_all(self.options.simulator, &control, seeds, self.max_steps_without_bug, holds)
         };
-        (breaks && only_injected()).then_some(latest)
+        let needs_bugs = !scenario.injected.is_empty() && self.failure.property().is_some();
+        let without_one = self.needed_bugs.iter().map(|bug| without_bug(scenario, bug));
+        (breaks && needs_bugs.then(|| scenario.without_bugs()).into_iter().chain(without_one).all(passes))
+            .then_some(latest)
     }
 
     fn report_progress(&self) {
@@ -433,56 +442,4 @@ impl<'a> Search<'a> {
             candidates: self.tried,
         }
     }
-}
-
-/// The scenario without everything that is scheduled after the violation at `at`.
-fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
-    let duration = Span((at.0 / 1_000_000 + 1) * 1_000_000);
-    if scenario.liveness.check || scenario.duration <= duration {
-        return scenario;
-    }
-    let mut shorter = Scenario { duration, ..scenario.clone() };
-    shorter.timeline.retain(|event| event.at <= duration);
-    shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-    shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-    if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
-}
-
-/// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
-/// skipped: the scenario does not depend on randomness.
-fn at_all(
-    simulator: &Simulator,
-    scenario: &Scenario,
-    seeds: &[u64],
-    max_steps: u64,
-    mut judge: impl FnMut(RunReport) -> bool,
-) -> bool {
-    let mut fingerprints = Vec::new();
-    for seed in seeds {
-        if fingerprints.len() == ALIKE && fingerprints.iter().all(|other| *other == fingerprints[0]) {
-            break;
-        }
-        let report = simulate(simulator, scenario, *seed, max_steps);
-        fingerprints.push(report.fingerprint);
-        if !judge(report) {
-            return false;
-        }
-    }
-    true
-}
-
-/// Runs a scenario without recording it.
-fn simulate(simulator: &Simulator, scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
-    let options = WorldOptions { max_steps, ..WorldOptions::default() };
-    simulator.run_with(&ending_at_first_violation(scenario), Randomness::seeded(seed), seed, options).0
-}
-
-/// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the
-/// reason that was shrunk. Without CheckQuorum, availability is checked only if its violation is expected.
-fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
-    let mut scenario = scenario.clone();
-    if scenario.cluster.check_quorum || !scenario.expects_violation_of(Property::Availability) {
-        scenario.expect.retain(|expectation| !expectation.is_violation());
-    }
-    scenario
 }

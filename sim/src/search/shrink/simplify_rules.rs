@@ -32,20 +32,13 @@ pub(super) fn drop_counted_events(search: &mut Search<'_>) {
     });
 }
 
-/// Applies rules to other messages, if that makes the rules simpler or fewer.
+/// Applies rules to other messages, if that makes the rules simpler.
 pub(super) fn simplify_rules(search: &mut Search<'_>) {
     drop_counted_events(search);
     if MAX_RULES < search.best.rules.len() {
         return;
     }
     for number in (0..search.best.rules.len()).rev() {
-        // One rule for all messages of a kind may replace several for single ones.
-        if_cheaper(search, |search| {
-            if change_rule(search, number, |rule| rule.nth = None) {
-                drop_rules(search);
-                drop_timeline_events(search);
-            }
-        });
         for change in SIMPLER {
             let before = search.checkpoint();
             if change_rule(search, number, change) && before.cost() < search.checkpoint().cost() {

@@ -1,5 +1,6 @@
 //! Removes faults, settings, clients and nodes that a failure does not need, while faults still happen at random.
 
+use super::environment::make_constant;
 use super::firings::drop_points;
 use super::search::Search;
 use crate::base::property::Property;
@@ -19,17 +20,16 @@ const SEEDS_TRIED: u64 = 160;
 type Simplification = fn(&mut Scenario);
 
 /// All simplifications, those with the greatest effect first.
-const SIMPLIFICATIONS: [Simplification; 39] = [
+const SIMPLIFICATIONS: [Simplification; 38] = [
     |scenario| scenario.network.loss = Ppm::ZERO,
     |scenario| scenario.network.duplicate = Ppm::ZERO,
     |scenario| scenario.network.client_loss = Ppm::ZERO,
     |scenario| scenario.network.links.clear(),
     |scenario| scenario.network.capacity = None,
-    |scenario| scenario.network.fifo = false,
-    |scenario| scenario.network.latency = LATENCY,
-    |scenario| scenario.network.client_latency = CLIENT_LATENCY,
+    |scenario| make_constant(&mut scenario.network.latency, LATENCY),
+    |scenario| make_constant(&mut scenario.network.client_latency, CLIENT_LATENCY),
     |scenario| scenario.disk.nodes.clear(),
-    |scenario| scenario.disk.sync = SYNC,
+    |scenario| make_constant(&mut scenario.disk.sync, SYNC),
     |scenario| scenario.disk.torn_sectors = !scenario.disk.files,
     |scenario| (scenario.disk.files, scenario.disk.torn_sectors) = (false, Disks::default().torn_sectors),
     |scenario| scenario.disk.sector_size = Disks::default().sector_size,
@@ -81,13 +81,13 @@ const USUAL_LIMITS: [Simplification; 4] = [
 ];
 
 /// The latency between nodes where it does not matter.
-const LATENCY: Distribution = Distribution::Constant(Span::millis(5));
+const LATENCY: Span = Span::millis(5);
 
 /// The latency between clients and nodes where it does not matter.
-pub(super) const CLIENT_LATENCY: Distribution = Distribution::Constant(Span::millis(1));
+pub(super) const CLIENT_LATENCY: Span = Span::millis(1);
 
 /// The duration of a sync where it does not matter.
-const SYNC: Distribution = Distribution::Constant(Span::millis(1));
+const SYNC: Span = Span::millis(1);
 
 /// Removes everything that the failure does not need.
 pub(super) fn drop_features(search: &mut Search<'_>) {

@@ -56,7 +56,7 @@ fn round_instants(search: &mut Search<'_>) {
     }
 }
 
-/// Rounds the delay of each rule to the coarsest possible unit.
+/// Rounds the delay of each rule down to the coarsest possible unit.
 fn round_delays(search: &mut Search<'_>) {
     for number in 0.. {
         if search.best.rules.len() <= number || search.is_over() {
@@ -67,7 +67,7 @@ fn round_delays(search: &mut Search<'_>) {
             match &mut changed.rules[number].verdict {
                 Verdict::Delay(span) | Verdict::Duplicate(span) => {
                     let grain = GRAINS[choice].0;
-                    *span = Span(span.0.div_ceil(grain) * grain);
+                    *span = Some(Span(span.0 / grain * grain)).filter(|span| Span::ZERO < *span)?;
                 }
                 Verdict::Deliver | Verdict::Drop => {}
             }

@@ -2,6 +2,7 @@
 
 mod detection_study;
 mod shrink;
+mod shrunk_cause;
 
 use crate::amount::short_or_full;
 use seaworthy_sim::scenario::{parse, validate};
