@@ -7,7 +7,7 @@ use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::report::RunReport;
 use crate::engine::specification::Specification;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::{Options, World};
 use crate::interface::replica::Replica;
 use crate::scenario::{Scenario, SystemDescription};
@@ -26,6 +26,7 @@ pub(crate) struct Settings<'a> {
     pub(crate) visibility: Visibility,
     pub(crate) declaration: &'a Declaration,
     pub(crate) keeps_records: bool,
+    pub(crate) limit: Option<RecordingLimit>,
 }
 
 impl<'a> Settings<'a> {
@@ -36,6 +37,7 @@ impl<'a> Settings<'a> {
             visibility: Visibility::All,
             declaration: &system.declaration,
             keeps_records: false,
+            limit: None,
         }
     }
 }
@@ -113,7 +115,7 @@ impl Simulator {
         self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
     }
 
-    /// The same run with its trace, history and actions.
+    /// The same run with its trace, history and actions. They are complete, so their memory grows with the run.
     pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
         self.run_with(
             scenario,
@@ -121,6 +123,18 @@ impl Simulator {
             seed,
             Options { record: true, ..Options::default() },
         )
+    }
+
+    /// As [`Simulator::run_recorded`], but of a long run only the end is kept.
+    pub(crate) fn run_recorded_within(
+        &self,
+        limit: RecordingLimit,
+        scenario: &Scenario,
+        seed: u64,
+    ) -> (RunReport, Recording) {
+        let settings =
+            Settings { limit: Some(limit), ..self.settings(Options { record: true, ..Options::default() }) };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
     }
 
     /// The first steps of the same run, with the records of its trace and no text.
@@ -171,12 +185,13 @@ pub(crate) fn run_world<R: Replica>(
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, declaration, keeps_records }: Settings<'_>,
+    Settings { options, visibility, declaration, keeps_records, limit }: Settings<'_>,
 ) -> (RunReport, Recording) {
     let mut world =
         World::<R>::with_declaration(declaration.clone(), context, specification, scenario, random, options);
     if keeps_records {
         world.keep_records();
     }
+    world.limit_recording(limit);
     world.with_visibility(visibility).run()
 }

@@ -3,14 +3,15 @@
 
 use super::bracketed_text::RequestId;
 use super::own_words::guarded;
+use super::written_log::{Write, WrittenLog};
 use crate::base::history::ClientId;
-use crate::base::observation::{Fact, HardStateFact, LogFacts, RequestKind, View};
+use crate::base::observation::{Fact, LogFacts, RequestKind, View};
 use crate::base::short_text::debug_up_to;
+use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::Disagreement;
 use crate::interface::replica::MessageFacts;
-use seaworthy_core::membership::Membership;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Token};
+use seaworthy_core::types::{EntryId, NodeId, SessionId, Token};
 
 /// A detail with its place in the run.
 #[derive(Clone, Debug)]
@@ -74,26 +75,78 @@ pub(crate) enum Detail {
         refusal: Option<String>,
     },
     ReplyArrived(Token),
+    /// A node at the line from which a recording is complete.
+    SoFar(NodeId, Box<NodeSoFar>),
 }
 
-/// A write to the disk of a node.
-#[derive(Clone, Debug)]
-pub(crate) enum Write {
-    HardState(HardStateFact),
-    /// The log from `first` on is replaced by `entries`.
-    Entries {
-        first: LogIndex,
-        entries: Vec<EntryId>,
-        memberships: Vec<(EntryId, Membership)>,
-    },
-    /// A snapshot up to this entry.
-    Snapshot(EntryId),
+/// The sum of the details of a node that a recording leaves out.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeSoFar {
+    pub(crate) is_up: bool,
+    pub(crate) view: Option<Box<View>>,
+    pub(crate) log: WrittenLog,
+    pub(crate) durable_log: WrittenLog,
+    pub(crate) state_text: Option<String>,
+    pub(crate) disk_text: Option<String>,
+    /// The numbers of [`Detail::Wrote`] and of [`Detail::WriteText`] that are not durable.
+    pub(crate) pending_writes: usize,
+    pub(crate) pending_texts: usize,
+}
+
+impl NodeSoFar {
+    /// Adds a detail to the node that it is about.
+    pub(super) fn add(nodes: &mut SortedMap<NodeId, Self>, detail: Detail) {
+        match detail {
+            Detail::SoFar(node, state) => *nodes.get_or_default(node) = *state,
+            Detail::Booted { node, snapshot, entries } => {
+                let (log, node) = (WrittenLog::new(snapshot, &entries), nodes.get_or_default(node));
+                *node = Self {
+                    durable_log: log.clone(),
+                    log,
+                    disk_text: node.disk_text.take(),
+                    ..Self::default()
+                };
+            }
+            Detail::Wrote(node, write) => {
+                let node = nodes.get_or_default(node);
+                node.log.apply(&write);
+                node.pending_writes += 1;
+            }
+            Detail::Durable(node, write) => {
+                let node = nodes.get_or_default(node);
+                node.durable_log.apply(&write);
+                node.pending_writes = node.pending_writes.saturating_sub(1);
+            }
+            Detail::WriteText { node, .. } => nodes.get_or_default(node).pending_texts += 1,
+            Detail::Disk { node, is_write, text, .. } => {
+                let node = nodes.get_or_default(node);
+                node.pending_texts = node.pending_texts.saturating_sub(is_write.into());
+                node.disk_text = text;
+            }
+            Detail::StateText(node, text) => nodes.get_or_default(node).state_text = Some(text),
+            Detail::State(view) => {
+                let node = nodes.get_or_default(view.node);
+                node.view = Some(view);
+            }
+            _ => {}
+        }
+    }
 }
 
 impl Detail {
     pub(crate) fn content(message: &impl std::fmt::Debug) -> Self {
         const LENGTH_MAX: usize = 260;
         Self::Content(guarded(&|| Some(debug_up_to(message, LENGTH_MAX))).unwrap_or_default())
+    }
+
+    /// The bytes of its list of entries, which can be as long as a log.
+    pub(crate) fn entry_bytes(&self) -> usize {
+        match self {
+            Self::Booted { entries, .. }
+            | Self::Wrote(_, Write::Entries { entries, .. })
+            | Self::Durable(_, Write::Entries { entries, .. }) => size_of_val(&entries[..]),
+            _ => 0,
+        }
     }
 
     /// What a fact adds to the trace, if anything.

@@ -9,6 +9,7 @@ mod trace_event;
 mod line;
 mod marks_and_firings;
 mod recorded_run;
+mod omission;
 mod details;
 mod written_log;
 pub(crate) mod own_words;
@@ -18,13 +19,15 @@ pub(crate) mod waiting_messages;
 pub(crate) mod arrows;
 pub(crate) mod cut_links;
 
-pub(crate) use details::{Detail, PlacedDetail, Write};
+pub(crate) use details::{Detail, NodeSoFar, PlacedDetail};
 pub(crate) use line::Description;
 pub use line::TraceLine;
+pub(crate) use omission::RecordingLimit;
+pub(crate) use recorded_run::Omitted;
 pub use recorded_run::{AppliedAction, Recording};
 pub(crate) use trace_event::write_content;
 pub use trace_event::{InstructionName, Record};
-pub(crate) use written_log::{WrittenLog, entries_text};
+pub(crate) use written_log::{Write, WrittenLog, entries_text};
 
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
 use crate::base::short_text::printable;
@@ -49,7 +52,10 @@ pub struct Trace {
     fingerprint: FingerprintHasher,
     /// A buffer for encoded commands and answers.
     bytes: Vec<u8>,
+    /// The text of a record is added last, because a long run leaves most lines out.
     lines: Option<Vec<TraceLine>>,
+    /// About the bytes of the recorded values that can have any size.
+    pub(crate) value_bytes: usize,
     logged_lines: usize,
     /// Whether the system does not show the state of a Raft, so that terms and logs mean nothing.
     has_own_words: bool,
@@ -89,8 +95,7 @@ impl Trace {
             records.push((at, record));
         }
         if self.lines.is_some() && !record.is_fingerprint_only() {
-            let text = if self.has_own_words { own_words::record_text(&record) } else { record.to_string() };
-            self.line(TraceLine { at, step, node: record.node(), text, record: Some(record) });
+            self.line(TraceLine { at, step, node: record.node(), text: String::new(), record: Some(record) });
         }
     }
 
@@ -182,12 +187,40 @@ impl Trace {
 
     /// The lines; empty unless the trace was recorded.
     pub fn into_lines(self) -> Vec<TraceLine> {
-        self.lines.unwrap_or_default()
+        with_texts(self.lines.unwrap_or_default(), self.has_own_words)
+    }
+
+    /// Leaves out the older half of the lines, and the same part of `rest`, which has everything else of the recording. Returns the
+    /// former position of the first detail that stays.
+    pub(crate) fn omit_older_half(&mut self, rest: &mut Recording, limit: RecordingLimit) -> usize {
+        rest.trace = self.lines.take().unwrap_or_default();
+        let carried = rest.omitted.carried_lines;
+        let start = rest.start_of_step(carried.midpoint(rest.trace.len()));
+        if let Some(pack) = limit.pack_trace {
+            rest.omitted
+                .trace
+                .push(pack(&with_texts(rest.trace[..start].to_vec(), self.has_own_words), carried));
+        }
+        let first_detail = rest.omit_before(start, limit.pack_history);
+        self.lines = Some(std::mem::take(&mut rest.trace));
+        (self.logged_lines, self.value_bytes) = (0, self.value_bytes / 2);
+        first_detail
     }
 
     fn line(&mut self, line: TraceLine) {
+        self.value_bytes += line.text.len();
         self.lines.as_mut().expect("only a recorded trace has lines").push(line);
     }
+}
+
+/// Puts the text of each record before the remarks in its line.
+fn with_texts(mut lines: Vec<TraceLine>, has_own_words: bool) -> Vec<TraceLine> {
+    for TraceLine { text, record, .. } in &mut lines {
+        if let Some(record) = record {
+            *text = if has_own_words { own_words::record_text(record) } else { record.to_string() } + text;
+        }
+    }
+    lines
 }
 
 fn client_text(event: &RecordedEvent) -> String {

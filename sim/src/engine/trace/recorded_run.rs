@@ -30,6 +30,22 @@ pub struct Recording {
     pub(crate) contradiction: Option<Contradiction>,
     /// The records of the trace, of a run that keeps nothing else.
     pub(crate) records: Vec<(Time, Record)>,
+    pub(crate) omitted: Omitted,
+}
+
+/// What a recording lacks. The default is nothing.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Omitted {
+    /// The time from which the recording is complete; `None` if it is so from the start.
+    pub(crate) until: Option<Time>,
+    pub(crate) operations: usize,
+    pub(crate) faults: usize,
+    /// How many lines of the trace, and how many events of the history, are from before that time.
+    pub(crate) carried_lines: usize,
+    pub(crate) carried_events: usize,
+    /// The history and the trace before that time, in compressed parts, if the limit has a function for that.
+    pub(crate) history: Vec<Vec<u8>>,
+    pub(crate) trace: Vec<Vec<u8>>,
 }
 
 /// An action that was applied to the cluster.

@@ -1,8 +1,23 @@
 //! The log of a node, rebuilt from its writes.
 
-use super::Write;
-use seaworthy_core::types::EntryId;
+use crate::base::observation::HardStateFact;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::{EntryId, LogIndex};
 use std::fmt;
+
+/// A write to the disk of a node.
+#[derive(Clone, Debug)]
+pub(crate) enum Write {
+    HardState(HardStateFact),
+    /// The log from `first` on is replaced by `entries`.
+    Entries {
+        first: LogIndex,
+        entries: Vec<EntryId>,
+        memberships: Vec<(EntryId, Membership)>,
+    },
+    /// A snapshot up to this entry.
+    Snapshot(EntryId),
+}
 
 /// A snapshot and the entries after it.
 #[derive(Clone, Debug, Default)]
@@ -74,7 +89,6 @@ pub(crate) fn entries_text(entries: &[EntryId]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_core::types::LogIndex;
 
     #[test]
     fn a_write_deletes_the_entries_that_conflict_with_it() {

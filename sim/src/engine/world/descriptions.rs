@@ -28,6 +28,10 @@ pub(super) struct Descriptions<R: Replica> {
     /// The changes of the disks, each with the position of its [`Detail::Disk`]. To describe a disk takes as long as the
     /// disk is large, and the last changes matter most. So that is done when the run has ended.
     changes: Vec<(usize, NodeId, DiskChange<R>)>,
+    /// The number of writes to each disk, by which the size of a copy is estimated if the system does not describe it.
+    writes: Vec<usize>,
+    /// The disks before these changes.
+    disks: Vec<R::DurableState>,
 }
 
 enum DiskChange<R: Replica> {
@@ -41,8 +45,12 @@ impl<R: Replica> Descriptions<R> {
         self.states[position(host.id)] = None;
         if observers.trace.has_own_words() {
             if let Some(text) = disk_text::<R>(host.disk.durable()) {
+                observers.trace.value_bytes += text.len();
                 let text = observers.trace.values.shorten(Place::Disk(host.id), &text);
                 observers.trace.add_remark(&format_args!("disk {text}"));
+            } else {
+                observers.trace.value_bytes +=
+                    self.writes[position(host.id)].saturating_mul(size_of::<R::Write>()).min(DISK_BYTES_MAX);
             }
             self.add(host.id, DiskChange::Loaded(host.disk.durable().clone()), observers);
         }
@@ -51,8 +59,21 @@ impl<R: Replica> Descriptions<R> {
     /// The oldest pending write of a node becomes durable.
     pub(super) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R::Application>) {
         if let Some(write) = host.disk.pending().next().filter(|_| observers.trace.has_own_words()) {
+            self.writes[position(host.id)] += 1;
             self.add(host.id, DiskChange::Written(write.clone()), observers);
         }
+    }
+
+    /// The details before the position `first` are left out, and that one has moved to `moved_to`.
+    pub(super) fn omit_before(&mut self, first: usize, moved_to: usize) {
+        let count = self.changes.partition_point(|(detail, ..)| *detail < first);
+        for (_, node, change) in self.changes.drain(..count) {
+            match change {
+                DiskChange::Loaded(loaded) => self.disks[position(node)] = loaded,
+                DiskChange::Written(write) => R::persist(&mut self.disks[position(node)], write),
+            }
+        }
+        self.changes.iter_mut().for_each(|(detail, ..)| *detail = *detail - first + moved_to);
     }
 
     fn add(&mut self, node: NodeId, change: DiskChange<R>, observers: &mut Observers<R::Application>) {
@@ -69,8 +90,12 @@ impl<R: Replica> World<'_, R> {
             self.observers.trace.use_own_words();
         }
         if self.observers.details.is_some() {
-            self.descriptions =
-                Some(Descriptions { states: vec![None; self.hosts.len()], changes: Vec::new() });
+            self.descriptions = Some(Descriptions {
+                states: vec![None; self.hosts.len()],
+                changes: Vec::new(),
+                writes: vec![0; self.hosts.len()],
+                disks: vec![R::DurableState::default(); self.hosts.len()],
+            });
         }
     }
 
@@ -86,6 +111,7 @@ impl<R: Replica> World<'_, R> {
                 (None, Some(form)) => observers.trace.values.format(form(write)),
                 (None, None) => UNKNOWN_WRITE.to_owned(),
             };
+            observers.trace.value_bytes += whole.len();
             let text = observers.trace.values.shorten(Place::Write(id), &whole);
             observers.trace.describe(observers.now, observers.steps, id, Description::Write, &text);
             observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
@@ -102,7 +128,9 @@ impl<R: Replica> World<'_, R> {
     /// Describes the nodes at the end of the run, and the history of their disks.
     #[cold]
     pub(super) fn describe_end(&mut self) {
-        let Some(Descriptions { states, changes }) = self.descriptions.take() else { return };
+        let Some(Descriptions { states, changes, disks: first_disks, .. }) = self.descriptions.take() else {
+            return;
+        };
         let has_own_words = self.observers.trace.has_own_words();
         let (mut parts, mut disks, mut stores) = (Vec::new(), Vec::new(), Vec::new());
         let mut running_states = Vec::new();
@@ -123,14 +151,19 @@ impl<R: Replica> World<'_, R> {
         }
         if let Some(size) = disks.iter().flatten().map(String::len).max() {
             // `persist` has panicked in the run, too, and is reported there.
-            let _ = catch_panic(|| self.describe_disks(changes, size));
+            let _ = catch_panic(|| self.describe_disks(first_disks, changes, size));
         }
     }
 
     /// Repeats the changes of the disks, whose texts have about this `size`, and fills in their details.
-    fn describe_disks(&mut self, changes: Vec<(usize, NodeId, DiskChange<R>)>, size: usize) {
+    fn describe_disks(
+        &mut self,
+        disks: Vec<R::DurableState>,
+        changes: Vec<(usize, NodeId, DiskChange<R>)>,
+        size: usize,
+    ) {
         let (count, affordable) = (changes.len(), HISTORY_BYTES / size.max(1) + 1);
-        let mut disks = vec![(R::DurableState::default(), None); self.hosts.len()];
+        let mut disks = Vec::from_iter(disks.into_iter().map(|disk| (disk, None)));
         for (number, (detail, node, change)) in changes.into_iter().enumerate() {
             let (durable, known_requests) = &mut disks[position(node)];
             let mut before: Option<Vec<RequestId>> = known_requests.take();

@@ -11,7 +11,7 @@ use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::specification::Specification;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::interface::replica::Replica;
 use crate::scenario::model::{Expectation, Scenario};
 use seaworthy_core::Application;
@@ -24,6 +24,7 @@ pub(super) struct Beginning<A: Application> {
     random: Randomness,
     /// `None` if the checkers see all that the system shows.
     pub(super) visibility: Option<Visibility>,
+    pub(super) limit: Option<RecordingLimit>,
 }
 
 impl<A: Application> Beginning<A> {
@@ -39,6 +40,7 @@ impl<A: Application> Beginning<A> {
             specification: specification.clone(),
             random: random.clone(),
             visibility: None,
+            limit: None,
         })
     }
 
@@ -64,6 +66,7 @@ impl<A: Application> Beginning<A> {
             if let Some(visibility) = self.visibility {
                 world = world.with_visibility(visibility);
             }
+            world.limit_recording(self.limit);
             let (report, recording) = world.run_to_first_stop();
             if report.verdict == Verdict::Ok && report.violation.is_some() {
                 return Some((report, recording));

@@ -32,6 +32,7 @@ mod time_limits;
 mod verdict;
 mod expected_violation;
 mod observers;
+mod recording_limit;
 
 #[cfg(test)]
 mod tests;

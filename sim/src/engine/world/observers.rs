@@ -8,7 +8,7 @@ use crate::base::time::Time;
 use crate::checking::Checkers;
 use crate::engine::network::Owner;
 use crate::engine::specification::{Specification, TextForm};
-use crate::engine::trace::{AppliedAction, Detail, PlacedDetail, Record, Trace};
+use crate::engine::trace::{AppliedAction, Detail, Omitted, PlacedDetail, Record, RecordingLimit, Trace};
 use crate::interface::replica::Firing;
 use crate::scenario::model::Action;
 use seaworthy_core::Application;
@@ -30,6 +30,9 @@ pub(super) struct Observers<A: Application> {
     pub(super) firings: Vec<Firing>,
     /// The details for explanations; `None` unless the run is recorded.
     pub(super) details: Option<Vec<PlacedDetail>>,
+    /// `None` if all of the recording is kept.
+    pub(super) limit: Option<RecordingLimit>,
+    pub(super) omitted: Omitted,
     /// The position in the scenario of the expectation that was not met.
     pub(super) missed: Option<usize>,
 }
@@ -53,6 +56,8 @@ impl<A: Application> Observers<A> {
             actions: record.then(Vec::new),
             details: (record && details).then(Vec::new),
             firings: Vec::new(),
+            limit: None,
+            omitted: Omitted::default(),
             missed: None,
         }
     }
@@ -83,6 +88,7 @@ impl<A: Application> Observers<A> {
     #[inline(never)]
     fn add_detail(&mut self, make: impl FnOnce() -> Option<Detail>) {
         if let (Some(details), Some(detail)) = (&mut self.details, make()) {
+            self.trace.value_bytes += detail.entry_bytes();
             details.push(PlacedDetail {
                 lines_before: self.trace.line_count(),
                 at: self.now,

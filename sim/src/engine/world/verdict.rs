@@ -40,6 +40,9 @@ impl<R: Replica> World<'_, R> {
                 if let Err(stop) = self.step() {
                     break stop;
                 }
+                if let Some(limit) = self.observers.limit {
+                    self.keep_recording_within(limit);
+                }
             }
         });
         self.into_report(stop)
@@ -160,6 +163,7 @@ impl<R: Replica> World<'_, R> {
             history: self.observers.history.unwrap_or_default(),
             actions: self.observers.actions.unwrap_or_default(),
             missed: self.observers.missed.map(|position| self.scenario.expect[position].clone()),
+            omitted: self.observers.omitted,
             firings: self.observers.firings,
             details: self.observers.details.unwrap_or_default(),
             contradiction: checkers

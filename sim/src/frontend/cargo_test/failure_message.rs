@@ -2,6 +2,7 @@
 
 use crate::engine::report::{Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
+use crate::engine::trace::RecordingLimit;
 use crate::output::artifact::shell_quoted;
 use crate::output::explanation::explain;
 use crate::output::viewer;
@@ -23,7 +24,7 @@ pub(super) fn failure_message(
     out: &Path,
     announce: &mut dyn FnMut(&str),
 ) -> String {
-    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, true);
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(RecordingLimit::WHOLE_HISTORY));
     if let Outcome::Finished(report) = &run.outcome {
         let (word, rest) = headline(report);
         announce(&format!(
@@ -64,7 +65,8 @@ fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path
     };
     let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
     let regression = shrunk.regression(simulator);
-    let (report, recording) = simulator.run_recorded(&regression, shrunk.seed);
+    let (report, recording) =
+        simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
     let save = |name: &str, text: String| {
         fs::write(dir.join(name), text).ok().map(|()| shell_quoted(&dir.join(name).to_string_lossy()))
     };

@@ -5,7 +5,7 @@
 //! | `scenario.json` | the scenario, with all defaults written out |
 //! | `result.json` | seed, version, verdict, violation, fingerprint and counts |
 //! | `history.jsonl` | the operations of the clients, one event per line |
-//! | `trace.jsonl.zst` | the trace, one record per line |
+//! | `trace.jsonl.zst` | the trace, one record per line; of a long run, its end |
 //! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
 //! | `shrink-result.json` | added by the command `shrink`: its result, which `keep` then uses |
 //!
@@ -15,6 +15,7 @@ mod replay_comparison;
 mod difference_text;
 mod json_lines_reader;
 mod fuzz_input;
+mod long_runs;
 mod read;
 mod record;
 #[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
@@ -145,7 +146,7 @@ pub fn write(
     write_sparing(None, out, scenario, report, recording)
 }
 
-/// As [`write`], but the file `input`, from which the scenario was read, keeps its content.
+/// As [`write()`], but the file `input`, from which the scenario was read, keeps its content.
 pub(crate) fn write_sparing(
     input: Option<&Path>,
     out: &Path,
@@ -163,8 +164,7 @@ pub(crate) fn write_sparing(
     for (name, content) in &files {
         to_file(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
-    to_file(&fresh.join(HISTORY), |file| write_lines(file, HistoryRecord::all(&recording.history)))
-        .map_err(at(&target.join(HISTORY)))?;
+    to_file(&fresh.join(HISTORY), |file| recording.write_history(file)).map_err(at(&target.join(HISTORY)))?;
     // A folder cannot replace another one that is not empty.
     if fs::rename(&fresh, &target).is_err() {
         for name in [HISTORY].into_iter().chain(files.map(|(name, _)| name)) {
@@ -222,7 +222,12 @@ fn contents(
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
     let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
     Ok([
-        (TRACE, compressed_lines(recording.trace.iter().map(TraceRecord::from))?),
+        (
+            TRACE,
+            compressed_lines(
+                recording.trace[recording.omitted.carried_lines..].iter().map(TraceRecord::from),
+            )?,
+        ),
         (REPRO, file_text(&repro(target, report, recording))),
         (SCENARIO, file_text(&scenario.to_json())),
         (RESULT, file_text(&serde_json::to_string_pretty(&result)?)),

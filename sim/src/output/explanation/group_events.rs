@@ -10,7 +10,9 @@ use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
-use crate::engine::trace::{AppliedAction, Description, Detail, Record, Recording, Write, WrittenLog};
+use crate::engine::trace::{
+    AppliedAction, Description, Detail, NodeSoFar, Record, Recording, Write, WrittenLog,
+};
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
 use std::collections::{BTreeMap, VecDeque};
@@ -197,6 +199,7 @@ impl<'a> Grouping<'a> {
             }
             Detail::Disk { .. } => {}
             Detail::Disagreement(ref disagreement) => self.run.add_disagreement(disagreement),
+            Detail::SoFar(node, ref state) => self.resume(node, state),
             Detail::StateText(node, ref text) => {
                 (self.node(node).state_text, self.current().state_texts.1) = (text, text);
             }
@@ -239,6 +242,16 @@ impl<'a> Grouping<'a> {
                 self.current().cause = self.pending.requests.get(&token).and_then(|(_, replied)| *replied);
             }
         }
+    }
+
+    /// Takes over a node from the part of the run that the recording leaves out.
+    fn resume(&mut self, node: NodeId, state: &'a NodeSoFar) {
+        self.run.shows_writes |= 0 < state.log.last().index.0;
+        let node = self.node(node);
+        (node.is_up, node.view) = (state.is_up, state.view.as_deref().filter(|_| state.is_up));
+        (node.log, node.durable_log) = (state.log.clone(), state.durable_log.clone());
+        (node.omitted_writes, node.omitted_texts) = (state.pending_writes, state.pending_texts);
+        node.state_text = state.state_text.as_deref().unwrap_or_default();
     }
 
     /// A line of a node that is only text.
@@ -307,7 +320,10 @@ impl<'a> Grouping<'a> {
     fn durable(&mut self, node: NodeId, write: &'a Write) {
         self.continue_sync(node);
         self.node(node).durable_log.apply(write);
-        self.current().cause = self.pending.writes.get_or_default(node).pop_front();
+        match &mut self.node(node).omitted_writes {
+            0 => self.current().cause = self.pending.writes.get_or_default(node).pop_front(),
+            omitted => *omitted -= 1,
+        }
         self.add(Effect::Durable(write));
     }
 
@@ -321,6 +337,10 @@ impl<'a> Grouping<'a> {
 
     fn text_write_is_durable(&mut self, node: NodeId, removed: &'a [RequestId]) {
         self.continue_sync(node);
+        if let omitted @ 1.. = &mut self.node(node).omitted_texts {
+            *omitted -= 1;
+            return;
+        }
         let Some((step, effect)) = self.node(node).pending_writes.pop_front() else { return };
         self.current().cause = Some(step);
         if let [Effect::WroteText(write), later @ ..] = &mut self.run.steps[step].effects[effect..]
@@ -435,9 +455,10 @@ impl<'a> Grouping<'a> {
 
     /// Makes the current line a part of the current step.
     fn claim_line(&mut self) {
-        let line = self.line;
-        self.current().line = line;
-        self.current().lines.push(line);
+        if let Some(step) = self.run.steps.last_mut() {
+            step.line = self.line;
+            step.lines.push(self.line);
+        }
     }
 
     fn current(&mut self) -> &mut Step<'a> {

@@ -118,6 +118,7 @@ impl Explanation {
             }
         }
         notes.extend(summary::damage(&run, &subjects));
+        notes.extend(omission(recording));
         let mut shown = SortedMap::new();
         let mut lines = 0;
         let lines_max = if run.has_own_words { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
@@ -185,6 +186,14 @@ impl ShownStep {
 /// The [`Explanation`] of a run as lines of text.
 pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
     Explanation::new(report, recording).text_lines()
+}
+
+/// A sentence about the part of a long run that is left out, if any.
+pub(crate) fn omission(recording: &Recording) -> Option<String> {
+    let until = summary::clock(recording.omitted.until?);
+    Some(format!(
+        "The run is long. Of the steps before {until}, only the last faults and operations were kept."
+    ))
 }
 
 /// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.

@@ -45,6 +45,9 @@ pub(super) struct Node<'a> {
     pub(super) durable_log: WrittenLog,
     /// The step and the effect of each [`TextWrite`] that is not durable.
     pub(super) pending_writes: VecDeque<(usize, usize)>,
+    /// The numbers of writes, and of those in words, that are not durable and whose steps the recording leaves out.
+    pub(super) omitted_writes: usize,
+    pub(super) omitted_texts: usize,
     /// Its last state in the words of its system; empty if it has not described it.
     pub(super) state_text: &'a str,
     /// The same for the node and its disk at the end of the run.

@@ -63,6 +63,7 @@ impl PageData {
             version: VERSION,
             scenario: name.to_owned(),
             claim: String::new(),
+            start: None,
             seed: String::new(),
             fingerprint: Fingerprint(0),
             verdict: Verdict::Violation,

@@ -318,7 +318,7 @@ function stateOf(node, line) {
 // The overview: the whole run, with the visible part marked.
 function drawOverview() {
   const { context: c, width, height } = size(overview);
-  const x = (at) => (at / Math.max(run.end, 1)) * width;
+  const x = (at) => ((at - runStart()) / runLength()) * width;
   const tall = (height - 8) / run.nodes;
   for (const band of run.bands) {
     const lead = band.role === "leader";

@@ -91,7 +91,7 @@ function hideTip() {
 }
 
 let dragsOverview = false;
-const overviewTo = (event) => centre((event.offsetX / Math.max(1, overview.clientWidth)) * run.end);
+const overviewTo = (event) => centre(runStart() + (event.offsetX / Math.max(1, overview.clientWidth)) * runLength());
 overview.addEventListener("pointerdown", (event) => {
   dragsOverview = true;
   overview.setPointerCapture(event.pointerId);

@@ -36,6 +36,10 @@ pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
                 logs.insert(*node, WrittenLog::new(*snapshot, entries));
                 (node, entries)
             }
+            Detail::SoFar(node, state) => {
+                logs.insert(*node, state.log.clone());
+                (node, &state.log.entries)
+            }
             Detail::Wrote(node, write @ (Write::Entries { .. } | Write::Snapshot(_))) => {
                 logs.get_or_default(*node).apply(write);
                 (node, if let Write::Entries { entries, .. } = write { entries } else { &[] })
@@ -58,7 +62,12 @@ pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
     let mut latest = SortedMap::new();
     let mut changes = Vec::new();
     for placed in &recording.details {
-        let Detail::State(view) = &placed.detail else { continue };
+        let view = match &placed.detail {
+            Detail::State(view) => Some(view),
+            Detail::SoFar(_, state) => state.view.as_ref(),
+            _ => None,
+        };
+        let Some(view) = view else { continue };
         let (node, commit, applied) = (view.node.get(), view.commit.0, view.applied.0);
         if latest.insert(node, (commit, applied)) != Some((commit, applied)) {
             changes.push(Progress { node, line: placed.lines_before.saturating_sub(1), commit, applied });

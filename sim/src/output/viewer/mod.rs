@@ -18,6 +18,10 @@ use crate::scenario::Scenario;
 use page_data::PageData;
 use seaworthy_history::report::Counterexample;
 
+/// About the most bytes that the lines of a page take, and those of one line without its text.
+const LINE_BYTES_MAX: usize = 8 << 20;
+const BYTES_PER_LINE: usize = 60;
+
 const PAGE: &str = include_str!("page.html");
 const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = concat!(
@@ -36,9 +40,19 @@ const SCRIPT: &str = concat!(
 );
 
 /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
-/// from a file is only shown as text.
+/// from a file is only shown as text. Of a long run, the page shows the end.
 pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
-    page_of(&PageData::new(scenario, report, recording))
+    let mut bytes = 0;
+    let too_many = recording.trace.iter().rposition(|line| {
+        bytes += BYTES_PER_LINE + line.text.len();
+        LINE_BYTES_MAX < bytes
+    });
+    let end = too_many.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
+        let mut end = recording.clone();
+        end.omit_before(recording.start_of_step(line), None);
+        end
+    });
+    page_of(&PageData::new(scenario, report, end.as_ref().unwrap_or(recording)))
 }
 
 /// The data of that page, which `showRun` takes as JSON.

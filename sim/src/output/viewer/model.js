@@ -213,3 +213,7 @@ function refilter() {
   drawRows();
   redraw();
 }
+
+// The page of a long run shows only its end.
+const runStart = () => run.start ?? 0;
+const runLength = () => Math.max(run.end - runStart(), 1);

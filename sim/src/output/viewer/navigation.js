@@ -2,10 +2,10 @@
 
 // Shows the part between two positions of the axis, moved and limited so that it stays within the run.
 function look(start, end) {
-  const last = state.why ? model.whyTimes.length - 1 : Math.max(run.end, 1),
+  const span = state.why ? model.whyTimes.length - 1 : runLength(),
     least = state.why ? 1 : 2000;
-  const low = -last * 0.02 - least / 2,
-    whole = last * 1.07 + least;
+  const low = (state.why ? 0 : runStart()) - span * 0.02 - least / 2,
+    whole = span * 1.07 + least;
   const length = Math.min(Math.max(end - start, least), whole);
   const left = Math.max(low, Math.min((start + end - length) / 2, low + whole - length));
   state.start = fromAxis(left);

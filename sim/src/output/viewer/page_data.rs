@@ -11,7 +11,7 @@ use crate::engine::trace::arrows::{Arrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
 use crate::engine::trace::{Description, Record, Recording, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
-use crate::output::explanation::Explanation;
+use crate::output::explanation::{Explanation, omission};
 use crate::scenario::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -29,6 +29,9 @@ pub(super) struct PageData {
     pub(super) fingerprint: Fingerprint,
     pub(super) verdict: Verdict,
     pub(super) headline: String,
+    /// Time from which a long run is shown. Left out if all of it is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) start: Option<u64>,
     /// Time at which the run ended.
     pub(super) end: u64,
     pub(super) nodes: u64,
@@ -169,11 +172,13 @@ impl PageData {
             schema_version: SCHEMA_VERSION,
             version: VERSION,
             scenario: report.scenario.clone(),
-            claim: scenario.claim.clone(),
+            claim: omission(recording)
+                .map_or_else(|| scenario.claim.clone(), |note| format!("{} {note}", scenario.claim)),
             seed: report.seed.to_string(),
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,
             headline: format!("{word} {rest}").trim_end().to_owned(),
+            start: recording.omitted.until.map(|until| until.0),
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),

@@ -25,6 +25,17 @@ pub(super) fn state_changes(recording: &Recording) -> Vec<StateChange> {
                 (node, placed.lines_before, true, text.clone())
             }
             Detail::Disk { node, text, .. } => (node, line_before, true, text.clone()),
+            Detail::SoFar(node, state) => {
+                let text = state.disk_text.clone();
+                changes.extend(text.is_some().then_some(StateChange {
+                    node: node.get(),
+                    line: line_before,
+                    is_disk: true,
+                    text,
+                }));
+                let Some(text) = &state.state_text else { continue };
+                (node, line_before, false, Some(text.clone()))
+            }
             _ => continue,
         };
         changes.push(StateChange { node: node.get(), line, is_disk, text });

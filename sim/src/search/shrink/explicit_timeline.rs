@@ -90,7 +90,7 @@ pub(super) fn write_out(search: &mut Search<'_>) {
 }
 
 fn write(search: &mut Search<'_>) {
-    let (report, recording) = search.recorded();
+    let Some((report, recording)) = search.recorded() else { return };
     let violating_node = report.violation.as_ref().and_then(|found| found.node);
     let mut candidates: Vec<Scenario> = Vec::new();
     let healed = search.best.liveness.check

@@ -43,7 +43,7 @@ pub(super) fn name_firings(search: &mut Search<'_>) {
         return;
     }
     search.enter("naming the firings of fault points");
-    let firings = search.recorded().1.firings;
+    let Some(firings) = search.recorded().map(|(_, recording)| recording.firings) else { return };
     let rule = |Firing { name, node, nth, .. }: &Firing| FaultPointRule {
         node: Some(node.get()),
         nth: Some(*nth),

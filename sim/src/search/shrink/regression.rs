@@ -4,6 +4,7 @@ use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::{Failure, ShrunkScenario, Size};
 use crate::base::catch_panic::catch_panic;
 use crate::engine::run::Simulator;
+use crate::engine::trace::RecordingLimit;
 use crate::scenario::Scenario;
 use crate::scenario::model::Expectation;
 
@@ -20,7 +21,8 @@ impl ShrunkScenario {
         if !scenario.expect.iter().any(Expectation::is_violation) {
             return None;
         }
-        let (report, recording) = catch_panic(|| simulator.run_recorded(scenario, seed)).ok()?;
+        let (report, recording) =
+            catch_panic(|| simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, seed)).ok()?;
         let property = report.violated().filter(|property| scenario.expects_violation_of(*property))?;
         (labelled(simulator.system(), scenario.clone(), property, &report).claim == scenario.claim).then(
             || Self {

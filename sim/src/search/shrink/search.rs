@@ -10,7 +10,7 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::Options as WorldOptions;
 use crate::interface::custom_property::When;
 use crate::scenario::model::Scenario;
@@ -45,7 +45,8 @@ pub(super) struct Search<'a> {
     needed_bugs: Vec<String>,
     /// A seed at which the best fails.
     seed: u64,
-    /// The size of the best scenario.
+    /// The report and the size of that run.
+    report: RunReport,
     size: Size,
     options: &'a Options<'a>,
     /// The most steps of a candidate's run.
@@ -87,6 +88,7 @@ pub(super) struct Checkpoint {
     best: Scenario,
     seed: u64,
     any_seed: bool,
+    report: RunReport,
     size: Size,
 }
 
@@ -163,6 +165,7 @@ impl<'a> Search<'a> {
             candidate_limit: options.candidates,
             size: Size::default(),
             stage: "begin",
+            report: first,
         };
         // A violation in the liveness phase may also be possible without that phase.
         let taken = search.take_with(1, &|_, _| Some(ends.clone()), MOST_SEEDS);
@@ -208,9 +211,14 @@ impl<'a> Search<'a> {
         self.candidate_limit = self.tried.saturating_add(candidates).min(self.options.candidates);
     }
 
-    /// Runs the best scenario again, and records it.
-    pub(super) fn recorded(&self) -> (RunReport, Recording) {
-        self.options.simulator.run_recorded(&self.best, self.seed)
+    /// Runs the best scenario again, and records it; `None` if the search is over, or the run is too long to be recorded whole.
+    pub(super) fn recorded(&self) -> Option<(RunReport, Recording)> {
+        let run = (!self.is_over()).then(|| self.record(&self.best, self.seed));
+        run.filter(|(_, recording)| recording.omitted.until.is_none())
+    }
+
+    fn record(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        self.options.simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, seed)
     }
 
     /// Tries `count` candidates in order, each at the seed of the best scenario and at some others, and accepts the
@@ -293,14 +301,25 @@ impl<'a> Search<'a> {
 
     /// The current state.
     pub(super) fn checkpoint(&self) -> Checkpoint {
-        let Self { best, seed, any_seed, size, .. } = self;
-        Checkpoint { best: best.clone(), seed: *seed, any_seed: *any_seed, size: *size }
+        let Self { best, seed, any_seed, report, size, .. } = self;
+        Checkpoint {
+            best: best.clone(),
+            seed: *seed,
+            any_seed: *any_seed,
+            report: report.clone(),
+            size: *size,
+        }
     }
 
     /// Returns to an earlier state.
     pub(super) fn restore(&mut self, checkpoint: Checkpoint) {
-        let Checkpoint { best, seed, any_seed, size } = checkpoint;
-        (self.best, self.seed, self.any_seed, self.size) = (best, seed, any_seed, size);
+        Checkpoint {
+            best: self.best,
+            seed: self.seed,
+            any_seed: self.any_seed,
+            report: self.report,
+            size: self.size,
+        } = checkpoint;
     }
 
     /// Switches to another failing run of the best scenario, from the range of seeds with this number. Returns whether
@@ -330,10 +349,10 @@ impl<'a> Search<'a> {
             unreachable!("it was found above")
         };
         let trial = &trials[taken];
-        self.seed = trial.seeds[0];
-        self.best = ending(self.options.simulator, *scenario, at);
-        let (report, recording) = self.recorded();
-        self.size = Size::of(&self.best, &report, &recording);
+        let (best, seed) = (ending(self.options.simulator, *scenario, at), trial.seeds[0]);
+        let (report, recording) = self.record(&best, seed);
+        self.size = Size::of(&best, &report, &recording);
+        (self.best, self.seed, self.report) = (best, seed, report);
         self.report_progress();
         Some(trial.candidate)
     }
@@ -422,7 +441,7 @@ impl<'a> Search<'a> {
     pub(super) fn finish(mut self) -> ShrunkScenario {
         // For a missed expectation latencies stay random, so that a few seeds say little about the others.
         self.any_seed &= self.failure.property().is_some();
-        let (report, _) = self.recorded();
+        let report = self.report;
         let seeds = if self.any_seed { Vec::new() } else { vec![self.seed] };
         self.options.simulator.system().reset_fields_of_the_store(&mut self.best);
         let best = match self.failure {

@@ -74,7 +74,7 @@ fn recount(search: &mut Search<'_>, start: Start) -> bool {
     if search.best.rules.is_empty() {
         return false;
     }
-    let sent = sent_messages(&search.recorded().1);
+    let Some(sent) = search.recorded().map(|(_, recording)| sent_messages(&recording)) else { return false };
     let changed = |scenario: &Scenario, _| {
         let rules =
             scenario.rules.iter().map(|rule| recounted(rule, &sent, start).unwrap_or_else(|| rule.clone()));

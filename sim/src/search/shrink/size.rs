@@ -32,12 +32,13 @@ impl Size {
         let is_fault = |applied: &&AppliedAction| {
             !matches!(applied.action, Action::Invoke { .. }) && applied.owner != Owner::RecoveryCheck
         };
-        let faults = recording.actions.iter().filter(is_fault).count();
+        let faults = recording.actions.iter().filter(is_fault).count() + recording.omitted.faults;
         let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),
             faults: (faults + scenario.rules.len() + recording.firings.len()) as u64,
-            operations: recording.history.iter().filter(invoked).count() as u64,
+            operations: (recording.history.iter().filter(invoked).count() + recording.omitted.operations)
+                as u64,
             events: causal_depth(report, recording),
             steps: report.steps,
         }

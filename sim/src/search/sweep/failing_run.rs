@@ -5,7 +5,7 @@ use super::{Outcome, Panic, Source, catch_panic, difference, replay_command, ver
 use crate::base::program::test_command;
 use crate::engine::report::{RunReport, Verdict, run_identity};
 use crate::engine::run::Simulator;
-use crate::engine::trace::Recording;
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
 use crate::output::explanation::explain;
 use std::path::{Path, PathBuf};
@@ -29,14 +29,15 @@ impl<'a> ExaminedRun<'a> {
         simulator: &'a Simulator,
         (source, seed): (&'a Source, u64),
         outcome: Outcome,
-        record: bool,
+        record: Option<RecordingLimit>,
     ) -> Self {
         let only = |outcome| Self { simulator, source, seed, outcome, recording: None, artifact: None };
         let Outcome::Finished(report) = outcome else { return only(outcome) };
-        if !fails(&report) && !record {
+        if !fails(&report) && record.is_none() {
             return only(Outcome::Finished(report));
         }
-        match catch_panic(|| simulator.run_recorded(&source.scenario(seed), seed)) {
+        let limit = record.unwrap_or(RecordingLimit::WHOLE_HISTORY);
+        match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
             Ok((second, recording))
                 if second == report || fails(&report) && is_repetition(&report, &second) =>
             {
@@ -124,13 +125,18 @@ fn not_deterministic(
     let mut lines = vec![format!("NOT DETERMINISTIC: {}", difference(first, second)), run_identity(first)];
     let scenario = source.scenario(seed);
     let compare = || {
-        let [one, other] = [(); 2].map(|()| simulator.run_recorded(&scenario, seed).1.trace);
-        compare_traces(&one, &other)
+        let [one, other] =
+            [(); 2].map(|()| simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, seed).1);
+        match compare_traces(&one.trace, &other.trace) {
+            _ if one.omitted.until.or(other.omitted.until).is_some() => {
+                "the run is too long to compare its traces: give it a shorter duration".into()
+            }
+            Some(difference) => difference.to_string(),
+            None => "the traces of two recorded runs are equal: the difference is not in the trace".into(),
+        }
     };
-    lines.push(simulator.first_difference(&scenario, seed).unwrap_or_else(|| match catch_panic(compare) {
-        Ok(Some(difference)) => difference.to_string(),
-        Ok(None) => "the traces of two recorded runs are equal: the difference is not in the trace".into(),
-        Err(panic) => format!("a recorded run panicked: {panic}"),
+    lines.push(simulator.first_difference(&scenario, seed).unwrap_or_else(|| {
+        catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
     }));
     let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
     lines.push(format!("Repeat:  {repeat}"));

@@ -1,6 +1,6 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
-use super::run::{print_trace, sources_to_run, write_page};
+use super::run::{print_trace, recording_limit, sources_to_run, write_page};
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{Format, ReplayArguments};
@@ -10,7 +10,7 @@ use crate::frontend::cli::inputs::saved_failures::full_target;
 use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
 use crate::output::artifact::{
-    Artifact, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted,
+    Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted,
 };
 use crate::search::sweep::{Source, catch_panic};
 use std::path::Path;
@@ -63,15 +63,17 @@ fn by_seed(
     seed: u64,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let (report, recording) = match catch_panic(|| simulator.run_recorded(&source.scenario(seed), seed)) {
-        Ok(run) => run,
-        Err(panic) => {
-            failure::panicked(output, source, seed, &panic)?;
-            return Ok(Exit::Internal);
-        }
-    };
+    let limit = recording_limit(&arguments.trace);
+    let (report, recording) =
+        match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
+            Ok(run) => run,
+            Err(panic) => {
+                failure::panicked(output, source, seed, &panic)?;
+                return Ok(Exit::Internal);
+            }
+        };
     if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
+        print_trace(&arguments.trace, Format::Human, &recording, output)?;
     }
     human_output::run(output, &report)?;
     // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
@@ -100,24 +102,31 @@ fn by_artifact(
         return Err(Error::Input(format!("this run violates {property}, which is switched off")));
     }
     let seed = artifact.result.run.seed;
-    let (report, recording) = match catch_panic(|| simulator.run_recorded(&artifact.scenario, seed)) {
-        Ok(run) => run,
-        Err(panic) => {
-            let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
-            failure::panicked(output, &source, seed, &panic)?;
-            return Ok(Exit::Internal);
-        }
-    };
+    let limit = recording_limit(&arguments.trace);
+    let (report, recording) =
+        match catch_panic(|| simulator.run_recorded_within(limit, &artifact.scenario, seed)) {
+            Ok(run) => run,
+            Err(panic) => {
+                let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
+                failure::panicked(output, &source, seed, &panic)?;
+                return Ok(Exit::Internal);
+            }
+        };
     let comparison = compare(&artifact, &report, &recording.trace)?;
     if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
+        print_trace(&arguments.trace, Format::Human, &recording, output)?;
     }
     human_output::run(output, &report)?;
     if report.verdict != Verdict::Ok && !arguments.trace.trace {
         let source = Source::find(&dir.join("scenario.json").to_string_lossy(), simulator.system()).ok();
         failure::print_explanation(output, source.as_ref(), &report, &recording)?;
     }
-    if let Some(difference) = &comparison.difference {
+    // The first difference of a long run may be in the part that is left out.
+    let is_first = |found: &&Difference| {
+        let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
+        recording.omitted.until.is_none() && !begins_late
+    };
+    if let Some(difference) = comparison.difference.as_ref().filter(is_first) {
         human_output::difference(output, difference)?;
     }
     output.line(replay_summary(&artifact, comparison.outcome, &report))?;

@@ -31,7 +31,7 @@ pub(crate) fn replay(
         }
     };
     if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording.trace, output)?;
+        print_trace(&arguments.trace, Format::Human, &recording, output)?;
     }
     human_output::run(output, &report)?;
     write_page(&arguments.trace, &run.scenario, &report, &recording)?;
@@ -45,7 +45,7 @@ pub(crate) fn replay(
         if let Some(seed) = run.failing_seed(simulator, &report) {
             let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
             let source = Source::fixed(&path.to_string_lossy(), *run.scenario);
-            let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, true);
+            let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, None);
             failure::save(&mut examined, &arguments.failure.out);
             failure::advise(output, &examined)?;
         }

@@ -3,7 +3,7 @@
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
-use crate::engine::trace::{Recording, TraceLine};
+use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
@@ -91,11 +91,12 @@ fn run_one(
         &|scenario, seed| simulator.run(scenario, seed),
     );
     let wall = started.elapsed();
-    let record = arguments.trace.trace || arguments.trace.html.is_some();
+    let record =
+        (arguments.trace.trace || arguments.trace.html.is_some()).then(|| recording_limit(&arguments.trace));
     let (mut run, is_traced) =
         (ExaminedRun::new(simulator, (source, seed), outcome, record), arguments.trace.trace);
     if let Some(recording) = run.recording.as_ref().filter(|_| is_traced) {
-        print_trace(&arguments.trace, format, &recording.trace, output)?;
+        print_trace(&arguments.trace, format, recording, output)?;
     }
     if let Outcome::Finished(report) = &run.outcome {
         format.reporter().verdict_of_single_run(output, report, wall)?;
@@ -108,6 +109,11 @@ fn run_one(
     }
     summary.failures.extend(run.failure());
     Ok(())
+}
+
+/// What these options need of the beginning of a long run.
+pub(crate) fn recording_limit(arguments: &TraceArguments) -> RecordingLimit {
+    if arguments.trace { RecordingLimit::WHOLE_TRACE } else { RecordingLimit::WHOLE_HISTORY }
 }
 
 /// Writes the HTML page of a run, if `--html` is given.
@@ -127,13 +133,13 @@ pub(crate) fn write_page(
 pub(crate) fn print_trace(
     arguments: &TraceArguments,
     format: Format,
-    trace: &[TraceLine],
+    recording: &Recording,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let wanted = |line: &&TraceLine| {
+    let wanted = |line: &TraceLine| {
         arguments.until.is_none_or(|until| line.at <= Time::ZERO + until)
             && arguments.node.is_none_or(|node| line.node == Some(node))
     };
     let Some(print) = format.reporter().trace_printer() else { return Ok(()) };
-    Ok(trace.iter().filter(wanted).try_for_each(|line| print(output, line))?)
+    Ok(recording.for_each_line(&mut |line| if wanted(line) { print(output, line) } else { Ok(()) })?)
 }

@@ -171,7 +171,7 @@ impl RunningSweep<'_, '_> {
     /// Counts an outcome. A failure is saved, and announced before that if its cause is new.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
-        let mut run = ExaminedRun::new(self.simulator, (source, seed), outcome, false);
+        let mut run = ExaminedRun::new(self.simulator, (source, seed), outcome, None);
         let failure = run.failure();
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if failure.is_some() && interrupt::is_terminated() {

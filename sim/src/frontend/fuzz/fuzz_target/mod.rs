@@ -149,7 +149,7 @@ fn save(simulator: &Simulator, input: FuzzInput, report: RunReport, out: &Path) 
     let (word, rest) = headline(&report);
     let mut lines = vec![format!("{word} {rest}"), run_identity(&report)];
     let source = Source::fixed("INPUT", input.scenario);
-    let mut run = ExaminedRun::new(simulator, (&source, input.seed), Outcome::Finished(report), true);
+    let mut run = ExaminedRun::new(simulator, (&source, input.seed), Outcome::Finished(report), None);
     run.save(out);
     match &run.artifact {
         Some(Err(error)) => lines.push(format!("the run could not be saved: {error}")),

@@ -132,7 +132,7 @@ fn save_found(
     let (Some(seed), Some(found_in)) = (bug.first_seed, &bug.first_source) else { return Ok(()) };
     let source = Source::fixed(bug.bug, search.scenario(found_in, seed));
     let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
-    let mut run = ExaminedRun::new(simulator, (&source, seed), outcome, false);
+    let mut run = ExaminedRun::new(simulator, (&source, seed), outcome, None);
     save(&mut run, &out_of_environment());
     match (format, run.failure()) {
         (HumanOrJson::Json, _) => json_output::run(output, &run),

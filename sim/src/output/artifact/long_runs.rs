@@ -1,0 +1,116 @@
+//! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
+
+use super::{HistoryRecord, compressed_lines, platform, write_lines};
+use crate::engine::trace::{Recording, RecordingLimit};
+use std::io::{self, Write};
+
+const IN_MEMORY: &str = "plain data is compressed into memory";
+
+impl RecordingLimit {
+    /// For a run that may be saved. A history without its beginning would not be linearizable.
+    pub(crate) const WHOLE_HISTORY: Self = Self {
+        pack_history: Some(|events, first| {
+            compressed_lines(HistoryRecord::all(events).skip(first)).expect(IN_MEMORY)
+        }),
+        ..Self::END_ONLY
+    };
+
+    /// For a run whose trace is also printed.
+    #[cfg(feature = "system-cli")]
+    pub(crate) const WHOLE_TRACE: Self = Self {
+        pack_trace: Some(|lines, first| {
+            compressed_lines(lines[first..].iter().map(super::TraceRecord::from)).expect(IN_MEMORY)
+        }),
+        ..Self::WHOLE_HISTORY
+    };
+}
+
+impl Recording {
+    /// Writes the history, with the part that [`RecordingLimit::WHOLE_HISTORY`] has compressed.
+    pub(super) fn write_history(&self, file: &mut dyn Write) -> io::Result<()> {
+        for part in &self.omitted.history {
+            io::copy(&mut platform::decompress(&part[..])?, file)?;
+        }
+        write_lines(file, HistoryRecord::all(&self.history).skip(self.omitted.carried_events))
+    }
+
+    /// Visits the lines of the trace, with those that [`RecordingLimit::WHOLE_TRACE`] has compressed.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn for_each_line(
+        &self,
+        visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
+    ) -> io::Result<()> {
+        for part in &self.omitted.trace {
+            for line in io::read_to_string(platform::decompress(&part[..])?)?.lines() {
+                let record: super::TraceRecord = serde_json::from_str(line)?;
+                visit(&record.try_into().map_err(io::Error::other)?)?;
+            }
+        }
+        self.trace[self.omitted.carried_lines..].iter().try_for_each(visit)
+    }
+}
+
+#[cfg(feature = "system-cli")]
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::time::Span;
+    use crate::engine::run::Simulator;
+    use crate::output::explanation::Explanation;
+    use crate::output::viewer;
+    use crate::scenario::parse;
+    use crate::search::shrink::Size;
+    use crate::search::swarm;
+
+    fn history_and_trace(recording: &Recording) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        recording.write_history(&mut bytes).unwrap();
+        recording.for_each_line(&mut |line| writeln!(bytes, "{line}")).unwrap();
+        bytes
+    }
+
+    #[test]
+    fn a_limit_changes_neither_history_and_trace_nor_the_nodes_at_the_end() {
+        let (simulator, limit) =
+            (Simulator::default(), RecordingLimit { lines: 150, ..RecordingLimit::WHOLE_TRACE });
+        let short = (0..40).map(swarm::random_message_order::generate);
+        let long = (0..).map(swarm::generate).filter(|scenario| scenario.duration < Span::seconds(5));
+        for scenario in short.chain(long.take(3)) {
+            let (report, whole) = simulator.run_recorded(&scenario, 0);
+            let (again, end) = simulator.run_recorded_within(limit, &scenario, 0);
+            assert_eq!(report, again);
+            assert!(end.trace.len() < 1000 && end.details.len() < 1000, "{}", scenario.name);
+            assert!(history_and_trace(&whole) == history_and_trace(&end), "{}", scenario.name);
+            let summary = |recording| {
+                let states = Explanation::new(&report, recording).states;
+                let states =
+                    states.iter().flat_map(|state| state.split("; ")).filter(|part| !part.contains("since"));
+                (
+                    Vec::from_iter(states.map(str::to_owned)),
+                    Size::of(&scenario, &report, recording).operations,
+                )
+            };
+            assert_eq!(summary(&whole), summary(&end), "{}", scenario.name);
+        }
+    }
+
+    #[test]
+    fn a_late_failure_is_explained_by_an_early_fault_and_write_and_has_a_small_page() {
+        let text = r#"{"name": "a", "claim": "It holds.", "duration": "900s", "injected": ["read_unconfirmed"],
+            "cluster": {"check_quorum": false}, "timeline": [
+                {"at": "0s", "do": {"campaign": 1}},
+                {"at": "1s", "do": {"isolate": 1}},
+                {"at": "3s", "do": {"invoke": {"client": 1, "command": "SET a v", "node": 2}}},
+                {"at": "899s", "do": {"invoke": {"client": 2, "command": "GET a", "node": 1}}}]}"#;
+        let (simulator, scenario) = (Simulator::default(), parse("a.json", text).unwrap());
+        let limit = RecordingLimit { lines: 1000, ..RecordingLimit::END_ONLY };
+        let (report, end) = simulator.run_recorded_within(limit, &scenario, 0);
+        let explanation = Explanation::new(&report, &end).text_lines().join("\n");
+        let page = viewer::page(&scenario, &report, &simulator.run_recorded(&scenario, 0).1);
+        for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "The run is long"]
+        {
+            assert!(explanation.contains(part) && page.contains(part), "no {part:?} in {explanation}");
+        }
+        assert!(page.len() < 10 << 20, "{} bytes", page.len());
+    }
+}
