@@ -93,6 +93,11 @@ pub struct RunReport {
 }
 
 impl RunReport {
+    /// Whether a signal may have ended the run, so that it says nothing about the system.
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.cutoff == Some(Cutoff::Steps) && crate::base::interruption::has_ended_a_run()
+    }
+
     /// The property that was violated, if any.
     pub fn violated(&self) -> Option<Property> {
         self.violation.as_ref().map(|found| found.property)

@@ -68,7 +68,7 @@ impl<A: Application> Beginning<A> {
             }
             world.limit_recording(self.limit);
             let (report, recording) = world.run_to_first_stop();
-            if report.verdict == Verdict::Ok && report.violation.is_some() {
+            if report.verdict == Verdict::Ok && report.violation.is_some() || report.is_interrupted() {
                 return Some((report, recording));
             }
             property = unexpected_violation(&report)?;

@@ -2,6 +2,7 @@
 
 use super::{Stop, World};
 use crate::base::catch_panic::catch_panic;
+use crate::base::interruption::RunDeadline;
 use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -35,10 +36,14 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(super) fn run_to_first_stop(mut self) -> (RunReport, Recording) {
+        let deadline = RunDeadline::from_now();
         let stop = until_panic(|| {
             loop {
                 if let Err(stop) = self.step() {
                     break stop;
+                }
+                if deadline.ends_run() {
+                    break Stop::Cutoff(Cutoff::Steps);
                 }
                 if let Some(limit) = self.observers.limit {
                     self.keep_recording_within(limit);

@@ -3,6 +3,7 @@
 use super::name_and_claim::{labelled, regression_claim, regression_name};
 use super::{Failure, ShrunkScenario, Size};
 use crate::base::catch_panic::catch_panic;
+use crate::base::interruption::has_ended_a_run;
 use crate::engine::run::Simulator;
 use crate::engine::trace::RecordingLimit;
 use crate::scenario::Scenario;
@@ -47,7 +48,9 @@ impl ShrunkScenario {
             scenario.needs_properties = vec![name.to_owned()];
         }
         let report = simulator.run(&scenario, self.seed);
-        scenario.claim = regression_claim(simulator.system(), &scenario, property, &report);
+        if !report.is_interrupted() {
+            scenario.claim = regression_claim(simulator.system(), &scenario, property, &report);
+        }
         if scenario.injected.is_empty() {
             scenario.name = regression_name(&scenario, property);
         }
@@ -57,7 +60,8 @@ impl ShrunkScenario {
                     && (scenario.injected.is_empty()
                         || simulator.run(&scenario.without_bugs(), *seed).violation.is_none())
             };
-            let others = (0..TRIED).filter(|seed| *seed != self.seed).filter(fails);
+            let others =
+                (0..TRIED).take_while(|_| !has_ended_a_run()).filter(|seed| *seed != self.seed).filter(fails);
             scenario.seeds = [self.seed].into_iter().chain(others).take(KEPT).collect();
         }
         scenario

@@ -135,6 +135,9 @@ impl<'a> Search<'a> {
             options.simulator.run_with(&scenario, Randomness::seeded(seed), seed, WorldOptions::default())
         };
         let (first, recording) = catch_panic(|| run(scenario, seed)).map_err(panics)?;
+        if first.is_interrupted() {
+            return Err(ShrinkError::Stopped);
+        }
         let missed = recording.missed.filter(|missed| !missed.is_violation()).map(Failure::Misses);
         let failure =
             first.violated().map(Failure::Violates).or(missed).ok_or(ShrinkError::Holds { seed })?;
@@ -351,6 +354,9 @@ impl<'a> Search<'a> {
         let trial = &trials[taken];
         let (best, seed) = (ending(self.options.simulator, *scenario, at), trial.seeds[0]);
         let (report, recording) = self.record(&best, seed);
+        if report.is_interrupted() {
+            return None;
+        }
         self.size = Size::of(&best, &report, &recording);
         (self.best, self.seed, self.report) = (best, seed, report);
         self.report_progress();

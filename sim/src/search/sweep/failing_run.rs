@@ -32,6 +32,7 @@ impl<'a> ExaminedRun<'a> {
         record: Option<RecordingLimit>,
     ) -> Self {
         let only = |outcome| Self { simulator, source, seed, outcome, recording: None, artifact: None };
+        let record = record.filter(|_| !outcome.is_interrupted());
         let Outcome::Finished(report) = outcome else { return only(outcome) };
         if !fails(&report) && record.is_none() {
             return only(Outcome::Finished(report));
@@ -43,6 +44,7 @@ impl<'a> ExaminedRun<'a> {
             {
                 Self { recording: Some(recording), ..only(Outcome::Finished(report)) }
             }
+            Ok((second, _)) if second.is_interrupted() => only(Outcome::Finished(report)),
             Ok((second, _)) => only(Outcome::Differed { first: Box::new(report), second: Box::new(second) }),
             Err(panic) => only(Outcome::Panicked(panic)),
         }

@@ -47,7 +47,7 @@ pub use summary::{
     verify_command,
 };
 
-use crate::engine::report::RunReport;
+use crate::engine::report::{RunReport, Verdict};
 use crate::scenario::Scenario;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
@@ -101,6 +101,13 @@ pub enum Outcome {
     },
     /// The simulator or the core panicked.
     Panicked(Panic),
+}
+
+impl Outcome {
+    /// Whether a signal has ended the run. It then counts as not started.
+    pub(crate) fn is_interrupted(&self) -> bool {
+        matches!(self, Self::Finished(report) if report.is_interrupted())
+    }
 }
 
 /// Number of runs of all batches together.
@@ -173,6 +180,9 @@ fn run_selected(
         (first, second)
     });
     match result {
+        Ok((first, Some(second))) if first.is_interrupted() || second.is_interrupted() => {
+            Outcome::Finished(if first.verdict == Verdict::Ok { second } else { first })
+        }
         Ok((first, Some(second))) if first != second => {
             Outcome::Differed { first: Box::new(first), second: Box::new(second) }
         }

@@ -154,6 +154,17 @@ fn signalled(directory: &TestDirectory, sweep: &str, signals: &[&str]) -> Comman
 }
 
 #[test]
+fn the_first_ctrl_c_ends_a_long_run_which_then_has_no_verdict() {
+    let directory = TestDirectory::new();
+    let long = r#"{"name": "long", "claim": "It holds.", "duration": "24h", "workload": {"clients": 3}}"#;
+    fs::write(directory.path("long.json"), long).unwrap();
+    let ended = signalled(&directory, "run calm.json long.json --format jsonl", &["-INT"]);
+    assert_eq!((ended.code, ended.stdout.lines().count()), (130, 1), "{}", ended.stdout);
+    let ended = signalled(&directory, "sweep calm.json long.json --seeds 1 --format jsonl", &["-INT"]);
+    assert_eq!((ended.code, &summary(&ended)["runs"]), (130, &Value::from(1)));
+}
+
+#[test]
 fn sigterm_ends_a_shard_with_a_partial_result_which_merge_does_not_take_for_a_whole_one() {
     let directory = TestDirectory::new();
     let sweep = "sweep calm.json --for 100h --shard 1/1 --jobs 1 --format jsonl";

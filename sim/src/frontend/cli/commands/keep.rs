@@ -72,7 +72,7 @@ fn regression(
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
         return Ok(Some(whole()));
     }
-    let interrupted = interrupt::watch();
+    let interrupted = interrupt::watch_and_end_long_runs();
     let known =
         report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
     match known.map_or_else(|| shrink_failure(simulator, failure, &arguments.limits, interrupted), Ok) {

@@ -1,5 +1,6 @@
 //! `seaworthy run`: one run per scenario.
 
+use crate::base::interruption::has_ended_a_run;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
@@ -10,7 +11,7 @@ use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::terminal::output::{UNSURE, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::scenario::Scenario;
@@ -35,7 +36,7 @@ pub(crate) fn run(
     let sources = sources_to_run(simulator, &arguments.scenarios, &arguments.trace)?;
     let sources = sources.into_iter().map(|source| arguments.inject.apply(simulator, source));
     let batches = sources.map(|source| source.map(batch)).collect::<Result<Vec<_>, _>>()?;
-    let interrupted = interrupt::watch();
+    let interrupted = interrupt::watch_and_end_long_runs();
     let started = Instant::now();
     let mut summary = Summary::new(&batches);
     for (position, batch) in batches.iter().enumerate() {
@@ -50,6 +51,7 @@ pub(crate) fn run(
         output.flush()?;
         warn_of_unused(&summary, &batches, position..position + 1);
     }
+    summary.interrupted |= has_ended_a_run();
     summary.set_wall_time(started.elapsed());
     reporter.all_single_runs(output, &summary)?;
     output.flush()?;
@@ -90,6 +92,13 @@ fn run_one(
         arguments.outcome.verify_determinism.then_some(&run_again),
         &|scenario, seed| simulator.run(scenario, seed),
     );
+    if outcome.is_interrupted() {
+        anstream::eprintln!(
+            "{UNSURE}INTERRUPTED{UNSURE:#} {} seed {seed}: the run has no verdict",
+            source.argument()
+        );
+        return Ok(());
+    }
     let wall = started.elapsed();
     let record =
         (arguments.trace.trace || arguments.trace.html.is_some()).then(|| recording_limit(&arguments.trace));

@@ -23,7 +23,7 @@ pub(crate) fn shrink(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let failure = find_failure(simulator, "shrink", &arguments.failure)?;
-    let interrupted = interrupt::watch();
+    let interrupted = interrupt::watch_and_end_long_runs();
     let shrunk = match shrink_failure(simulator, &failure, &arguments.limits, interrupted) {
         Ok(shrunk) => shrunk,
         Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(Exit::Interrupted),

@@ -3,7 +3,7 @@
 use crate::engine::report::{VERSION, headline};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::save;
+use crate::frontend::cli::formats::failure::{advise, save};
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, UNSURE};
@@ -74,7 +74,7 @@ fn run_batches<'a>(
     output: &mut Output,
 ) -> io::Result<(Summary, FailuresByCause<'a>)> {
     let total = runs(batches);
-    let interrupt = interrupt::watch();
+    let interrupt = interrupt::watch_and_end_long_runs();
     let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
     let options = Options {
         jobs: threads(arguments.jobs),
@@ -86,7 +86,8 @@ fn run_batches<'a>(
     summary.declare(simulator.system());
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
     let failures = FailuresByCause::new(batches.len());
-    let mut running = RunningSweep { simulator, arguments, batches, output, summary, progress, failures };
+    let mut running =
+        RunningSweep { simulator, arguments, batches, output, summary, progress, failures, has_gap: false };
     let mut written = Ok(());
     let covered = Mutex::new(Coverage::default());
     let covering = |scenario: &Scenario, seed: u64| {
@@ -165,17 +166,28 @@ struct RunningSweep<'a, 'o> {
     summary: Summary,
     progress: Progress,
     failures: FailuresByCause<'a>,
+    /// Whether a signal has ended a run. Later runs are not counted, because `merge` needs the seeds without a gap.
+    has_gap: bool,
 }
 
 impl RunningSweep<'_, '_> {
     /// Counts an outcome. A failure is saved, and announced before that if its cause is new.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
+        self.has_gap |= outcome.is_interrupted();
         let mut run = ExaminedRun::new(self.simulator, (source, seed), outcome, None);
         let failure = run.failure();
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if failure.is_some() && interrupt::is_terminated() {
             return Ok(ControlFlow::Break(()));
+        }
+        if self.has_gap {
+            if failure.is_some() {
+                save(&mut run, &self.arguments.outcome.out);
+                anstream::eprintln!("{}", announcement(source, seed, &run.outcome));
+                advise(&mut Output::stderr(), &run)?;
+            }
+            return Ok(ControlFlow::Continue(()));
         }
         if failure.is_some_and(|failure| !self.failures.has_cause_of(&failure)) {
             self.progress.print(&announcement(source, seed, &run.outcome));

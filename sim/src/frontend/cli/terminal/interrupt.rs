@@ -1,10 +1,12 @@
 //! Ctrl-C and SIGTERM end a command in an orderly way, with its results so far.
 //!
-//! A run may hang. So a second Ctrl-C ends the process at once, and SIGTERM after [`GRACE_TIME`]. A second SIGTERM does not,
+//! A run then has a second to end. But a step may hang. So a second Ctrl-C ends the process at once, and SIGTERM after [`GRACE_TIME`]. A second SIGTERM does not,
 //! because `timeout` and GNU parallel send several. SIGHUP is left alone, so that `nohup` works.
 
 #![allow(clippy::disallowed_methods, reason = "only real time can tell that a run hangs")]
 
+use super::output::note;
+use crate::base::interruption;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,6 +17,11 @@ use std::{io, process, thread};
 /// How long the started runs may take after SIGTERM. Slurm and Kubernetes wait 30 seconds by default.
 const GRACE_TIME: Duration = Duration::from_secs(20);
 
+/// How often the flags are looked at.
+pub(crate) const TICK: Duration = Duration::from_millis(100);
+
+/// Whether the command can do without the runs that it has started.
+static ENDS_LONG_RUNS: AtomicBool = AtomicBool::new(false);
 /// Set by both signals.
 static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 /// Set by SIGTERM.
@@ -26,6 +33,12 @@ pub(crate) fn watch() -> &'static AtomicBool {
     // A signal without a handler ends the process at once.
     INSTALLED.call_once(|| drop(install()));
     &INTERRUPTED
+}
+
+/// As [`watch`], and the signals also end long runs. The caller must leave their reports out.
+pub(crate) fn watch_and_end_long_runs() -> &'static AtomicBool {
+    ENDS_LONG_RUNS.store(true, Ordering::SeqCst);
+    watch()
 }
 
 /// Whether the process has received SIGTERM.
@@ -42,16 +55,29 @@ fn install() -> io::Result<()> {
     // The actions of a signal run in this order.
     flag::register_conditional_shutdown(SIGINT, 128 + SIGINT, Arc::clone(&INTERRUPTED))?;
     flag::register(SIGINT, Arc::clone(&INTERRUPTED))?;
-    thread::Builder::new().spawn(exit_after_grace_time)?;
+    thread::Builder::new().spawn(keep_time)?;
     flag::register(SIGTERM, Arc::clone(&TERMINATED))?;
     flag::register(SIGTERM, Arc::clone(&INTERRUPTED))?;
     Ok(())
 }
 
-fn exit_after_grace_time() {
-    while !is_terminated() {
-        thread::sleep(Duration::from_secs(1));
+fn keep_time() {
+    const PATIENCE: Duration = Duration::from_secs(3);
+    let (mut since_interrupted, mut since_terminated) = (Duration::ZERO, Duration::ZERO);
+    while since_terminated < GRACE_TIME {
+        thread::sleep(TICK);
+        if !INTERRUPTED.load(Ordering::SeqCst) {
+            continue;
+        }
+        if ENDS_LONG_RUNS.load(Ordering::SeqCst) {
+            interruption::tick();
+        }
+        since_interrupted += TICK;
+        if is_terminated() {
+            since_terminated += TICK;
+        } else if since_interrupted == PATIENCE {
+            note("still finishing; a second Ctrl-C ends the program at once");
+        }
     }
-    thread::sleep(GRACE_TIME);
     process::exit(exit_code().into());
 }

@@ -1,0 +1,38 @@
+//! Ends long runs after Ctrl-C. Short ones still finish, because a command needs them to report what it has found.
+
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+
+/// The ticks that a run may last.
+const TICKS_PER_RUN: u32 = 10;
+
+/// Stays 0 unless the command line is interrupted.
+static TICKS: AtomicU32 = AtomicU32::new(0);
+static HAS_ENDED_A_RUN: AtomicBool = AtomicBool::new(false);
+
+/// Notes that some real time has passed since the interruption.
+#[cfg(feature = "system-cli")]
+pub(crate) fn tick() {
+    TICKS.fetch_add(1, Ordering::Relaxed);
+}
+
+pub(crate) fn has_ended_a_run() -> bool {
+    HAS_ENDED_A_RUN.load(Ordering::SeqCst)
+}
+
+/// The tick at which a run must end.
+pub(crate) struct RunDeadline(u32);
+
+impl RunDeadline {
+    pub(crate) fn from_now() -> Self {
+        Self(TICKS.load(Ordering::Relaxed) + TICKS_PER_RUN)
+    }
+
+    #[inline]
+    pub(crate) fn ends_run(&self) -> bool {
+        let is_over = self.0 <= TICKS.load(Ordering::Relaxed);
+        if is_over {
+            HAS_ENDED_A_RUN.store(true, Ordering::SeqCst);
+        }
+        is_over
+    }
+}
