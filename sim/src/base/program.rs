@@ -16,7 +16,15 @@ pub(crate) fn program() -> &'static str {
 
 /// The command that runs a seed of the current test again; `None` in a program with the command line.
 pub(crate) fn test_command(seed: u64) -> Option<String> {
-    let thread = std::thread::current();
-    let test = thread.name().filter(|name| *name != "main").unwrap_or("");
-    COMMAND.get().is_none().then(|| format!("SEAWORTHY_SEED={seed} cargo test {test}").trim_end().to_owned())
+    COMMAND.get().is_none().then(|| command_of_test(&test_name(), seed))
+}
+
+/// The name of the test that runs on this thread; empty if it is unknown.
+pub(crate) fn test_name() -> String {
+    std::thread::current().name().filter(|name| *name != "main").unwrap_or("").to_owned()
+}
+
+/// The command that runs a seed of a test.
+pub(crate) fn command_of_test(test: &str, seed: u64) -> String {
+    format!("SEAWORTHY_SEED={seed} cargo test {test}").trim_end().to_owned()
 }

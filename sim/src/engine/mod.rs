@@ -14,4 +14,5 @@ pub(crate) mod nemesis;
 pub mod specification;
 pub(crate) mod trace;
 pub(crate) mod report;
+pub(crate) mod journal;
 pub(crate) mod run;

@@ -5,6 +5,7 @@ use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
+use crate::engine::journal::{self, NotedRun};
 use crate::engine::report::RunReport;
 use crate::engine::specification::Specification;
 use crate::engine::trace::{Recording, RecordingLimit};
@@ -12,6 +13,7 @@ use crate::engine::world::{Options, World};
 use crate::interface::replica::Replica;
 use crate::scenario::{Scenario, SystemDescription};
 use std::any::Any;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// The default limit of steps. The longest runs of the swarm take some hundred thousand.
@@ -167,6 +169,7 @@ impl Simulator {
         seed: u64,
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
+        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
         let (report, recording) = (self.run)(scenario, &mut random, settings);
         (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }

@@ -1,24 +1,27 @@
 //! Runs the seeds of a test until its result is known.
 
+use super::crash_notice::CrashNotice;
 use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
 use crate::base::property::Property;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::output::artifact::out_of_environment;
+use crate::scenario::Scenario;
 use crate::search::sweep::{Batch, Options, Outcome, Source, Summary, runs, sweep};
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::path::Path;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The first run whose report is `wanted` or that has none, with its source and seed. `wanted` also gets the
-/// position of the batch.
+/// The first run whose report is `wanted` or that has none, with its source and seed. `count` gets each report
+/// up to that one, after the position of its batch.
 fn first_run<'a>(
     simulator: &Simulator,
     batches: &'a [Batch],
-    mut wanted: impl FnMut(usize, &RunReport) -> bool,
+    wanted: impl Fn(&RunReport) -> bool + Sync,
+    mut count: impl FnMut(usize, &RunReport),
 ) -> Result<Option<(&'a Source, u64, Outcome)>, String> {
     if runs(batches) == 0 {
         return Err("no seed to run: the range is empty".to_owned());
@@ -27,9 +30,20 @@ fn first_run<'a>(
     // The tests of a crate already run in parallel.
     let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
     let mut first = None;
-    sweep(batches, options, &|scenario, seed| simulator.run(scenario, seed), &mut |batch, seed, outcome| {
-        if matches!(&outcome, Outcome::Finished(report) if !wanted(batch, report)) {
-            return ControlFlow::Continue(());
+    let notice = CrashNotice::new();
+    let run = |scenario: &Scenario, seed| {
+        notice.set(&scenario.name, seed);
+        let report = simulator.run(scenario, seed);
+        // A later run could end the process before this one is reported.
+        interrupt.fetch_or(wanted(&report), Ordering::Relaxed);
+        report
+    };
+    sweep(batches, options, &run, &mut |batch, seed, outcome| {
+        if let Outcome::Finished(report) = &outcome {
+            count(batch, report);
+            if !wanted(report) {
+                return ControlFlow::Continue(());
+            }
         }
         first = Some((&batches[batch].source, seed, outcome));
         ControlFlow::Break(())
@@ -43,11 +57,11 @@ pub(super) fn find_violation(
     property: Property,
 ) -> Result<FoundViolation, String> {
     let mut other = String::new();
-    let first = first_run(simulator, batches, |_, report| {
+    let violates = |report: &RunReport| report.violated() == Some(property);
+    let first = first_run(simulator, batches, violates, |_, report| {
         if let Some(found) = &report.violation {
             other = format!("; seed {} violates {found}", report.seed);
         }
-        report.violated() == Some(property)
     })?;
     match first {
         Some((_, _, Outcome::Finished(RunReport { violation: Some(found), .. }))) => Ok(found),
@@ -64,10 +78,9 @@ pub(super) fn check(
     out: &Path,
 ) -> Result<(), String> {
     let mut summary = Summary::new(batches);
-    let first = first_run(simulator, batches, |position, report| {
-        summary.count_reached(position, report);
-        report.verdict != Verdict::Ok
-    })?;
+    let fails = |report: &RunReport| report.verdict != Verdict::Ok;
+    let first =
+        first_run(simulator, batches, fails, |position, report| summary.count_reached(position, report))?;
     for (position, batch) in batches.iter().enumerate() {
         if let Some(warnings) = summary.unused_warnings(position, &batch.source) {
             print_now(&warnings.to_string());

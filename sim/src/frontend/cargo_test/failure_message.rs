@@ -1,5 +1,6 @@
 //! The message of a test that fails, and the files that it names.
 
+use super::crash_notice::CrashNotice;
 use crate::engine::report::{Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::engine::trace::RecordingLimit;
@@ -24,6 +25,8 @@ pub(super) fn failure_message(
     out: &Path,
     announce: &mut dyn FnMut(&str),
 ) -> String {
+    let notice = CrashNotice::new();
+    notice.set(source.name(), seed);
     let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(RecordingLimit::WHOLE_HISTORY));
     if let Outcome::Finished(report) = &run.outcome {
         let (word, rest) = headline(report);

@@ -21,6 +21,7 @@ mod scenarios;
 mod assertions;
 mod demanded_marks;
 mod failure_message;
+mod crash_notice;
 
 #[cfg(test)]
 mod tests;

@@ -12,6 +12,8 @@ mod output_file;
 mod formats;
 mod reporter;
 mod inputs;
+#[cfg(unix)]
+mod supervisor;
 mod commands;
 
 use crate::base::program::{program, set_program};
@@ -76,6 +78,9 @@ impl<S: Simulated> System<S> {
 
 impl Simulator {
     /// Parses the arguments of the process, runs the command, and returns its exit code.
+    ///
+    /// To report a fatal signal in a system of your own, a command that makes runs starts the program a second time, on Unix. So the
+    /// code before this call runs in both processes, unless `SEAWORTHY_SINGLE_PROCESS` is set.
     pub fn main(&self) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let path = || shell_quoted(&std::env::args_os().next().unwrap_or_default().to_string_lossy());

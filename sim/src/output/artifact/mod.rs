@@ -200,6 +200,12 @@ fn folder_for(input: Option<&Path>, out: &Path, scenario: &Scenario, report: &Ru
         .expect("the names do not end")
 }
 
+/// How the name of a folder begins while this process writes it.
+#[cfg(not(target_family = "wasm"))]
+pub(crate) fn unfinished_prefix(process: u32) -> String {
+    format!(".unfinished-{process}-")
+}
+
 /// Whether both paths lead to one file, also through links.
 pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
     #[cfg(unix)]

@@ -8,7 +8,7 @@ const COMPRESSION_LEVEL: i32 = 3;
 
 /// A new folder in `parent`, which is removed when it is dropped.
 pub(super) fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path>> {
-    tempfile::Builder::new().prefix(".unfinished-").tempdir_in(parent)
+    tempfile::Builder::new().prefix(&super::unfinished_prefix(std::process::id())).tempdir_in(parent)
 }
 
 pub(super) fn compress(

@@ -14,7 +14,7 @@ use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::Options as WorldOptions;
 use crate::interface::custom_property::When;
 use crate::scenario::model::Scenario;
-use crate::search::sweep::catch_panic;
+use crate::search::sweep::{catch_panic, spawn_for_runs};
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -386,7 +386,7 @@ impl<'a> Search<'a> {
         if jobs <= 1 {
             work();
         } else {
-            std::thread::scope(|scope| (0..jobs).for_each(|_| drop(scope.spawn(work))));
+            std::thread::scope(|scope| (0..jobs).for_each(|_| spawn_for_runs(scope, work)));
         }
         outcomes.into_inner().expect("nothing panics while it holds the lock")
     }

@@ -3,6 +3,7 @@
 
 use super::{Outcome, Panic, Source, catch_panic, difference, replay_command, verify_command};
 use crate::base::program::test_command;
+use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict, run_identity};
 use crate::engine::run::Simulator;
 use crate::engine::trace::{Recording, RecordingLimit};
@@ -37,6 +38,7 @@ impl<'a> ExaminedRun<'a> {
         if !fails(&report) && record.is_none() {
             return only(Outcome::Finished(report));
         }
+        let _noted = journal::begin_named(source.argument(), seed);
         let limit = record.unwrap_or(RecordingLimit::WHOLE_HISTORY);
         match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
             Ok((second, recording))

@@ -34,6 +34,7 @@ pub(crate) use failures_by_cause::FailuresByCause;
 pub use merge_shards::merge;
 pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;
+pub(crate) use parallel::spawn_for_runs;
 pub use plan::{Plan, PlannedBatch};
 pub use scenario_names::built_in_names;
 pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source};
@@ -47,6 +48,7 @@ pub use summary::{
     verify_command,
 };
 
+use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenario::Scenario;
 use std::num::NonZeroUsize;
@@ -173,13 +175,14 @@ fn run_selected(
     second_run: Option<Runner<'_>>,
     runner: Runner<'_>,
 ) -> Outcome {
+    let _noted = journal::begin_named(source.argument(), seed);
     let result = catch_panic(|| {
         let scenario = source.scenario(seed);
         let first = runner(&scenario, seed);
         let second = second_run.map(|runner| runner(&scenario, seed));
         (first, second)
     });
-    match result {
+    let outcome = match result {
         Ok((first, Some(second))) if first.is_interrupted() || second.is_interrupted() => {
             Outcome::Finished(if first.verdict == Verdict::Ok { second } else { first })
         }
@@ -188,7 +191,10 @@ fn run_selected(
         }
         Ok((first, _)) => Outcome::Finished(first),
         Err(panic) => Outcome::Panicked(panic),
-    }
+    };
+    // The consumer may be far behind when another run ends the process.
+    journal::add_failure(|| Failure::of(source.name(), source.argument(), seed, &outcome));
+    outcome
 }
 
 /// The position of the batch and the seed of run number `index`.

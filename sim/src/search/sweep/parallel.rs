@@ -6,6 +6,7 @@ use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Condvar, Mutex, mpsc};
+use std::thread::{Builder, Scope};
 
 /// How many results may wait for an earlier one. This limits the memory of a sweep in which one run is slow.
 pub(super) const AHEAD_MAX: u64 = 1024;
@@ -36,7 +37,7 @@ pub fn run_parallel_ordered<T: Send>(
         for _ in 0..jobs {
             let sender = sender.clone();
             let queue = &queue;
-            scope.spawn(move || {
+            spawn_for_runs(scope, move || {
                 let next = |need| if interrupt.load(Ordering::Relaxed) { None } else { queue.take(need) };
                 run_tasks(&next, &|index| {
                     sender.send((index, work(index))).expect("the receiver lasts as long as the threads");
@@ -49,6 +50,13 @@ pub fn run_parallel_ordered<T: Send>(
             consume(index, result)
         });
     });
+}
+
+/// Starts a thread with the usual stack of a main thread, so that a run overflows it only if its replay does.
+pub(crate) fn spawn_for_runs<'scope>(scope: &'scope Scope<'scope, '_>, work: impl FnOnce() + Send + 'scope) {
+    let is_chosen = std::env::var_os("RUST_MIN_STACK").is_some();
+    let builder = if is_chosen { Builder::new() } else { Builder::new().stack_size(8 << 20) };
+    builder.spawn_scoped(scope, work).expect("the operating system starts a thread");
 }
 
 /// Passes the results to `consume` in the order of their index.

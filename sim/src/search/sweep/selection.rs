@@ -39,6 +39,14 @@ impl Selection {
         })
     }
 
+    /// The name of the scenario, or of the kind of random scenarios.
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Self::Fixed { scenario, .. } => &scenario.name,
+            Self::Random(random) => random.argument,
+        }
+    }
+
     pub(crate) fn argument(&self) -> &str {
         match self {
             Self::Fixed { argument, .. } => argument,

@@ -342,14 +342,14 @@ impl FailureCause {
         }
     }
 
-    pub(super) fn detail(&self) -> &str {
+    pub(crate) fn detail(&self) -> &str {
         match self {
             Self::Violation(found) => &found.detail,
             Self::Expectation(detail) | Self::NotDeterministic(detail) | Self::Panic(detail) => detail,
         }
     }
 
-    pub(super) fn violation(&self) -> Option<&FoundViolation> {
+    pub(crate) fn violation(&self) -> Option<&FoundViolation> {
         if let Self::Violation(found) = self { Some(found) } else { None }
     }
 }

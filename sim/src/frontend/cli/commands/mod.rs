@@ -32,6 +32,8 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
     #[cfg(feature = "process")]
     let simulator = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(simulator);
     let simulator = &arguments.without.apply(simulator)?;
+    #[cfg(unix)]
+    super::supervisor::continue_in_worker(simulator, &arguments)?;
     output::set_raft(simulator.system().shows_raft_state());
     let mut output = Output::stdout();
     match arguments.command {

@@ -1,6 +1,7 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
 use super::run::{print_trace, recording_limit, sources_to_run, write_page};
+use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{Format, ReplayArguments};
@@ -63,6 +64,7 @@ fn by_seed(
     seed: u64,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    let noted = journal::begin_named(source.argument(), seed);
     let limit = recording_limit(&arguments.trace);
     let (report, recording) =
         match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
@@ -72,6 +74,7 @@ fn by_seed(
                 return Ok(Exit::Internal);
             }
         };
+    drop(noted);
     if arguments.trace.trace {
         print_trace(&arguments.trace, Format::Human, &recording, output)?;
     }

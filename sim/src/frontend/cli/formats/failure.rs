@@ -1,5 +1,6 @@
 //! Prints the lines about a failure in colour.
 
+use crate::engine::journal;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet};
@@ -10,6 +11,7 @@ use std::path::Path;
 /// Saves a run if it has failed. If it cannot be saved, the reason is printed to stderr.
 pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     run.save(out);
+    journal::add_failure(|| run.failure());
     if let Some(Err(error)) = &run.artifact {
         anstream::eprintln!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }

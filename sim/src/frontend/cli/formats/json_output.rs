@@ -76,10 +76,15 @@ pub(crate) fn report(output: &mut Output, report: &RunReport, wall: Option<Durat
 pub(crate) fn run(output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
     match (&run.outcome, &run.failure()) {
         (Outcome::Finished(finished), _) => report(output, finished, None)?,
-        (_, Some(failure)) => output.json(&Line::Failure(Versioned::new(failure)))?,
+        (_, Some(found)) => failure(output, found)?,
         (_, None) => unreachable!("a run without a report is a failure"),
     }
     output.flush()
+}
+
+/// Prints a failure whose run has no report.
+pub(crate) fn failure(output: &mut Output, failure: &Failure) -> io::Result<()> {
+    output.json(&Line::Failure(Versioned::new(failure)))
 }
 
 /// Prints the summary of a sweep.

@@ -9,6 +9,8 @@ use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, Unde
 use std::fmt::{self, Write};
 use std::io;
 
+const DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8"?>"#;
+
 /// The result of a test case, in JUnit's terms.
 enum Case {
     /// All checks passed.
@@ -54,7 +56,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         suites += &all.enclose("checks", unchecked);
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
-    output.line(r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
+    output.line(DECLARATION)?;
     // The schema of Jenkins allows `skipped` only on a single suite.
     output.line(format_args!(
         r#"<testsuites name="seaworthy{shard}" {} time="{:.3}">"#,
@@ -63,6 +65,16 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     ))?;
     output.text(suites.as_bytes())?;
     output.line("</testsuites>")
+}
+
+/// Writes the document of a command that has ended without a summary.
+#[cfg(unix)]
+pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::Result<()> {
+    let (mut all, mut suite) = (Suite::default(), Suite::default());
+    failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
+    let suite = all.enclose("sweep", suite);
+    output.line(DECLARATION)?;
+    output.line(format_args!("<testsuites name=\"seaworthy\" {}>\n{suite}</testsuites>", all.counts()))
 }
 
 fn of_scenario<'a>(
@@ -74,12 +86,7 @@ fn of_scenario<'a>(
     let class = &figures.argument;
     let tally = &figures.tally;
     for failure in failures {
-        let case = match failure.cause {
-            FailureCause::Violation(_) | FailureCause::Expectation(_) => Case::Failure,
-            FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => Case::Error,
-        };
-        let text = format!("{}\n{}", failure.headline(), failure.replay_command());
-        suite.case(class, &format!("seed {}", failure.seed), &case, &failure.short_name(), &text);
+        suite.failure(class, failure);
     }
     if tally.cutoffs > 0 {
         let mut text = format!("{} of {} runs exceeded a limit", tally.cutoffs, tally.runs);
@@ -94,6 +101,15 @@ fn of_scenario<'a>(
 }
 
 impl Suite {
+    fn failure(&mut self, class: &str, failure: &Failure) {
+        let case = match failure.cause {
+            FailureCause::Violation(_) | FailureCause::Expectation(_) => Case::Failure,
+            FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => Case::Error,
+        };
+        let text = format!("{}\n{}", failure.headline(), failure.replay_command());
+        self.case(class, &format!("seed {}", failure.seed), &case, &failure.short_name(), &text);
+    }
+
     /// Adds a test case; the first line of `text` is its message.
     fn case(&mut self, class: &str, name: &str, case: &Case, kind: &str, text: &str) {
         let (element, count) = match case {

@@ -22,6 +22,8 @@ pub(crate) const TICK: Duration = Duration::from_millis(100);
 
 /// Whether the command can do without the runs that it has started.
 static ENDS_LONG_RUNS: AtomicBool = AtomicBool::new(false);
+/// Whether the parent process acts on a second Ctrl-C. This one gets the first twice: from the terminal and from the parent.
+pub(crate) static HAS_SUPERVISOR: AtomicBool = AtomicBool::new(false);
 /// Set by both signals.
 static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 /// Set by SIGTERM.
@@ -53,7 +55,9 @@ pub(crate) fn exit_code() -> u8 {
 
 fn install() -> io::Result<()> {
     // The actions of a signal run in this order.
-    flag::register_conditional_shutdown(SIGINT, 128 + SIGINT, Arc::clone(&INTERRUPTED))?;
+    if !HAS_SUPERVISOR.load(Ordering::SeqCst) {
+        flag::register_conditional_shutdown(SIGINT, 128 + SIGINT, Arc::clone(&INTERRUPTED))?;
+    }
     flag::register(SIGINT, Arc::clone(&INTERRUPTED))?;
     thread::Builder::new().spawn(keep_time)?;
     flag::register(SIGTERM, Arc::clone(&TERMINATED))?;

@@ -1,0 +1,115 @@
+//! Notes in files which runs are in progress and which have failed, so that another process can tell after a fatal signal.
+//!
+//! Nothing is noted until a folder is named. A note that cannot be written is left out: the runs matter more.
+#![cfg_attr(
+    not(all(unix, feature = "system-cli")),
+    allow(dead_code, reason = "only the command line reads the notes")
+)]
+
+use crate::scenario::Scenario;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::fs::{self, File};
+use std::io::{Seek, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::thread::{self, ThreadId};
+
+/// The file with one line per failure.
+const FAILURES: &str = "failures";
+
+static FOLDER: OnceLock<PathBuf> = OnceLock::new();
+
+/// The files for runs in progress, which are named by their positions, each with the thread that uses it.
+static SLOTS: Mutex<Vec<(Option<ThreadId>, Arc<File>)>> = Mutex::new(Vec::new());
+
+/// All that is needed to repeat a run.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum NotedRun<'a> {
+    /// The argument that selects its scenario, and its seed. This is much shorter to write.
+    Named(Cow<'a, str>, u64),
+    Whole(Box<Cow<'a, Scenario>>, u64),
+}
+
+/// Withdraws the note of a run when it is dropped.
+pub(crate) struct InProgress {
+    slot: usize,
+    file: Arc<File>,
+}
+
+/// Begins to take notes in this folder.
+pub(crate) fn open(folder: &Path) {
+    FOLDER.get_or_init(|| folder.to_owned());
+}
+
+/// Notes the run of this thread, unless a caller has done so.
+pub(crate) fn begin<'a>(run: impl FnOnce() -> NotedRun<'a>) -> Option<InProgress> {
+    let noted = free_slot(FOLDER.get()?)?;
+    noted.set_first_line(serde_json::to_vec(&run()).ok()?);
+    Some(noted)
+}
+
+/// The same by the argument that selects its scenario, unless that is a pipe, which cannot be read again.
+pub(crate) fn begin_named(argument: &str, seed: u64) -> Option<InProgress> {
+    let is_pipe = ["-", "/dev/", "/proc/"].iter().any(|start| argument.starts_with(start));
+    if is_pipe || argument.contains("#run=") {
+        None
+    } else {
+        begin(|| NotedRun::Named(argument.into(), seed))
+    }
+}
+
+fn free_slot(folder: &Path) -> Option<InProgress> {
+    let (mut slots, thread) = (SLOTS.lock().ok()?, Some(thread::current().id()));
+    if slots.iter().any(|(user, _)| *user == thread) {
+        return None;
+    }
+    let slot = slots.iter().position(|(user, _)| user.is_none()).unwrap_or(slots.len());
+    if slot == slots.len() {
+        slots.push((None, Arc::new(File::create(folder.join(slot.to_string())).ok()?)));
+    }
+    slots[slot].0 = thread;
+    Some(InProgress { slot, file: Arc::clone(&slots[slot].1) })
+}
+
+impl InProgress {
+    fn set_first_line(&self, mut line: Vec<u8>) {
+        line.push(b'\n');
+        let mut file = &*self.file;
+        let _ = file.rewind().and_then(|()| file.write_all(&line));
+    }
+}
+
+impl Drop for InProgress {
+    fn drop(&mut self) {
+        self.set_first_line(Vec::new());
+        if let Ok(mut slots) = SLOTS.lock() {
+            slots[self.slot].0 = None;
+        }
+    }
+}
+
+/// Notes a failure, if there is one.
+pub(crate) fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
+    if let Some(folder) = FOLDER.get()
+        && let Some(Ok(line)) = failure().as_ref().map(serde_json::to_string)
+        && let Ok(mut file) = File::options().create(true).append(true).open(folder.join(FAILURES))
+    {
+        let _ = file.write_all((line + "\n").as_bytes());
+    }
+}
+
+/// The runs that a process has not finished.
+pub(crate) fn unfinished_runs(folder: &Path) -> Vec<NotedRun<'static>> {
+    let files = (0_u32..).map_while(|slot| fs::read(folder.join(slot.to_string())).ok());
+    files
+        .filter_map(|bytes| serde_json::from_slice(bytes.split(|byte| *byte == b'\n').next()?).ok())
+        .collect()
+}
+
+/// The failures that a process has noted, in order.
+pub(crate) fn failures<T: DeserializeOwned>(folder: &Path) -> Vec<T> {
+    let bytes = fs::read(folder.join(FAILURES)).unwrap_or_default();
+    bytes.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect()
+}

@@ -1,0 +1,145 @@
+//! Prints the runs that a worker has not finished, and the failures that it had found.
+
+use super::SINGLE_PROCESS;
+use crate::base::short_text::printable;
+use crate::engine::journal::NotedRun;
+use crate::engine::report::Fingerprint;
+use crate::frontend::cli::arguments::Format;
+use crate::frontend::cli::formats::human_output::LINE_MAX;
+use crate::frontend::cli::formats::{github_output, json_output, junit_output};
+use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE};
+use crate::scenario::Scenario;
+use crate::search::sweep::{Failure, FailureCause};
+use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
+use std::process::ExitStatus;
+use std::{fs, io};
+use xxhash_rust::xxh3::xxh3_64;
+
+pub(super) struct CrashReport {
+    out: PathBuf,
+    /// That of the standard output; `None` if that has no place for failures.
+    format: Option<Format>,
+    /// The output for people.
+    text: Output,
+    printed: Vec<Failure>,
+}
+
+impl CrashReport {
+    pub(super) fn new(out: PathBuf, format: Option<Format>) -> Self {
+        let text = if format == Some(Format::Human) { Output::stdout() } else { Output::stderr() };
+        Self { out, format, text, printed: Vec::new() }
+    }
+
+    /// Prints each failure once. The journal has it a second time after it was saved.
+    pub(super) fn failures(&mut self, noted: Vec<Failure>) -> io::Result<()> {
+        for failure in &noted {
+            let is_same = |other: &&Failure| other.seed == failure.seed && other.argument == failure.argument;
+            if !self.printed.iter().any(|other| is_same(&other)) {
+                let latest = noted.iter().rfind(is_same).unwrap_or(failure);
+                let word = if latest.cause.violation().is_some() { "VIOLATION" } else { "FAILED" };
+                self.print(&format!("{BAD}{word}{BAD:#}"), latest, &latest.headline())?;
+                self.printed.push(latest.clone());
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints the run that has ended the process.
+    pub(super) fn crash(&mut self, status: ExitStatus, run: &NotedRun<'_>) -> io::Result<()> {
+        let failure = self.failure_of(run, format!("the system under test ended the process ({status})"));
+        self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, failure.cause.detail())?;
+        self.text.line(format_args!("Debug:   the same in a debugger, with {SINGLE_PROCESS}=1"))?;
+        self.printed.push(failure);
+        Ok(())
+    }
+
+    /// Prints a crash that no single run repeats.
+    pub(super) fn crash_without_run(&mut self, status: ExitStatus, runs: &[NotedRun<'_>]) -> io::Result<()> {
+        if runs.is_empty() {
+            return self
+                .text
+                .line(format_args!("{BAD}CRASH{BAD:#} the process ended outside of a run ({status})"));
+        }
+        for run in runs {
+            let what = format!(
+                "the process ended during this run and others ({status}); none did it alone, so try --jobs 1"
+            );
+            let failure = self.failure_of(run, what);
+            self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, failure.cause.detail())?;
+            self.printed.push(failure);
+        }
+        Ok(())
+    }
+
+    /// Ends the report with the runs in progress at a signal from outside. One of them may hang, or use up the memory.
+    pub(super) fn stopped(mut self, signal: i32, runs: &[NotedRun<'_>]) -> io::Result<()> {
+        for run in runs {
+            let run =
+                self.failure_of(run, format!("the run has no verdict ({})", ExitStatus::from_raw(signal)));
+            self.print(&format!("{UNSURE}INTERRUPTED{UNSURE:#}"), &run, run.cause.detail())?;
+        }
+        self.finish()
+    }
+
+    /// Repeats the failures in the format for programs.
+    pub(super) fn finish(mut self) -> io::Result<()> {
+        self.text.flush()?;
+        let (output, mut failures) = (&mut Output::stdout(), self.printed.iter());
+        match self.format {
+            Some(Format::Json | Format::Jsonl) => {
+                failures.try_for_each(|failure| json_output::failure(output, failure))?
+            }
+            Some(Format::Github) => {
+                failures.try_for_each(|failure| github_output::error(output, None, failure))?
+            }
+            Some(Format::Junit) if !self.printed.is_empty() => {
+                junit_output::write_failures(output, &self.printed)?
+            }
+            _ => {}
+        }
+        output.flush()
+    }
+
+    fn print(&mut self, word: &str, failure: &Failure, what: &str) -> io::Result<()> {
+        let what = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
+        self.text.line(format_args!(
+            "{} seed {}: {word} {what}",
+            printable(&failure.scenario, LINE_MAX),
+            failure.seed
+        ))?;
+        self.text.line(format_args!("Replay:  {}", printable(&failure.replay_command(), usize::MAX)))?;
+        self.text.flush()
+    }
+
+    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> Failure {
+        let (scenario, argument, seed) = match run {
+            NotedRun::Named(argument, seed) => (argument.to_string(), argument.to_string(), *seed),
+            NotedRun::Whole(scenario, seed) => (scenario.name.clone(), self.save(scenario), *seed),
+        };
+        Failure {
+            scenario,
+            argument,
+            seed,
+            cause: FailureCause::Panic(what),
+            fingerprint: None,
+            artifact: None,
+        }
+    }
+
+    /// Saves a scenario that no argument selects, and returns its path. If that fails, it is printed for the standard input.
+    fn save(&self, scenario: &Scenario) -> String {
+        let text = scenario.to_json();
+        let path = self.out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
+        if !path.exists()
+            && let Err(error) = fs::create_dir_all(&self.out).and_then(|()| fs::write(&path, &text))
+        {
+            anstream::eprintln!(
+                "{UNSURE}warning:{UNSURE:#} cannot write {}: {error}\n{text}",
+                path.display()
+            );
+            return "-".to_owned();
+        }
+        path.to_string_lossy().into_owned()
+    }
+}

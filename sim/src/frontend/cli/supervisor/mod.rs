@@ -1,0 +1,116 @@
+//! Runs a command in a worker process, so that a segmentation fault, an abort or a stack overflow in the system under test loses
+//! neither its own run nor the failures before it. Safe Rust cannot handle these signals in the process that gets them.
+
+mod worker;
+mod crash_report;
+
+use super::arguments::{Arguments, Command, Format};
+use super::{Error, Exit, report_error};
+use crate::engine::journal::NotedRun;
+use crate::engine::run::Simulator;
+use crate::output::artifact::{out_of_environment, unfinished_prefix};
+use crate::search::sweep::{ExaminedRun, Source, run_seed};
+use crash_report::CrashReport;
+use signal_hook::consts::{SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM};
+use std::os::unix::process::ExitStatusExt;
+use std::path::{Path, PathBuf};
+use std::{env, fs, io, process};
+use worker::{EndedWorker, Workers};
+
+/// With this variable there is no worker, as a debugger needs it.
+const SINGLE_PROCESS: &str = "SEAWORTHY_SINGLE_PROCESS";
+
+/// Returns in the process that must carry out the command. The supervisor exits instead, so that the rest of the user's `main`
+/// runs once.
+pub(super) fn continue_in_worker(simulator: &Simulator, arguments: &Arguments) -> Result<(), Error> {
+    // Our own Raft has no unsafe code, and the system of `--system` has its own process.
+    let is_needed = simulator.system().program.is_none() && env::var_os(SINGLE_PROCESS).is_none();
+    #[cfg(feature = "process")]
+    let is_needed = is_needed && arguments.system.system.is_none();
+    let Some((out, format)) = destination(&arguments.command).filter(|_| is_needed) else { return Ok(()) };
+    if let Some(folder) = worker::begin() {
+        let Some(run) = worker::only_run(&folder) else { return Ok(()) };
+        repeat(simulator, run, &out)?;
+        process::exit(0);
+    }
+    // A worker that has not recognized its supervisor would start workers without end.
+    if env::var_os(worker::JOURNAL).is_some() {
+        return Ok(());
+    }
+    let mut workers = Workers::default();
+    // Without a temporary folder or a second process, the command still works.
+    let Ok(ended) = workers.run(None) else { return Ok(()) };
+    remove_unfinished_folders(&out, ended.id);
+    let code = match ended.status.code() {
+        Some(code) if ended.unfinished.is_empty() => Ok(code),
+        _ => report(ended, &mut workers, CrashReport::new(out, format)),
+    };
+    process::exit(code.unwrap_or_else(|error| report_error(&error.into()).code().into()))
+}
+
+/// The folder and the format for the failures of a command; `None` if it makes no runs.
+fn destination(command: &Command) -> Option<(PathBuf, Option<Format>)> {
+    Some(match command {
+        Command::Run(run) => (run.outcome.out.clone(), Some(run.outcome.format)),
+        Command::Sweep(sweep) => (sweep.outcome.out.clone(), Some(sweep.outcome.format)),
+        Command::Replay(replay) => (replay.failure.out.clone(), Some(Format::Human)),
+        Command::Shrink(shrink) => (shrink.failure.out.clone(), None),
+        Command::Keep(keep) => (keep.failure.out.clone(), None),
+        Command::Bugs(_) => (out_of_environment(), None),
+        _ => return None,
+    })
+}
+
+/// Makes one run. Its result is in the journal.
+fn repeat(simulator: &Simulator, run: NotedRun<'_>, out: &Path) -> Result<(), Error> {
+    match run {
+        NotedRun::Named(argument, seed) => {
+            let source = Source::find(&argument, simulator.system())?;
+            let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
+            super::formats::failure::save(
+                &mut ExaminedRun::new(simulator, (&source, seed), outcome, None),
+                out,
+            );
+        }
+        NotedRun::Whole(scenario, seed) => drop(simulator.run(&scenario, seed)),
+    }
+    Ok(())
+}
+
+/// Reports a worker that has not finished, and returns the exit code. Of several runs in progress, each is repeated alone.
+fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) -> io::Result<i32> {
+    let EndedWorker { status, unfinished, failures, .. } = ended;
+    report.failures(failures)?;
+    let is_sent = |signal: &i32| [SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM].contains(signal);
+    if let Some(signal) = workers.interruption.or(status.signal().filter(is_sent)) {
+        report.stopped(signal, &unfinished)?;
+        return Ok(128 + signal);
+    }
+    let mut crashes = Vec::new();
+    for run in &unfinished {
+        if unfinished.len() == 1 {
+            crashes.push((run, status));
+        } else if workers.interruption.is_none()
+            && let Ok(alone) = workers.run(Some(run))
+        {
+            report.failures(alone.failures)?;
+            let has_crashed = !alone.unfinished.is_empty() && workers.interruption.is_none();
+            crashes.extend(has_crashed.then_some((run, alone.status)));
+        }
+    }
+    if crashes.is_empty() {
+        report.crash_without_run(status, &unfinished)?;
+    }
+    crashes.into_iter().try_for_each(|(run, status)| report.crash(status, run))?;
+    report.finish()?;
+    Ok(if unfinished.is_empty() { Exit::Internal } else { Exit::Failed }.code().into())
+}
+
+fn remove_unfinished_folders(out: &Path, worker: u32) {
+    for entry in out.read_dir().into_iter().flatten().flatten() {
+        if entry.file_name().to_string_lossy().starts_with(&unfinished_prefix(worker)) {
+            // No command reads a folder that stays.
+            let _ = fs::remove_dir_all(entry.path());
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! The worker process: how it is started, how it knows its role, and how signals reach it.
+
+use crate::engine::journal::{self, NotedRun};
+use crate::frontend::cli::terminal::interrupt::{HAS_SUPERVISOR, TICK};
+use crate::search::sweep::Failure;
+use rustix::process::{Pid, Signal, kill_process};
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::flag;
+use std::os::unix::process::{CommandExt, parent_id};
+use std::path::{Path, PathBuf};
+use std::process::{self, Child, Command, ExitStatus, Stdio};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+use std::{env, fs, io, thread};
+
+/// The variable with the folder of the journal.
+pub(super) const JOURNAL: &str = "SEAWORTHY_JOURNAL";
+
+/// The file in that folder with the only run that the worker makes, instead of its command.
+const ONLY_RUN: &str = "only-run";
+
+/// How often the supervisor looks for a signal and for the end of the worker.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// What a worker has left.
+pub(super) struct EndedWorker {
+    pub(super) id: u32,
+    pub(super) status: ExitStatus,
+    pub(super) unfinished: Vec<NotedRun<'static>>,
+    pub(super) failures: Vec<Failure>,
+}
+
+/// Starts workers, one at a time, and passes Ctrl-C and SIGTERM on to them.
+#[derive(Default)]
+pub(super) struct Workers {
+    /// The signal that is not passed on yet, or 0.
+    received: Arc<AtomicUsize>,
+    /// The last signal that was passed on.
+    pub(super) interruption: Option<i32>,
+}
+
+impl Workers {
+    /// Runs this program again with the same arguments. With `only`, it makes that run and prints nothing.
+    pub(super) fn run(&mut self, only: Option<&NotedRun<'_>>) -> io::Result<EndedWorker> {
+        let folder = tempfile::Builder::new().prefix(&prefix(process::id())).tempdir()?;
+        let (mut command, mut words) = (Command::new(env::current_exe()?), env::args_os());
+        command.arg0(words.next().unwrap_or_default()).args(words).env(JOURNAL, folder.path());
+        if let Some(run) = only {
+            fs::write(folder.path().join(ONLY_RUN), serde_json::to_vec(run)?)?;
+            command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        }
+        let mut child = command.spawn()?;
+        for signal in [SIGINT, SIGTERM] {
+            // Without a handler, the signal ends this process, and so the worker.
+            let _ = flag::register_usize(signal, Arc::clone(&self.received), signal as usize);
+        }
+        let status = self.wait(&mut child);
+        let (unfinished, failures) =
+            (journal::unfinished_runs(folder.path()), journal::failures(folder.path()));
+        Ok(EndedWorker { id: child.id(), status, unfinished, failures })
+    }
+
+    fn wait(&mut self, child: &mut Child) -> ExitStatus {
+        loop {
+            let signal = self.received.swap(0, Ordering::SeqCst) as i32;
+            if signal != 0 {
+                let passed = match (signal, self.interruption.replace(signal)) {
+                    (SIGTERM, _) => Signal::TERM,
+                    (_, None) => Signal::INT,
+                    (_, Some(_)) => Signal::KILL,
+                };
+                // The worker may have ended just now.
+                let _ = kill_process(Pid::from_child(child), passed);
+            }
+            if let Some(status) = child.try_wait().expect("only this loop waits for the worker") {
+                return status;
+            }
+            thread::sleep(POLL_INTERVAL);
+        }
+    }
+}
+
+/// The folder names the supervisor, because the variable also reaches programs that the worker starts.
+fn prefix(supervisor: u32) -> String {
+    format!("seaworthy-journal-{supervisor}-")
+}
+
+/// If this process is a worker: opens its journal, and returns the folder of that.
+pub(super) fn begin() -> Option<PathBuf> {
+    let (folder, supervisor) = (PathBuf::from(env::var_os(JOURNAL)?), parent_id());
+    folder.file_name()?.to_str()?.strip_prefix(&prefix(supervisor))?;
+    journal::open(&folder);
+    HAS_SUPERVISOR.store(true, Ordering::SeqCst);
+    let abandoned = folder.clone();
+    // SIGKILL cannot be passed on.
+    thread::spawn(move || {
+        while parent_id() == supervisor {
+            thread::sleep(TICK);
+        }
+        let _ = fs::remove_dir_all(abandoned);
+        process::exit(1);
+    });
+    Some(folder)
+}
+
+/// The run that this worker makes instead of its command, if any.
+pub(super) fn only_run(folder: &Path) -> Option<NotedRun<'static>> {
+    serde_json::from_slice(&fs::read(folder.join(ONLY_RUN)).ok()?).ok()
+}
