@@ -47,7 +47,7 @@ impl Declaration {
             requests: Requests::InSessions,
             has_clients: true,
             roles: NodeRoles::default(),
-            unchecked: Unchecked { by_system: capabilities.unchecked, by_user: Vec::new() },
+            unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
     }
 

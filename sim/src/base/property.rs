@@ -5,7 +5,9 @@
 
 mod table;
 mod names;
+pub(crate) mod rule;
 
+pub(crate) use rule::PropertyRule;
 pub use table::Property;
 pub(crate) use table::{Definition, Need, TABLE};
 
@@ -75,19 +77,32 @@ impl fmt::Display for Property {
     }
 }
 
-/// The properties that are switched off.
+/// The properties and rules that are switched off.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unchecked {
     /// Those that the system is not meant to have.
     pub(crate) by_system: &'static [Property],
     /// Those of `System::without` and `--without`, and those that a search looks past.
     pub(crate) by_user: Vec<Property>,
+    /// Single rules, of the system and of the user. None is essential.
+    pub(crate) rules: Vec<&'static PropertyRule>,
 }
 
 impl Unchecked {
     pub(crate) fn contains(&self, property: Property) -> bool {
         (self.by_system.contains(&property) || self.by_user.contains(&property))
             && property.can_be_switched_off()
+    }
+
+    /// Whether a rule is switched off by its own name.
+    pub(crate) fn names(&self, rule: &PropertyRule) -> bool {
+        self.rules.contains(&rule)
+    }
+
+    /// The violation of a rule, unless that is switched off. Then its checker goes on to the next rule.
+    #[cold]
+    pub(crate) fn report(&self, rule: &PropertyRule, node: NodeId, detail: String) -> Result<(), Violation> {
+        self.filter_violation(rule.violation(node, detail))
     }
 
     /// Drops a violation of one of them.
@@ -102,7 +117,9 @@ impl Unchecked {
     #[cold]
     #[inline(never)]
     fn filter_violation(&self, violation: Violation) -> Result<(), Violation> {
-        if self.contains(violation.property) { Ok(()) } else { Err(violation) }
+        let is_named =
+            PropertyRule::of(violation.property, &violation.detail).is_some_and(|rule| self.names(rule));
+        if is_named || self.contains(violation.property) { Ok(()) } else { Err(violation) }
     }
 }
 

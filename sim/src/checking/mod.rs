@@ -46,7 +46,7 @@ pub use what_checkers_see::{VISIBILITIES, Visibility};
 use crate::base::capabilities::{Activation, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
-use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::property::{Property, PropertyRule, Violation, rule};
 use crate::base::time::{Span, Time};
 use general::crash_consistency;
 use general::crash_consistency::{CrashConsistency, DiskState};
@@ -74,7 +74,6 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, Token};
 #[derive(Debug)]
 pub struct Checkers {
     visibility: Visibility,
-    unchecked: Unchecked,
     /// Replaces the checkers of nodes if the system shows no Raft state.
     without_raft_state: Option<WithoutRaftState>,
     activation: Activation,
@@ -108,7 +107,6 @@ impl Checkers {
         let count = observed.nodes().count();
         Self {
             visibility: Visibility::All,
-            unchecked: Unchecked::default(),
             without_raft_state: None,
             activation: Activation::WhenAppended,
             limits,
@@ -141,7 +139,8 @@ impl Checkers {
             // Such a node may be catching up for any time.
             self.progress = None;
         }
-        Self { unchecked: declaration.unchecked.clone(), activation: system.activation, ..self }
+        self.observed.unchecked = declaration.unchecked.clone();
+        Self { activation: system.activation, ..self }
     }
 
     /// Also checks when sessions expire. `limits` are those with which the cluster starts.
@@ -182,7 +181,7 @@ impl Checkers {
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
         if let Visibility::AllExcept(property) = visibility {
-            self.unchecked.by_user.push(property);
+            self.observed.unchecked.by_user.push(property);
         }
         // A system without Raft's state shows less already.
         Self { visibility: self.visibility.max(visibility), ..self }
@@ -195,7 +194,7 @@ impl Checkers {
     pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         if self.visibility == Visibility::Clients {
             if let Some(checkers) = &mut self.without_raft_state {
-                checkers.observe(fact, &self.limits, &self.unchecked)?;
+                checkers.observe(fact, &self.limits, &self.observed.unchecked)?;
                 self.observe_service(fact)?;
             }
             return self.observe_as_client(fact);
@@ -241,7 +240,7 @@ impl Checkers {
             }
             Fact::Requested { node, token, asks } => {
                 self.requests.ask(node, token, asks);
-                self.unchecked.filter(self.availability.on_request(&self.observed, node, asks))
+                self.observed.unchecked.filter(self.availability.on_request(&self.observed, node, asks))
             }
             Fact::Replied { node, token, granted } => {
                 self.on_reply(node, token, granted);
@@ -255,7 +254,7 @@ impl Checkers {
                 self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
             }
             Fact::Stepped { at, view } => self.on_step(at, view),
-            Fact::Acknowledged { session, sequence } => self.unchecked.filter(durability::on_acknowledged(
+            Fact::Acknowledged { session, sequence } => self.if_checked(durability::on_acknowledged(
                 &self.observed,
                 &self.exactly_once,
                 session,
@@ -266,7 +265,10 @@ impl Checkers {
                 Ok(())
             }
             Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
-            Fact::Ended => self.unchecked.filter(self.liveness.on_end(Some(&self.observed))),
+            Fact::Ended => self
+                .observed
+                .unchecked
+                .filter(self.liveness.on_end(Some(&self.observed), &self.observed.unchecked)),
         }
     }
 
@@ -274,7 +276,7 @@ impl Checkers {
     #[inline(always)]
     fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         let Some(progress) = &mut self.progress else { return Ok(()) };
-        self.unchecked.filter(progress.observe_service(fact))
+        self.observed.unchecked.filter(progress.observe_service(fact))
     }
 
     fn on_snapshot_written(
@@ -283,9 +285,9 @@ impl Checkers {
         snapshot: &SnapshotFact<'_>,
         compacted: LogIndex,
     ) -> Result<(), Violation> {
-        let link = snapshot_matches_log::on_written(&self.observed, &self.unchecked, node, snapshot)?;
+        let link = snapshot_matches_log::on_written(&self.observed, node, snapshot)?;
         let last = snapshot.last.index;
-        self.unchecked.filter(self.snapshot_progress.on_snapshot(
+        self.observed.unchecked.filter(self.snapshot_progress.on_snapshot(
             &self.observed,
             &self.limits,
             node,
@@ -323,15 +325,23 @@ impl Checkers {
                 self.progress = None;
                 self.liveness.on_healed();
             }
-            Fact::Ended => self.unchecked.filter(self.liveness.on_end(None))?,
+            Fact::Ended => {
+                self.observed.unchecked.filter(self.liveness.on_end(None, &self.observed.unchecked))?
+            }
             _ => {}
         }
         Ok(())
     }
 
+    /// Drops the `verdict` of a property or rule that is switched off.
+    #[inline(always)]
+    fn if_checked(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+        self.observed.unchecked.filter(verdict)
+    }
+
     /// Drops the `verdict` of a checker that looks at disks, unless disks are visible.
     fn if_disks_are_visible(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
-        if self.visibility.includes_disks() { self.unchecked.filter(verdict) } else { Ok(()) }
+        if self.visibility.includes_disks() { self.if_checked(verdict) } else { Ok(()) }
     }
 
     /// The nodes as the liveness checker may see them; `None` if only clients are visible.
@@ -342,14 +352,25 @@ impl Checkers {
     /// What the cluster still lacks to have converged, as text for a report: a leader, answers to clients, or a replica
     /// that has caught up. `None` once [`Checkers::has_converged`], which is cheaper.
     pub fn missing_for_convergence(&self) -> Option<String> {
-        let missing = self.liveness.missing(self.visible_cluster()).map(|missing| missing.to_string());
-        missing.or_else(|| self.without_raft_state.as_ref()?.missing_for_convergence())
+        self.unmet_liveness_rule().map(|(_, text)| text)
+    }
+
+    /// The same text, with its rule.
+    pub(crate) fn unmet_liveness_rule(&self) -> Option<(&'static PropertyRule, String)> {
+        let missing = self.liveness.missing(self.visible_cluster(), &self.observed.unchecked);
+        let missing = missing.map(|missing| (missing.rule(), missing.to_string()));
+        missing.or_else(|| Some((rule::MEMBERS_CATCH_UP, self.lagging_node_without_raft_state()?)))
+    }
+
+    fn lagging_node_without_raft_state(&self) -> Option<String> {
+        let is_checked = !self.observed.unchecked.names(rule::MEMBERS_CATCH_UP);
+        self.without_raft_state.as_ref().filter(|_| is_checked)?.missing_for_convergence()
     }
 
     /// Whether there is a leader, every operation has ended and all running members are caught up.
     pub fn has_converged(&self) -> bool {
-        self.liveness.missing(self.visible_cluster()).is_none()
-            && self.without_raft_state.as_ref().is_none_or(|nodes| nodes.missing_for_convergence().is_none())
+        self.liveness.missing(self.visible_cluster(), &self.observed.unchecked).is_none()
+            && self.lagging_node_without_raft_state().is_none()
     }
 
     /// The number of items that the checkers keep about the nodes. If every node compacts its log, the length of the
@@ -381,14 +402,14 @@ impl Checkers {
         let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
         self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
         if let Some(snapshot) = &snapshot {
-            let link = snapshot_matches_log::on_boot(&self.observed, &self.unchecked, node, snapshot)?;
+            let link = snapshot_matches_log::on_boot(&self.observed, node, snapshot)?;
             self.observed.snapshots.insert(node, snapshot, link);
         }
         let booted = self.observed.boot(node, &BootState { hard_state, snapshot, log, base });
         booted.map_err(|gap| crash_consistency::gap(node, gap))?;
         if initial {
             self.observed.record_initial_terms(log);
-            return self.log_matching.on_initial(node, &self.observed.node(node).log);
+            return self.log_matching.on_initial(&self.observed, node);
         }
         let consistent = self.crash_consistency.on_boot(&self.observed, node, known);
         self.if_disks_are_visible(consistent)?;

@@ -40,7 +40,7 @@ impl Checkers {
                     term,
                 ))?;
             }
-            Promise::Lead => self.unchecked.filter(leader_quorum::on_lead(&self.observed, from, term))?,
+            Promise::Lead => self.if_checked(leader_quorum::on_lead(&self.observed, from, term))?,
             Promise::Nothing => {}
         }
         Ok(())
@@ -54,7 +54,7 @@ impl Checkers {
         candidate: NodeId,
         persisted: Result<(), Violation>,
     ) -> Result<(), Violation> {
-        self.unchecked.filter(vote_once::on_grant(&self.observed, voter, term, candidate))?;
+        self.if_checked(vote_once::on_grant(&self.observed, voter, term, candidate))?;
         self.if_disks_are_visible(persisted)?;
         self.if_disks_are_visible(durability::on_vote_or_acknowledge(
             &self.observed,
@@ -93,7 +93,7 @@ impl Checkers {
             return Ok(());
         }
         let last = LogIndex(previous.0 + u64::from(count));
-        self.unchecked.filter(bounded_resources::on_send(
+        self.if_checked(bounded_resources::on_send(
             &self.observed,
             &self.limits,
             (from, term),

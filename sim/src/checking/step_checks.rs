@@ -20,12 +20,12 @@ impl Checkers {
         let AppliedEntry { id, request, executed, state_hash } = entry;
         index_order::on_applied(&self.observed, node, id)?;
         self.state_machine_safety.on_applied(&self.observed, node, id)?;
-        self.unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;
+        self.observed.unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;
         if let Some(request) = request {
             if executed {
-                self.unchecked.filter(self.exactly_once.on_executed(node, id, request))?;
+                self.observed.unchecked.filter(self.exactly_once.on_executed(node, id, request))?;
             }
-            self.unchecked.filter(self.session_lifetime.on_applied(node, id, request, executed))?;
+            self.observed.unchecked.filter(self.session_lifetime.on_applied(node, id, request, executed))?;
         }
         self.observed.apply(node, id.index);
         Ok(())
@@ -36,24 +36,24 @@ impl Checkers {
         let observed = &self.observed;
         let node = observed.node(view.node);
         assert!(node.up, "{} took a step while it was down", view.node);
-        self.unchecked.filter(leader_append_only::on_step(observed, view))?;
-        self.unchecked.filter(monotonicity::on_step(observed, view))?;
+        self.if_checked(leader_append_only::on_step(observed, view))?;
+        self.if_checked(monotonicity::on_step(observed, view))?;
         index_order::on_step(observed, view)?;
         if observed.becomes_leader(view) {
-            self.unchecked.filter(election_safety::on_election(observed, view))?;
-            self.unchecked.filter(leader_quorum::on_election(observed, view))?;
-            self.unchecked.filter(leader_completeness::on_election(observed, view))?;
-            self.unchecked.filter(lease_exclusivity::on_election(observed, view, at))?;
+            self.if_checked(election_safety::on_election(observed, view))?;
+            self.if_checked(leader_quorum::on_election(observed, view))?;
+            self.if_checked(leader_completeness::on_election(observed, view))?;
+            self.if_checked(lease_exclusivity::on_election(observed, view, at))?;
         }
         if node.appended_from.is_some() || node.log_was_replaced {
-            self.unchecked.filter(self.log_matching.on_step(observed, view))?;
-            self.unchecked.filter(leader_completeness::on_log(observed, view.node))?;
+            self.observed.unchecked.filter(self.log_matching.on_step(observed, view))?;
+            self.if_checked(leader_completeness::on_log(observed, view.node))?;
         }
         if view.role == Role::Leader {
             self.if_disks_are_visible(match_soundness::on_step(observed, view))?;
-            self.unchecked.filter(lost_disks::on_step(observed, view))?;
-            self.unchecked.filter(lease_exclusivity::on_step(observed, view, at))?;
-            self.unchecked.filter(lease_exclusivity::on_answer(&self.requests, view, at))?;
+            self.if_checked(lost_disks::on_step(observed, view))?;
+            self.if_checked(lease_exclusivity::on_step(observed, view, at))?;
+            self.if_checked(lease_exclusivity::on_answer(&self.requests, view, at))?;
             self.inflight_messages.step(view, |node| self.observed.node(node).is_blank());
         }
         if view.commit > node.last_view.commit || node.has_replaced_entries() {
@@ -61,28 +61,28 @@ impl Checkers {
         }
         if view.commit > observed.committed_log.end() {
             let term = observed.leading_term(view).expect("only a leader commits new entries");
-            self.unchecked.filter(commit_justified::on_commit(observed, view, term))?;
+            self.if_checked(commit_justified::on_commit(observed, view, term))?;
             self.if_disks_are_visible(commit_justified::check_quorum(observed, view, term))?;
-            self.unchecked.filter(leader_completeness::on_commit(observed, view, term))?;
+            self.if_checked(leader_completeness::on_commit(observed, view, term))?;
         }
         if let Some(settling) = self.settling {
-            self.unchecked.filter(leader_stability::on_step(observed, view, at, settling))?;
+            self.if_checked(leader_stability::on_step(observed, view, at, settling))?;
         }
-        self.unchecked.filter(membership_safety::on_step(observed, view, self.activation))?;
-        self.unchecked.filter(snapshot_matches_log::on_step(observed, &self.replicas_agree, view))?;
-        self.unchecked.filter(self.replicas_agree.on_step(observed, view))?;
+        self.if_checked(membership_safety::on_step(observed, view, self.activation))?;
+        self.if_checked(snapshot_matches_log::on_step(observed, &self.replicas_agree, view))?;
+        self.observed.unchecked.filter(self.replicas_agree.on_step(observed, view))?;
         let outside = bounded_resources::Outside {
             requests: &self.requests,
             inflight: &self.inflight_messages,
             works: self.snapshot_progress.may_be_under_way(view.node),
             long_log_base: self.snapshot_progress.long_log_base(view),
         };
-        self.unchecked.filter(bounded_resources::on_step(observed, &self.limits, &outside, view))?;
+        self.if_checked(bounded_resources::on_step(observed, &self.limits, &outside, view))?;
         self.requests.step(view.node);
         self.snapshot_progress.on_step(view);
         self.appends_in_term.on_step(observed, view, at);
         if let Some(progress) = &mut self.progress {
-            progress.on_step(observed, view, at, self.activation, &self.unchecked)?;
+            progress.on_step(observed, view, at, self.activation)?;
         }
         self.observed.step(view, at);
         Ok(())

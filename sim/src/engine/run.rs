@@ -86,6 +86,13 @@ impl Simulator {
         self
     }
 
+    /// The same without one rule.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
+        self.system.declaration.unchecked.rules.push(rule);
+        self
+    }
+
     fn settings(&self, options: Options) -> Settings<'_> {
         Settings { options, visibility: self.visibility, ..Settings::of(&self.system) }
     }

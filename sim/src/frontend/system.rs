@@ -1,7 +1,7 @@
 //! A system under test, with the properties, commands and model of its user.
 
 use crate::base::declaration::Declaration;
-use crate::base::property::Property;
+use crate::base::property::{Property, PropertyRule};
 use crate::engine::run::{Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
@@ -75,6 +75,8 @@ pub struct System<S: Simulated> {
     pub(crate) specification: Specification<S::Application>,
     /// The arguments of [`System::without`].
     pub(crate) switched_off: Vec<Property>,
+    /// The arguments of [`System::without_rule`].
+    pub(crate) switched_off_rules: Vec<&'static PropertyRule>,
 }
 
 impl<S: Simulated> Default for System<S> {
@@ -92,7 +94,11 @@ impl<S: Simulated> From<System<S>> for Simulator {
 impl<S: Simulated> System<S> {
     /// The system with the built-in properties that apply to it.
     pub fn new() -> Self {
-        Self { specification: S::Application::specification(), switched_off: Vec::new() }
+        Self {
+            specification: S::Application::specification(),
+            switched_off: Vec::new(),
+            switched_off_rules: Vec::new(),
+        }
     }
 
     /// Adds a property that must hold after every step.
@@ -150,6 +156,19 @@ impl<S: Simulated> System<S> {
         self
     }
 
+    /// Switches one rule of a property off, such as `"monotonicity.vote"`. The other rules of that property stay on.
+    ///
+    /// # Panics
+    /// If there is no such rule, or other checkers rely on it.
+    #[track_caller]
+    pub fn without_rule(mut self, name: &str) -> Self {
+        match PropertyRule::to_switch_off(name) {
+            Ok(rule) => self.switched_off_rules.push(rule),
+            Err(mistake) => panic!("{mistake}"),
+        }
+        self
+    }
+
     /// Replaces the commands from `Arbitrary`. `generate` gets random bytes and the latest answers to all clients, the
     /// newest last, so that a command can use an id from an answer. After an error it is called again with other bytes.
     pub fn commands(
@@ -188,6 +207,7 @@ impl<S: Simulated> System<S> {
     pub(crate) fn declaration(&self) -> Declaration {
         let mut declaration = Declaration::of::<S::Replica>();
         declaration.unchecked.by_user.clone_from(&self.switched_off);
+        declaration.unchecked.rules.extend(&self.switched_off_rules);
         declaration
     }
 

@@ -94,12 +94,16 @@ impl SystemDescription {
         &self.name
     }
 
-    /// The name, and the properties that the user has switched off.
+    /// The name, the properties that the user has switched off, and the rules that are off.
     #[cfg(feature = "system-cli")]
     pub(crate) fn name_with_unchecked(&self) -> String {
         let unchecked: crate::base::sorted_map::SortedSet<_> =
             self.declaration.unchecked.by_user.iter().collect();
-        unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"))
+        let text =
+            unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));
+        let rules =
+            crate::base::property::rule::RULES.iter().filter(|rule| self.declaration.unchecked.names(rule));
+        rules.fold(text, |text, rule| format!("{text} without {}", rule.name))
     }
 
     /// When a custom property or one of convergence is checked; `None` for all others.
@@ -172,6 +176,7 @@ impl SystemDescription {
                 .unchecked
                 .by_user
                 .iter()
+                .chain(self.declaration.unchecked.rules.iter().map(|rule| &rule.property))
                 .any(|property| scenario.expects_violation_of(*property))
     }
 

@@ -14,12 +14,11 @@
 //! less than what the facts show, from the node's writes, its messages and the requests that it has not answered.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{PropertyRule, Unchecked, Violation, rule};
 use crate::checking::observed::inflight_messages::InflightMessages;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use crate::checking::observed::open_requests::OpenRequests;
-use crate::checking::violation;
 use seaworthy_core::config::Config;
 use seaworthy_core::message::Payload;
 use seaworthy_core::role::Role;
@@ -87,7 +86,7 @@ pub(crate) fn on_send(
     let detail = format!(
         "{me} sent {count} entries after index {previous} in one message: {bytes} bytes, but the limit is {limit}"
     );
-    Err(violation(Property::BoundedResources, from, detail))
+    Err(rule::MESSAGE_SIZE.violation(from, detail))
 }
 
 /// What the facts show of a node besides its log and its state.
@@ -109,21 +108,24 @@ pub(crate) fn on_step(
 ) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let usage = &view.usage;
-    let failure = |detail: String| {
+    let failure = |rule: &PropertyRule, detail: String| {
         let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term));
-        Err(violation(Property::BoundedResources, view.node, detail))
+        observed.unchecked.report(rule, view.node, detail)
     };
-    if let Some(detail) = too_many_waiting(limits, view) {
-        return failure(detail);
-    }
+    check_waiting(limits, view, failure)?;
     if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
         let detail = format!("reports {reported} {what}, but has at least {held}");
-        return failure(match node.last_view.snapshot.zip(view.snapshot) {
-            Some((newer, older)) if older.index < newer.index => {
-                format!("replaced its snapshot up to {newer} by an older one, up to {older}, and so {detail}")
-            }
-            _ => detail,
-        });
+        failure(
+            rule::TRUE_USAGE,
+            match node.last_view.snapshot.zip(view.snapshot) {
+                Some((newer, older)) if older.index < newer.index => {
+                    format!(
+                        "replaced its snapshot up to {newer} by an older one, up to {older}, and so {detail}"
+                    )
+                }
+                _ => detail,
+            },
+        )?;
     }
     let (before, now) = (node.last_view.uncommitted_bytes, usage.uncommitted_bytes.unwrap_or(0));
     let limit = match before {
@@ -132,16 +134,16 @@ pub(crate) fn on_step(
     };
     let changes = node.appended_from.is_some_and(|first| first <= node.configurations.latest().0);
     if before < now && limit < now && !changes && !observed.becomes_leader(view) {
-        return failure(format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}"));
+        failure(
+            rule::UNCOMMITTED_BYTES,
+            format!("went from {before} to {now} uncommitted bytes, but the limit is {limit}"),
+        )?;
     }
-    match view.snapshot.and_then(|snapshot| excess(node, limits, outside, view, snapshot)) {
-        Some(detail) => failure(detail),
-        None => Ok(()),
-    }
+    view.snapshot.map_or(Ok(()), |snapshot| check_log(node, limits, outside, view, snapshot, failure))
 }
 
 /// A node that shows no log has taken a step. Only its own figures can be checked.
-pub(crate) fn check_reported(limits: &Limits, view: &View) -> Result<(), Violation> {
+pub(crate) fn check_reported(limits: &Limits, view: &View, unchecked: &Unchecked) -> Result<(), Violation> {
     let bytes = limits.uncommitted_bytes.max(limits.entry_bytes);
     // The next snapshot may be due before the last one is durable.
     let entries = limits.snapshot_interval.map_or(u64::MAX, |interval| {
@@ -150,23 +152,31 @@ pub(crate) fn check_reported(limits: &Limits, view: &View) -> Result<(), Violati
             .into_iter()
             .fold(unapplied, u64::saturating_add)
     });
-    let detail = too_many_waiting(limits, view)
-        .or_else(|| above(view.usage.uncommitted_bytes, bytes, "uncommitted bytes"))
-        .or_else(|| above(view.usage.log_entries, entries.try_into().unwrap_or(usize::MAX), "log entries"));
-    detail.map_or(Ok(()), |detail| {
-        Err(violation(Property::BoundedResources, view.node, format!("{} {detail}", view.node)))
-    })
+    let failure =
+        |rule: &PropertyRule, detail| unchecked.report(rule, view.node, format!("{} {detail}", view.node));
+    check_waiting(limits, view, failure)?;
+    within(view.usage.uncommitted_bytes, bytes, "uncommitted bytes")
+        .or_else(|detail| failure(rule::UNCOMMITTED_BYTES, detail))?;
+    within(view.usage.log_entries, entries.try_into().unwrap_or(usize::MAX), "log entries")
+        .or_else(|detail| failure(rule::LOG_SIZE, detail))
 }
 
 #[inline]
-fn too_many_waiting(limits: &Limits, view: &View) -> Option<String> {
-    above(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
-        .or_else(|| above(view.usage.pending_reads, limits.pending_reads, "pending reads"))
+fn check_waiting(
+    limits: &Limits,
+    view: &View,
+    failure: impl Fn(&PropertyRule, String) -> Result<(), Violation>,
+) -> Result<(), Violation> {
+    within(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
+        .or_else(|detail| failure(rule::INFLIGHT_MESSAGES, detail))?;
+    within(view.usage.pending_reads, limits.pending_reads, "pending reads")
+        .or_else(|detail| failure(rule::PENDING_READS, detail))
 }
 
 #[inline]
-fn above(held: Option<usize>, limit: usize, what: &str) -> Option<String> {
-    held.filter(|held| limit < *held).map(|held| format!("has {held} {what}, but the limit is {limit}"))
+fn within(held: Option<usize>, limit: usize, what: &str) -> Result<(), String> {
+    held.filter(|held| limit < *held)
+        .map_or(Ok(()), |held| Err(format!("has {held} {what}, but the limit is {limit}")))
 }
 
 /// The first figure in a node's reported usage that is less than what the facts show: the reported number, the least
@@ -205,49 +215,62 @@ fn underreported_usage(
         .or_else(|| less(usage.inflight_messages, sent as u64, "messages in flight"))
 }
 
-/// Describes a snapshot that is overdue, or a log that keeps too much of what the snapshot covers; `None` if neither.
-fn excess(
+/// Checks that no snapshot is overdue, and that the log keeps little of what the snapshot covers.
+fn check_log(
     node: &ObservedNode,
     limits: &Limits,
     outside: &Outside<'_>,
     view: &View,
     snapshot: EntryId,
-) -> Option<String> {
+    failure: impl Fn(&PropertyRule, String) -> Result<(), Violation>,
+) -> Result<(), Violation> {
     let (covered, applied) = (snapshot.index, view.applied);
     let under_way = outside.works || node.snapshot != Some(snapshot);
     if let Some(interval) = limits.snapshot_interval
         && !under_way
         && covered.0 + interval.get() <= applied.0
     {
-        return Some(format!(
-            "has applied up to index {applied}, but its last snapshot ends at {snapshot}, \
+        failure(
+            rule::SNAPSHOT_IS_DUE,
+            format!(
+                "has applied up to index {applied}, but its last snapshot ends at {snapshot}, \
              and one is due every {interval} entries"
-        ));
+            ),
+        )?;
     }
     let held = view.usage.log_entries.map_or(view.last.index.0 - covered.0, |held| held as u64);
     let long_log = outside.long_log_base.map_or(0, |base| view.last.index.0 - base.0);
     let kept = (view.last.index.0 - covered.0 + limits.trailing_entries).max(long_log);
     if held > kept {
-        return Some(format!(
-            "keeps {held} log entries, but the limit is {kept}: those after its snapshot up to {snapshot}, \
+        failure(
+            rule::LOG_SIZE,
+            format!(
+                "keeps {held} log entries, but the limit is {kept}: those after its snapshot up to {snapshot}, \
              and {} before",
-            limits.trailing_entries
-        ));
+                limits.trailing_entries
+            ),
+        )?;
     }
-    let limit = limits.snapshot_bytes?.get();
+    let Some(limit) = limits.snapshot_bytes.map(NonZeroU64::get) else { return Ok(()) };
     let since = node.log.bytes(covered, applied).filter(|bytes| !under_way && limit <= *bytes);
     if let Some(since) = since {
-        return Some(format!(
-            "has applied {since} bytes since its last snapshot, which ends at {snapshot}, \
+        failure(
+            rule::SNAPSHOT_IS_DUE,
+            format!(
+                "has applied {since} bytes since its last snapshot, which ends at {snapshot}, \
              but one is due every {limit} bytes"
-        ));
+            ),
+        )?;
     }
     if outside.long_log_base.is_some() {
-        return None;
+        return Ok(());
     }
     let base = LogIndex(view.last.index.0.saturating_sub(held));
-    let trailing = node.log.bytes(base, covered).filter(|bytes| limit < *bytes)?;
-    Some(format!(
-        "keeps {trailing} bytes of entries that its snapshot up to {snapshot} covers, but the limit is {limit}"
-    ))
+    let Some(trailing) = node.log.bytes(base, covered).filter(|bytes| limit < *bytes) else { return Ok(()) };
+    failure(
+        rule::LOG_SIZE,
+        format!(
+            "keeps {trailing} bytes of entries that its snapshot up to {snapshot} covers, but the limit is {limit}"
+        ),
+    )
 }

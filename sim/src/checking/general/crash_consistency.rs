@@ -7,11 +7,10 @@
 //! be in one of the remaining states, or still in the last one reported.
 
 use crate::base::observation::HardStateFact;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::base::sorted_map::SortedSet;
 use crate::checking::observed::hash_chain::Gap;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
-use crate::checking::violation;
 use seaworthy_core::types::{EntryId, NodeId};
 use std::collections::VecDeque;
 use std::fmt;
@@ -91,11 +90,11 @@ impl CrashConsistency {
             Some(next) => {
                 let detail =
                     format!("the disk of {node} now holds {state}, but its next write leads to {next}");
-                Err(violation(Property::CrashConsistency, node, detail))
+                Err(rule::WRITES_IN_ORDER.violation(node, detail))
             }
             None => {
                 let detail = format!("the disk of {node} now holds {state}, but {node} has written nothing");
-                Err(violation(Property::CrashConsistency, node, detail))
+                Err(rule::WRITES_IN_ORDER.violation(node, detail))
             }
         }
     }
@@ -119,7 +118,7 @@ impl CrashConsistency {
                 "{node} started with {found}, but its disk had held {known}, \
                  and none of its {in_flight} writes in flight leads to that"
             );
-            return Err(violation(Property::CrashConsistency, node, detail));
+            observed.unchecked.report(rule::RESTART_KEEPS_WRITES, node, detail)?;
         }
         queue.clear();
         Ok(())
@@ -132,7 +131,7 @@ impl CrashConsistency {
 
 /// The violation for a write that does not continue the log on the disk.
 pub(crate) fn gap(node: NodeId, gap: Gap) -> Violation {
-    violation(Property::CrashConsistency, node, format!("the disk of {node} {gap}"))
+    rule::DISK_WITHOUT_GAP.violation(node, format!("the disk of {node} {gap}"))
 }
 
 impl DiskState {

@@ -8,7 +8,7 @@
 //! Only running members of the latest committed configuration must converge. Nodes that are down after the last fault
 //! stay down. Nodes that were removed, were never added, or lost their disk as voters are ignored.
 
-use crate::base::property::{Property, Violation};
+use crate::base::property::{PropertyRule, Unchecked, Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use crate::checking::observed::obsolete_leader;
@@ -48,19 +48,28 @@ impl Liveness {
     }
 
     /// The run is over.
-    pub(crate) fn on_end(&self, observed: Option<&ObservedCluster>) -> Result<(), Violation> {
-        match self.missing(observed) {
+    pub(crate) fn on_end(
+        &self,
+        observed: Option<&ObservedCluster>,
+        unchecked: &Unchecked,
+    ) -> Result<(), Violation> {
+        match self.missing(observed, unchecked) {
             Some(missing) if self.healed => {
                 let detail = format!("all faults were over, but at the end of the run {missing}");
-                Err(Violation { property: Property::Liveness, node: missing.node(), detail })
+                Err(missing.rule().violation(missing.node(), detail))
             }
             _ => Ok(()),
         }
     }
 
     /// The first condition that does not hold now. Without `observed`, only the answers are checked.
-    pub(crate) fn missing<'a>(&self, observed: Option<&'a ObservedCluster>) -> Option<Missing<'a>> {
-        let answers = (self.open > 0).then_some(Missing::Answers { open: self.open });
+    pub(crate) fn missing<'a>(
+        &self,
+        observed: Option<&'a ObservedCluster>,
+        unchecked: &Unchecked,
+    ) -> Option<Missing<'a>> {
+        let is_checked = |missing: &Missing<'_>| !unchecked.names(missing.rule());
+        let answers = (self.open > 0).then_some(Missing::Answers { open: self.open }).filter(is_checked);
         let Some(observed) = observed else { return answers };
         let (_, members) = observed.committed_log.configurations.latest();
         let running = || {
@@ -68,7 +77,7 @@ impl Liveness {
         };
         let highest = running().map(|node| node.last_view.term).max().unwrap_or(Term::ZERO);
         let Some(leader) = running().find(|node| node.leads() && node.last_view.term == highest) else {
-            return Some(Missing::Leader { highest, observed });
+            return Some(Missing::Leader { highest, observed }).filter(is_checked).or(answers);
         };
         if answers.is_some() {
             return answers;
@@ -78,11 +87,22 @@ impl Liveness {
             let seen = &node.last_view;
             seen.last == last && seen.commit == last.index && seen.applied == last.index
         };
-        running().find(|node| !caught_up(node)).map(|node| Missing::CaughtUpReplica { node, last })
+        running()
+            .find(|node| !caught_up(node))
+            .map(|node| Missing::CaughtUpReplica { node, last })
+            .filter(is_checked)
     }
 }
 
 impl Missing<'_> {
+    pub(crate) fn rule(&self) -> &'static PropertyRule {
+        match self {
+            Self::Leader { .. } => rule::HAS_LEADER,
+            Self::Answers { .. } => rule::OPERATIONS_END,
+            Self::CaughtUpReplica { .. } => rule::MEMBERS_CATCH_UP,
+        }
+    }
+
     fn node(&self) -> Option<seaworthy_core::types::NodeId> {
         match self {
             Self::CaughtUpReplica { node, .. } => Some(node.id),

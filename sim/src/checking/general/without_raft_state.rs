@@ -6,9 +6,8 @@ use super::replicas_agree::ReplicasAgree;
 use crate::base::capabilities::Shows;
 use crate::base::node_role::NodeRoles;
 use crate::base::observation::{Fact, View};
-use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::property::{Unchecked, Violation, rule};
 use crate::base::sorted_map::SortedMap;
-use crate::checking::violation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId};
 use std::sync::Arc;
@@ -51,7 +50,7 @@ impl WithoutRaftState {
         unchecked: &Unchecked,
     ) -> Result<(), Violation> {
         if let Fact::Stepped { view, .. } = fact {
-            unchecked.filter(bounded_resources::check_reported(limits, view))?;
+            bounded_resources::check_reported(limits, view, unchecked)?;
         }
         match *fact {
             _ if self.shows == Shows::Answers => Ok(()),
@@ -107,9 +106,9 @@ impl WithoutRaftState {
             format!("{node} applied {request} at index {index}, but {first_node} had applied {first} there");
         Err(if index <= self.acknowledged {
             let detail = format!("{detail}, and clients have answers up to index {}", self.acknowledged);
-            violation(Property::Durability, node, detail)
+            rule::ANSWERED_IS_KEPT.violation(node, detail)
         } else {
-            violation(Property::StateMachineSafety, node, detail)
+            rule::SAME_APPLIED.violation(node, detail)
         })
     }
 
@@ -120,7 +119,7 @@ impl WithoutRaftState {
             let next = self.entries.len() + 1;
             let detail =
                 format!("{node} has applied index {index}, but no node has reported index {next} as applied");
-            violation(Property::Order, node, detail)
+            rule::APPLIED_IN_ORDER.violation(node, detail)
         })
     }
 
@@ -140,7 +139,7 @@ impl WithoutRaftState {
                  A system without a log declares `Shows::Answers`",
                 describe(Some(request))
             );
-            return Err(Violation::new(Property::Durability, detail));
+            return Err(rule::ANSWER_AFTER_COMMIT.violation(None, detail));
         };
         self.acknowledged = self.acknowledged.max(index);
         Ok(())

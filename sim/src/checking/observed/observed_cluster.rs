@@ -9,6 +9,7 @@ use super::observed_environment::ObservedEnvironment;
 use super::observed_snapshots::ObservedSnapshots;
 use super::view_summary::ViewSummary;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use crate::base::property::Unchecked;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
@@ -30,6 +31,7 @@ pub(crate) struct ObservedCluster {
     /// The terms of the entries with which the run started, ascending.
     initial_terms: Vec<Term>,
     pub(crate) environment: ObservedEnvironment,
+    pub(crate) unchecked: Unchecked,
 }
 
 /// One node as the facts describe it.
@@ -112,6 +114,7 @@ impl ObservedCluster {
             leaders: NodesByTerm::default(),
             initial_terms: Vec::new(),
             environment: ObservedEnvironment::default(),
+            unchecked: Unchecked::default(),
         }
     }
 

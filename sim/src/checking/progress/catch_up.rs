@@ -14,11 +14,10 @@
 
 use super::{ProgressSettings, Reliability};
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::base::time::Time;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
-use crate::checking::violation;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
@@ -150,7 +149,7 @@ impl CatchUp {
                     view.last,
                     NodeAtTerm(watch.leader, watch.term),
                 );
-                return Err(violation(Property::CATCH_UP, node.id, detail));
+                return Err(rule::NO_SNAPSHOT_LOOP.violation(node.id, detail));
             }
         }
         Ok(())
@@ -190,6 +189,6 @@ impl CatchUp {
             NodeAtTerm(view.node, view.term),
             view.commit,
         );
-        Err(violation(Property::CATCH_UP, node.id, detail))
+        Err(rule::NO_STANDSTILL.violation(node.id, detail))
     }
 }

@@ -13,7 +13,7 @@ pub(crate) use reliability::{ProgressSettings, Reliability};
 
 use crate::base::capabilities::Activation;
 use crate::base::observation::{Fact, View};
-use crate::base::property::{Unchecked, Violation};
+use crate::base::property::Violation;
 use crate::base::time::Time;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use catch_up::CatchUp;
@@ -68,9 +68,14 @@ impl ProgressCheckers {
         view: &View,
         at: Time,
         activation: Activation,
-        unchecked: &Unchecked,
     ) -> Result<(), Violation> {
-        unchecked.filter(self.catch_up.on_step(observed, &self.reliability, view, at))?;
-        unchecked.filter(self.election_progress.on_step(observed, &self.reliability, view, at, activation))
+        observed.unchecked.filter(self.catch_up.on_step(observed, &self.reliability, view, at))?;
+        observed.unchecked.filter(self.election_progress.on_step(
+            observed,
+            &self.reliability,
+            view,
+            at,
+            activation,
+        ))
     }
 }

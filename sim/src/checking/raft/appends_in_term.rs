@@ -8,13 +8,12 @@
 //! queue of outgoing messages explains.
 
 use crate::base::observation::{CarriedEntries, View};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::node_sets::{Nodes, only};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use crate::checking::progress::Reliability;
-use crate::checking::violation;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
@@ -109,19 +108,20 @@ impl AppendsInTerm {
         let (last, end) = (LogIndex(previous.0 + u64::from(count)), left.leadership.end);
         let is_late = self.reliable & only(from) != 0
             && self.queue_time.is_some_and(|time| left.reliable_since + time < now);
-        let what = if 0 < count && term == left.leadership.term && end < last {
-            format!(
-                "entries up to index {last} as the leader of term {term}, in which its log ended at index {end}"
-            )
-        } else if is_late {
-            format!("a message as the leader of term {term}")
-        } else {
-            return Ok(());
+        let failure = |rule, what: String| {
+            let me = NodeAtTerm(from, observed.node(from).last_view.term);
+            let detail =
+                format!("{me} sent {to} {what}; it had left that term at least {} before", now - left.at);
+            observed.unchecked.report(rule, from, detail)
         };
-        let me = NodeAtTerm(from, observed.node(from).last_view.term);
-        let detail =
-            format!("{me} sent {to} {what}; it had left that term at least {} before", now - left.at);
-        Err(violation(Property::APPENDS_IN_TERM, from, detail))
+        if 0 < count && term == left.leadership.term && end < last {
+            let leader = format!("the leader of term {term}, in which its log ended at index {end}");
+            failure(rule::NO_LATER_ENTRIES, format!("entries up to index {last} as {leader}"))?;
+        }
+        if is_late {
+            failure(rule::NO_LATE_MESSAGES, format!("a message as the leader of term {term}"))?;
+        }
+        Ok(())
     }
 }
 

@@ -6,10 +6,9 @@
 //! Followers that commit later are compared with that log in `state_machine_safety`.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::Term;
 
@@ -19,19 +18,21 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
     let node = observed.node(view.node);
     let link = node.log.get(view.commit).expect("a commit index lies within the log");
     let entry = node.log.id(view.commit).expect("a commit index lies within the log");
-    let failure = |detail| Err(violation(Property::CommitJustified, view.node, detail));
+    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     if link.term != term {
-        return failure(format!(
-            "{me} committed {entry}, an entry of an earlier term, by counting its replicas"
-        ));
+        failure(
+            rule::COMMIT_OWN_TERM,
+            format!("{me} committed {entry}, an entry of an earlier term, by counting its replicas"),
+        )?;
     }
     if let Some(range) = observed.committed_log.last_range()
         && range.term > term
     {
         let (later, last) = (NodeAtTerm(range.leader, range.term), observed.committed_log.last());
-        return failure(format!(
-            "{me} committed {entry}, but {later} of a later term had already committed {last}"
-        ));
+        failure(
+            rule::COMMIT_LATEST_TERM,
+            format!("{me} committed {entry}, but {later} of a later term had already committed {last}"),
+        )?;
     }
     Ok(())
 }
@@ -53,5 +54,5 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     let detail = format!(
         "{me} committed {entry}, but the nodes that have it on disk ({holders}) are no quorum of {all}"
     );
-    Err(violation(Property::CommitJustified, view.node, detail))
+    Err(rule::COMMIT_ON_QUORUM.violation(view.node, detail))
 }

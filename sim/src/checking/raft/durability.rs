@@ -8,11 +8,10 @@
 //!   votes and acknowledgements. To take part again it must first be a member without a vote. Until then its lost
 //!   entries still count towards the quorum in the first rule: it cannot help to replace them.
 
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::general::exactly_once::{ExactlyOnce, Execution};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::{NodeId, SessionId, Term};
 
@@ -34,7 +33,7 @@ pub(crate) fn on_loss(observed: &ObservedCluster, node: NodeId) -> Result<(), Vi
         "the disk of {node} lost {lost}, which was committed, \
          and the nodes that still have it on disk ({holders}) are no quorum"
     );
-    Err(violation(Property::Durability, node, detail))
+    Err(rule::COMMITTED_IS_KEPT.violation(node, detail))
 }
 
 /// `from` sends a vote or an acknowledgement to `to`, or votes for itself in a campaign.
@@ -52,7 +51,7 @@ pub(crate) fn on_vote_or_acknowledge(
          but still takes part as a voter of the configuration of {to}",
         NodeAtTerm(from, term)
     );
-    Err(violation(Property::Durability, from, detail))
+    Err(rule::LOST_DISK_ABSTAINS.violation(from, detail))
 }
 
 /// A client was told that its request took effect.
@@ -73,5 +72,5 @@ pub(crate) fn on_acknowledged(
     };
     let detail =
         format!("request {sequence} of session {session} was acknowledged to its client, but {state}");
-    Err(Violation { property: Property::Durability, node: None, detail })
+    Err(rule::ANSWER_AFTER_COMMIT.violation(None, detail))
 }

@@ -5,10 +5,9 @@
 //! term: it could create two different entries with the same index and term.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 
 /// A node has become a leader.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
@@ -29,5 +28,7 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
             )
         }
     };
-    Err(violation(Property::ElectionSafety, view.node, detail))
+    let rule =
+        if observed.leaders.of(view.term) == Some(view.node) { rule::ELECTED_ONCE } else { rule::ONE_LEADER };
+    Err(rule.violation(view.node, detail))
 }

@@ -4,10 +4,9 @@
 //! entries, so one comparison is enough.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::role::Role;
 
 /// A node has taken a step.
@@ -29,5 +28,5 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         before.last,
         view.last
     );
-    Err(violation(Property::LeaderAppendOnly, view.node, detail))
+    Err(rule::LEADER_APPENDS_ONLY.violation(view.node, detail))
 }

@@ -7,11 +7,10 @@
 //! Entries committed in term T or later are not required: an old leader may not have received them yet.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::hash_chain::HashChain;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::types::{EntryId, NodeId, Term};
 
 /// A node has become a leader.
@@ -25,7 +24,7 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
                 "{me} became leader without {entry}, which {} had committed",
                 committer(observed, entry)
             );
-            Err(violation(Property::LeaderCompleteness, view.node, detail))
+            Err(rule::COMPLETE_LEADER.violation(view.node, detail))
         }
     }
 }
@@ -52,7 +51,7 @@ fn check_log(
             let (last, by) = (log.last(), committer(observed, entry));
             let detail =
                 format!("the {place} of {node} ends at {last}, but lacks {entry}, which {by} had committed");
-            Err(violation(Property::LeaderCompleteness, node, detail))
+            Err(rule::COMPLETE_LOG.violation(node, detail))
         }
         _ => Ok(()),
     }
@@ -68,7 +67,7 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
             let (me, leader) = (NodeAtTerm(view.node, term), NodeAtTerm(node.id, node.last_view.term));
             let detail =
                 format!("{me} committed {last}, but {leader}, which is already elected, does not have it");
-            return Err(violation(Property::LeaderCompleteness, node.id, detail));
+            observed.unchecked.report(rule::COMPLETE_LEADER, node.id, detail)?;
         }
         for (log, place, exists) in [(&node.log, "log", node.up), (&node.disk_log, "disk", true)] {
             let tip = log.tip().term;
@@ -78,7 +77,7 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
                 let detail = format!(
                     "{me} committed {last}, but the {place} of {holder}, which ends at {end}, does not have it"
                 );
-                return Err(violation(Property::LeaderCompleteness, node.id, detail));
+                observed.unchecked.report(rule::COMPLETE_LOG, node.id, detail)?;
             }
         }
     }

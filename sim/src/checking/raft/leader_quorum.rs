@@ -5,10 +5,9 @@
 //! too: the checker cannot know which have arrived, so it never reports a correct leader.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::{NodeId, Term};
 
@@ -23,7 +22,7 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
     let me = NodeAtTerm(view.node, view.term);
     let detail =
         format!("{me} became leader, but the nodes that voted for it ({granted}) are no quorum of {all}");
-    Err(violation(Property::LeaderQuorum, view.node, detail))
+    Err(rule::VOTES_OF_QUORUM.violation(view.node, detail))
 }
 
 /// A message that only a leader may send has left its sender.
@@ -33,7 +32,7 @@ pub(crate) fn on_lead(observed: &ObservedCluster, sender: NodeId, term: Term) ->
     }
     let detail =
         format!("{} sent a message as leader, but was not elected in that term", NodeAtTerm(sender, term));
-    Err(violation(Property::LeaderQuorum, sender, detail))
+    Err(rule::SENT_AS_LEADER.violation(sender, detail))
 }
 
 /// A candidate's own vote counts as soon as it is durable: a single voter sends no message that carries it.

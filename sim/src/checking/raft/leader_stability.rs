@@ -7,11 +7,10 @@
 //! campaign endlessly (thesis §4.2.3).
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::role::Role;
 
 /// A node has taken a step. `settling` is how long a cluster may still change its leader after a disturbance.
@@ -51,5 +50,5 @@ pub(crate) fn on_step(
     let detail = format!(
         "{what}, although no fault, no operator and no change of the membership has disturbed any node for {calm_for}"
     );
-    Err(violation(Property::LeaderStability, view.node, detail))
+    Err(rule::LEADER_IS_STABLE.violation(view.node, detail))
 }

@@ -5,12 +5,11 @@
 //! not. A lease is measured by the leader's own clock, so a clock that drifts too far or is set breaks this property.
 
 use crate::base::observation::{RequestKind, View};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::open_requests::OpenRequests;
-use crate::checking::violation;
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::raft::ReadMode;
 
@@ -22,7 +21,7 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View, at: Time) -> 
             let (me, leader) = (NodeAtTerm(view.node, view.term), NodeAtTerm(node.id, node.last_view.term));
             let left = Span(node.last_view.lease_until.map_or(0, |until| until.0 - at.0));
             let detail = format!("{me} became leader, but {leader} still had a lease for another {left}");
-            return Err(violation(Property::LeaseExclusivity, node.id, detail));
+            return Err(rule::LEASE_BARS_ELECTION.violation(node.id, detail));
         }
     }
     Ok(())
@@ -37,7 +36,7 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View, at: Time) -> Resu
         Some((term, leader)) if extended.is_some() && view.term < term => {
             let (me, later) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));
             let detail = format!("{me} extended its lease, but {later} was already elected");
-            Err(violation(Property::LeaseExclusivity, view.node, detail))
+            Err(rule::LEASE_ENDS.violation(view.node, detail))
         }
         _ => Ok(()),
     }
@@ -58,5 +57,5 @@ pub(crate) fn on_answer(requests: &OpenRequests, view: &View, at: Time) -> Resul
         "{} answered a read from its lease, but had no valid lease",
         NodeAtTerm(view.node, view.term)
     );
-    Err(violation(Property::LeaseExclusivity, view.node, detail))
+    Err(rule::READ_NEEDS_LEASE.violation(view.node, detail))
 }

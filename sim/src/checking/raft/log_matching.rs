@@ -7,12 +7,11 @@
 //! terms in a log never decrease.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
-use crate::checking::observed::hash_chain::{Gap, HashChain};
+use crate::base::property::{Violation, rule};
+use crate::checking::observed::hash_chain::Gap;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
-use crate::checking::violation;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
 /// Every entry that was ever in a log, except those that no log contains any more. The entries of one index form a
@@ -42,8 +41,8 @@ impl LogMatching {
     }
 
     /// The run starts with this log. Its entries need no leader that created them, but must match those of other logs.
-    pub(crate) fn on_initial(&mut self, node: NodeId, log: &HashChain) -> Result<(), Violation> {
-        self.check_entries(node, log, LogIndex(1), |_| true)
+    pub(crate) fn on_initial(&mut self, observed: &ObservedCluster, node: NodeId) -> Result<(), Violation> {
+        self.check_entries(observed, node, LogIndex(1), |_| true)
     }
 
     /// A node has taken a step in which its log changed. Only the appended entries are checked.
@@ -53,21 +52,22 @@ impl LogMatching {
         if log.tip().term > view.term {
             let me = NodeAtTerm(view.node, view.term);
             let detail = format!("{me} has {} in its log, an entry of a later term than its own", log.last());
-            return Err(violation(Property::LogMatching, view.node, detail));
+            observed.unchecked.report(rule::NO_LATER_TERM, view.node, detail)?;
         }
         let Some(first) = node.appended_from else { return Ok(()) };
         let leading_term = observed.leading_term(view);
-        self.check_entries(view.node, log, first, |term| leading_term == Some(term))
+        self.check_entries(observed, view.node, first, |term| leading_term == Some(term))
     }
 
     /// Checks a log from `first` on. `creates` returns whether the node may create entries of a term.
     fn check_entries(
         &mut self,
+        observed: &ObservedCluster,
         node: NodeId,
-        log: &HashChain,
         first: LogIndex,
         creates: impl Fn(Term) -> bool,
     ) -> Result<(), Violation> {
+        let log = &observed.node(node).log;
         let mut previous = log.get(first.previous()).expect("logs have no gaps").term;
         for index in (first.max(self.heads.base()).0..=log.end().0).map(LogIndex) {
             let link = log.get(index).expect("within the log");
@@ -75,7 +75,7 @@ impl LogMatching {
             if link.term < previous {
                 let detail =
                     format!("{node} has {id} in its log, but the entry before it is of term {previous}");
-                return Err(violation(Property::LogMatching, node, detail));
+                observed.unchecked.report(rule::TERMS_ASCEND, node, detail)?;
             }
             previous = link.term;
             match self.find(id) {
@@ -86,7 +86,7 @@ impl LogMatching {
                         "{node} has {id} in its log, but {holder} had {id} with other content, \
                          or after other entries"
                     );
-                    return Err(violation(Property::LogMatching, node, detail));
+                    observed.unchecked.report(rule::SAME_PREFIX, node, detail)?;
                 }
                 None if creates(link.term) => self.insert(id, link.hash, node),
                 None => {
@@ -94,7 +94,8 @@ impl LogMatching {
                         "{node} created {id}, which was in no other log, but is not leader of term {}",
                         link.term
                     );
-                    return Err(violation(Property::LogMatching, node, detail));
+                    observed.unchecked.report(rule::CREATED_BY_LEADER, node, detail)?;
+                    self.insert(id, link.hash, node);
                 }
             }
         }
@@ -142,5 +143,5 @@ impl LogMatching {
 
 /// The violation for an append that does not continue the node's log.
 pub(crate) fn gap(node: NodeId, gap: Gap) -> Violation {
-    violation(Property::LogMatching, node, format!("{node} {gap}"))
+    rule::LOG_WITHOUT_GAP.violation(node, format!("{node} {gap}"))
 }

@@ -2,12 +2,11 @@
 //! another one, and how much of the log each one leaves.
 
 use crate::base::observation::{LogFacts, SnapshotFact, View};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::checking::general::bounded_resources::Limits;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::types::{LogIndex, NodeId};
 
 /// The progress of all nodes.
@@ -70,7 +69,7 @@ impl LogCompaction {
         let me = NodeAtTerm(node, leader.last_view.term);
         let detail =
             format!("{me} keeps {kept} entries ({bytes} bytes) that its snapshot up to index {last} covers");
-        Err(violation(Property::BoundedResources, node, detail))
+        Err(rule::LOG_SIZE.violation(node, detail))
     }
 
     /// Whether the node may be encoding its state.

@@ -2,10 +2,9 @@
 //! a mistake costs the cluster a node until an operator replaces it (Protocol-Aware Recovery, FAST'18).
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 
 /// A leader has taken a step.
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
@@ -16,5 +15,5 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     };
     let (me, peer) = (NodeAtTerm(view.node, view.term), follower.node);
     let detail = format!("{me} has given up {peer}, as if that had lost its disk, but it never did");
-    Err(violation(Property::LostDisks, view.node, detail))
+    Err(rule::ONLY_LOST_IS_GIVEN_UP.violation(view.node, detail))
 }

@@ -2,11 +2,10 @@
 //! disk. The leader commits by these indices, so a match index that is too high loses committed entries.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
 /// A leader has taken a step. Followers whose durable term is higher than the leader's are skipped: a newer leader may
@@ -38,7 +37,7 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
             let peer = node.id;
             let detail =
                 format!("{me} believes that {peer} has {entry}, but the log on the disk of {peer} {disk}");
-            return Err(violation(Property::MatchSoundness, view.node, detail));
+            return Err(rule::MATCH_IS_DURABLE.violation(view.node, detail));
         }
     }
     Ok(())

@@ -12,10 +12,9 @@
 
 use crate::base::capabilities::Activation;
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::LogIndex;
 use std::sync::Arc;
@@ -35,15 +34,18 @@ pub(crate) fn on_step(
     }
     let me = NodeAtTerm(view.node, view.term);
     let (index, latest) = node.configurations.latest();
-    let failure = |detail| Err(violation(Property::MembershipSafety, view.node, detail));
+    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     // The configuration in the previous view was compared then.
     let known = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
-    if !known && *view.membership != *latest {
-        return failure(format!(
-            "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
-            MembershipText(&view.membership),
-            MembershipText(latest)
-        ));
+    if !known && *view.membership != *node.configurations.at(view.last.index) {
+        failure(
+            rule::CONFIGURATION_IN_USE,
+            format!(
+                "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
+                MembershipText(&view.membership),
+                MembershipText(latest)
+            ),
+        )?;
     }
     if node.appended_from.is_some_and(|first| first <= index) {
         on_change(observed, view, activation)?;
@@ -51,10 +53,13 @@ pub(crate) fn on_step(
     let leads_without_vote =
         view.role == Role::Leader && !latest.voters.contains(view.node) && !latest.is_joint();
     if leads_without_vote && index <= view.commit && commits_in_own_term(observed, view) {
-        return failure(format!(
-            "{me} is still leader, but has committed a configuration at index {index} in which it has no vote: {}",
-            MembershipText(latest)
-        ));
+        failure(
+            rule::REMOVED_STEPS_DOWN,
+            format!(
+                "{me} is still leader, but has committed a configuration at index {index} in which it has no vote: {}",
+                MembershipText(latest)
+            ),
+        )?;
     }
     Ok(())
 }
@@ -67,16 +72,18 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
         on_change(observed, view, Activation::WhenApplied)?;
     }
     let applied = node.configurations.at(view.applied);
-    let mistake = if *view.membership != *applied {
-        format!("uses {}", MembershipText(&view.membership))
-    } else if view.role == Role::Leader && !applied.voters.contains(view.node) {
-        "is leader without a vote".into()
-    } else {
-        return Ok(());
+    let failure = |rule, mistake: &str| {
+        let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
+        let detail = format!("{me} {mistake}: the last configuration that it has applied is {applied}");
+        observed.unchecked.report(rule, view.node, detail)
     };
-    let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
-    let detail = format!("{me} {mistake}: the last configuration that it has applied is {applied}");
-    Err(violation(Property::MembershipSafety, view.node, detail))
+    if *view.membership != *applied {
+        failure(rule::CONFIGURATION_IN_USE, &format!("uses {}", MembershipText(&view.membership)))?;
+    }
+    if view.role == Role::Leader && !applied.voters.contains(view.node) {
+        failure(rule::REMOVED_STEPS_DOWN, "is leader without a vote")?;
+    }
+    Ok(())
 }
 
 /// The last configuration in the log is new. If this node appended it as leader, the rules for changes must hold.
@@ -90,30 +97,42 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
         return Ok(());
     };
     let me = NodeAtTerm(view.node, leading_term);
-    let failure = |detail| Err(violation(Property::MembershipSafety, view.node, detail));
+    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     let Some((before, previous)) = node.configurations.previous() else { return Ok(()) };
     if view.commit < before {
         let kind = if previous.is_joint() { "joint configuration" } else { "configuration" };
-        return failure(format!(
-            "{me} appended a configuration at index {index}, but the {kind} before it, at index {before}, \
+        failure(
+            rule::ONE_CHANGE,
+            format!(
+                "{me} appended a configuration at index {index}, but the {kind} before it, at index {before}, \
              was not committed: the commit index was {}",
-            view.commit
-        ));
+                view.commit
+            ),
+        )?;
     }
     if activation == Activation::WhenAppended && !commits_in_own_term(observed, view) {
-        return failure(format!(
-            "{me} appended a configuration at index {index}, but has not committed an entry of its own term"
-        ));
+        failure(
+            rule::OWN_COMMIT_FIRST,
+            format!(
+                "{me} appended a configuration at index {index}, but has not committed an entry of its own term"
+            ),
+        )?;
     }
     if !previous.voters.overlaps(&latest.voters) {
-        return failure(format!(
-            "{me} changed from {} to {} at index {index}, but a quorum of one need not overlap a quorum of the other",
-            MembershipText(previous),
-            MembershipText(latest)
-        ));
+        failure(
+            rule::MAJORITIES_OVERLAP,
+            format!(
+                "{me} changed from {} to {} at index {index}, but a quorum of one need not overlap a quorum of the other",
+                MembershipText(previous),
+                MembershipText(latest)
+            ),
+        )?;
     }
     if let Err(error) = latest.validate() {
-        return failure(format!("{me} appended an invalid configuration at index {index}: {error}"));
+        failure(
+            rule::VALID_CONFIGURATION,
+            format!("{me} appended an invalid configuration at index {index}: {error}"),
+        )?;
     }
     Ok(())
 }

@@ -7,10 +7,9 @@
 //! Within a term, a node neither changes its vote nor follows a second leader.
 
 use crate::base::observation::{HardStateFact, View};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, NodeId};
 use std::fmt::Display;
@@ -19,30 +18,34 @@ use std::fmt::Display;
 pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let before = &node.last_view;
+    let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     if view.term < before.term {
-        return Err(went_back(view.node, &format!("term of {}", view.node), before.term, view.term));
+        failure(rule::TERM_GROWS, went_back(&format!("term of {}", view.node), before.term, view.term))?;
     }
     if view.term == before.term {
         if before.vote.is_some() && view.vote != before.vote {
-            return Err(changed(view, "vote", before.vote, view.vote));
+            failure(rule::VOTE_STAYS, changed(view, "vote", before.vote, view.vote))?;
         }
         if view.leader.is_some() && before.leader.is_some() && view.leader != before.leader {
-            return Err(changed(view, "leader", before.leader, view.leader));
+            failure(rule::LEADER_STAYS, changed(view, "leader", before.leader, view.leader))?;
         }
     }
     let me = NodeAtTerm(view.node, view.term);
     if view.commit < before.commit {
-        return Err(went_back(view.node, &format!("commit index of {me}"), before.commit, view.commit));
+        failure(rule::COMMIT_GROWS, went_back(&format!("commit index of {me}"), before.commit, view.commit))?;
     }
     if view.applied < before.applied {
-        return Err(went_back(view.node, &format!("applied index of {me}"), before.applied, view.applied));
+        failure(
+            rule::APPLIED_GROWS,
+            went_back(&format!("applied index of {me}"), before.applied, view.applied),
+        )?;
     }
     if before.role == Role::Leader && before.term == view.term {
         for follower in &view.followers {
             let matched = node.matched(follower.node);
             if follower.matched < matched {
                 let name = format!("match index of {me} for {}", follower.node);
-                return Err(went_back(view.node, &name, matched, follower.matched));
+                failure(rule::MATCH_GROWS, went_back(&name, matched, follower.matched))?;
             }
         }
     }
@@ -57,7 +60,11 @@ pub(crate) fn on_durable(
 ) -> Result<(), Violation> {
     let held = observed.node(node).disk_hard_state.term;
     if hard_state.term < held {
-        return Err(went_back(node, &format!("durable term of {node}"), held, hard_state.term));
+        observed.unchecked.report(
+            rule::STORED_TERM_GROWS,
+            node,
+            went_back(&format!("durable term of {node}"), held, hard_state.term),
+        )?;
     }
     Ok(())
 }
@@ -69,20 +76,18 @@ pub(crate) fn on_durable_snapshot(
     last: EntryId,
 ) -> Result<(), Violation> {
     match observed.node(node).disk_snapshot {
-        Some(held) if last.index < held.index => {
-            Err(went_back(node, &format!("durable snapshot of {node}"), held, last))
-        }
+        Some(held) if last.index < held.index => Err(rule::SNAPSHOT_GROWS
+            .violation(node, went_back(&format!("durable snapshot of {node}"), held, last))),
         _ => Ok(()),
     }
 }
 
-fn went_back(node: NodeId, name: &str, from: impl Display, to: impl Display) -> Violation {
-    violation(Property::Monotonicity, node, format!("the {name} went back from {from} to {to}"))
+fn went_back(name: &str, from: impl Display, to: impl Display) -> String {
+    format!("the {name} went back from {from} to {to}")
 }
 
-fn changed(view: &View, name: &str, from: Option<NodeId>, to: Option<NodeId>) -> Violation {
+fn changed(view: &View, name: &str, from: Option<NodeId>, to: Option<NodeId>) -> String {
     let text = |node: Option<NodeId>| node.map_or("none".into(), |node| node.to_string());
     let me = NodeAtTerm(view.node, view.term);
-    let detail = format!("the {name} of {me} changed within the term, from {} to {}", text(from), text(to));
-    violation(Property::Monotonicity, view.node, detail)
+    format!("the {name} of {me} changed within the term, from {} to {}", text(from), text(to))
 }

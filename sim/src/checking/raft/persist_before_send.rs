@@ -9,10 +9,9 @@
 //! its state became durable together with a later write, which replaced it. And an acknowledgement of nothing relies on
 //! nothing: it only shows that the sender follows, as a refusal does.
 
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
-use crate::checking::violation;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
 /// `from` asks for votes in `term` with a log that ends at `last`.
@@ -22,7 +21,7 @@ pub(crate) fn on_campaign(
     term: Term,
     last: EntryId,
 ) -> Result<(), Violation> {
-    on_vote(observed, from, from, term)?;
+    observed.unchecked.filter(on_vote(observed, from, from, term))?;
     let node = observed.node(from);
     // A snapshot from the leader of this term can become durable in the same sync as the vote.
     let is_compacted = last.index < node.disk_log.base() && last.term <= node.disk_log.last().term;
@@ -31,7 +30,7 @@ pub(crate) fn on_campaign(
     }
     let me = NodeAtTerm(from, term);
     let detail = format!("{me} asked for votes with a log that ends at {last}, but {}", end(node));
-    Err(violation(Property::PersistBeforeSend, from, detail))
+    Err(rule::DURABLE_CAMPAIGN_LOG.violation(from, detail))
 }
 
 /// `from` votes for `to` in `term`. They are the same node in a campaign.
@@ -49,7 +48,7 @@ pub(crate) fn on_vote(
     let candidate = if from == to { "itself".into() } else { to.to_string() };
     let vote = durable.vote.map_or("no vote".into(), |vote| format!("a vote for {vote}"));
     let detail = format!("{me} voted for {candidate}, but its disk held term {} and {vote}", durable.term);
-    Err(violation(Property::PersistBeforeSend, from, detail))
+    Err(rule::DURABLE_VOTE.violation(from, detail))
 }
 
 /// `from` acknowledges to the leader `to` that it has the leader's log up to `matched`.
@@ -65,12 +64,15 @@ pub(crate) fn on_acknowledge(
     }
     let node = observed.node(from);
     let me = NodeAtTerm(from, term);
-    let failure = |detail| Err(violation(Property::PersistBeforeSend, from, detail));
+    let failure = |rule, detail| observed.unchecked.report(rule, from, detail);
     if node.disk_hard_state.term < term {
         let durable = node.disk_hard_state.term;
-        return failure(format!(
-            "{me} acknowledged the log up to index {matched} to {to}, but its disk held term {durable}"
-        ));
+        failure(
+            rule::DURABLE_TERM,
+            format!(
+                "{me} acknowledged the log up to index {matched} to {to}, but its disk held term {durable}"
+            ),
+        )?;
     }
     if node.disk_hard_state.term > term {
         return Ok(());
@@ -79,18 +81,21 @@ pub(crate) fn on_acknowledge(
         if matched < node.disk_log.base() {
             return Ok(());
         }
-        return failure(format!(
-            "{me} acknowledged the log up to index {matched} to {to}, but {}",
-            end(node)
-        ));
+        return failure(
+            rule::DURABLE_ENTRIES,
+            format!("{me} acknowledged the log up to index {matched} to {to}, but {}", end(node)),
+        );
     };
     let leader = observed.node(to);
     if leader.leads() && leader.last_view.term == term && !leader.log.holds(matched, held.hash) {
         let held = EntryId { term: held.term, index: matched };
-        return failure(format!(
-            "{me} acknowledged the log up to index {matched} to {to}, but its disk held {held}, \
+        failure(
+            rule::DURABLE_ENTRIES,
+            format!(
+                "{me} acknowledged the log up to index {matched} to {to}, but its disk held {held}, \
              which is not in the log of {to}"
-        ));
+            ),
+        )?;
     }
     Ok(())
 }

@@ -6,12 +6,11 @@
 //! - A node that starts from it is in the state to which applying the entries would have led.
 
 use crate::base::observation::{SnapshotFact, View};
-use crate::base::property::{Property, Unchecked, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::general::replicas_agree::ReplicasAgree;
 use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, NodeId};
 
@@ -19,7 +18,6 @@ use seaworthy_core::types::{EntryId, NodeId};
 /// at the end of the step, because it may apply it in the same step.
 pub(crate) fn on_written(
     observed: &ObservedCluster,
-    unchecked: &Unchecked,
     node: NodeId,
     snapshot: &SnapshotFact<'_>,
 ) -> Result<Link, Violation> {
@@ -31,19 +29,18 @@ pub(crate) fn on_written(
         let link = writer.log.get(index).expect("a log that is not replaced holds the last entry");
         (link, Some(writer.configurations.at(index)))
     };
-    unchecked.filter(compare(observed, node, snapshot, membership))?;
+    compare(observed, node, snapshot, membership)?;
     Ok(link)
 }
 
 /// A node starts from a snapshot.
 pub(crate) fn on_boot(
     observed: &ObservedCluster,
-    unchecked: &Unchecked,
     node: NodeId,
     snapshot: &SnapshotFact<'_>,
 ) -> Result<Link, Violation> {
     let link = committed_base(observed, node, snapshot.last)?;
-    unchecked.filter(compare(observed, node, snapshot, committed(observed, snapshot)))?;
+    compare(observed, node, snapshot, committed(observed, snapshot))?;
     Ok(link)
 }
 
@@ -63,7 +60,7 @@ pub(crate) fn committed_base(
                 format!("{node} starts its log after {last}, but the log is committed only up to index {end}")
             }
         };
-        violation(Property::SnapshotMatchesLog, node, detail)
+        rule::SNAPSHOT_IS_COMMITTED.violation(node, detail)
     })
 }
 
@@ -79,7 +76,7 @@ pub(crate) fn on_step(
     if let Some(last) = node.snapshot.filter(|last| last.index > view.applied) {
         let detail =
             format!("{me} took a snapshot up to {last}, but has applied only up to {}", view.applied);
-        return Err(violation(Property::SnapshotMatchesLog, view.node, detail));
+        observed.unchecked.report(rule::SNAPSHOT_IS_APPLIED, view.node, detail)?;
     }
     let Some(index) = node.restored_from.filter(|index| *index == view.applied) else { return Ok(()) };
     let state = states.at(index).or_else(|| observed.snapshots.at(index)?.state);
@@ -91,7 +88,7 @@ pub(crate) fn on_step(
                  but {first} was in state {hash:016x} there",
                 view.state_hash
             );
-            Err(violation(Property::SnapshotMatchesLog, view.node, detail))
+            Err(rule::SNAPSHOT_STATE.violation(view.node, detail))
         }
     }
 }
@@ -111,33 +108,43 @@ fn compare(
     membership: Option<&Membership>,
 ) -> Result<(), Violation> {
     let last = snapshot.last;
-    let failure = |detail| Err(violation(Property::SnapshotMatchesLog, node, detail));
+    let failure = |rule, detail| observed.unchecked.report(rule, node, detail);
     if let Some(membership) = membership.filter(|membership| *membership != snapshot.membership) {
-        return failure(format!(
-            "the snapshot of {node} up to {last} has {}, but the configuration in force there was {}",
-            MembershipText(snapshot.membership),
-            MembershipText(membership)
-        ));
+        failure(
+            rule::SNAPSHOT_MEMBERS,
+            format!(
+                "the snapshot of {node} up to {last} has {}, but the configuration in force there was {}",
+                MembershipText(snapshot.membership),
+                MembershipText(membership)
+            ),
+        )?;
     }
     let Some(known) = observed.snapshots.at(last.index) else { return Ok(()) };
     let holder = known.holder;
     if known.last(last.index) != last {
-        return failure(format!(
-            "{node} has a snapshot up to {last}, but {holder} had one up to {}",
-            known.last(last.index)
-        ));
+        failure(
+            rule::SNAPSHOTS_ARE_EQUAL,
+            format!(
+                "{node} has a snapshot up to {last}, but {holder} had one up to {}",
+                known.last(last.index)
+            ),
+        )?;
     }
     if known.membership != *snapshot.membership {
-        return failure(format!(
-            "the snapshot of {node} up to {last} has {}, but that of {holder} has {}",
-            MembershipText(snapshot.membership),
-            MembershipText(&known.membership)
-        ));
+        failure(
+            rule::SNAPSHOT_MEMBERS,
+            format!(
+                "the snapshot of {node} up to {last} has {}, but that of {holder} has {}",
+                MembershipText(snapshot.membership),
+                MembershipText(&known.membership)
+            ),
+        )?;
     }
     if known.data != snapshot.data {
-        return failure(format!(
-            "the snapshot of {node} up to {last} contains a different state than that of {holder}"
-        ));
+        failure(
+            rule::SNAPSHOTS_ARE_EQUAL,
+            format!("the snapshot of {node} up to {last} contains a different state than that of {holder}"),
+        )?;
     }
     Ok(())
 }

@@ -5,12 +5,11 @@
 //! committed log of the cluster, and only a leader may extend that log.
 
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::hash_chain::Link;
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
-use crate::checking::violation;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 
 /// The applied entries.
@@ -38,7 +37,7 @@ impl StateMachineSafety {
                 Some(held) => format!("{node} applied {id}, but its log holds {held}"),
                 None => format!("{node} applied {id}, but its log ends at {}", log.last()),
             };
-            return Err(violation(Property::StateMachineSafety, node, detail));
+            return Err(rule::APPLIED_FROM_LOG.violation(node, detail));
         };
         let Some(applied) = self.applied.reach(id.index) else { return Ok(()) };
         let (first, first_node) = *applied.get_or_insert((link, node));
@@ -53,7 +52,7 @@ impl StateMachineSafety {
             let other = EntryId { term: first.term, index: id.index };
             format!("{node} applied {id}, but {first_node} applied {other} at that index")
         };
-        Err(violation(Property::StateMachineSafety, node, detail))
+        Err(rule::SAME_APPLIED.violation(node, detail))
     }
 
     /// Forgets the entries before `floor`.
@@ -88,7 +87,7 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View) -> Result<(), V
         } else {
             format!("{me} committed {held}, but {} committed {entry}", NodeAtTerm(range.leader, range.term))
         };
-        return Err(violation(Property::StateMachineSafety, view.node, detail));
+        return Err(rule::SAME_COMMITTED.violation(view.node, detail));
     }
     if view.commit > observed.committed_log.end() && observed.leading_term(view).is_none() {
         let detail = format!(
@@ -97,7 +96,7 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View) -> Result<(), V
             log.id(LogIndex(observed.committed_log.end().0 + 1)).expect("a commit index lies within the log"),
             observed.committed_log.last()
         );
-        return Err(violation(Property::StateMachineSafety, view.node, detail));
+        return Err(rule::LEADER_COMMITS_FIRST.violation(view.node, detail));
     }
     Ok(())
 }

@@ -5,10 +5,9 @@
 //! matters because a restarted node votes by it.
 
 use crate::base::observation::HardStateFact;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use crate::checking::violation;
 use seaworthy_core::types::{NodeId, Term};
 
 /// A vote has left its voter. A candidate votes for itself when its campaign leaves.
@@ -24,7 +23,7 @@ pub(crate) fn on_grant(
                 "{} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step",
                 NodeAtTerm(voter, term)
             );
-            Err(violation(Property::VoteOnce, voter, detail))
+            Err(rule::ONE_GRANT.violation(voter, detail))
         }
         _ => Ok(()),
     }
@@ -44,7 +43,7 @@ pub(crate) fn on_durable(
                 "the disk of {} held a vote for {vote}, but now holds {now}",
                 NodeAtTerm(node, held.term)
             );
-            Err(violation(Property::VoteOnce, node, detail))
+            Err(rule::STORED_VOTE.violation(node, detail))
         }
         _ => Ok(()),
     }

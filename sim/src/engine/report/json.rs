@@ -2,6 +2,7 @@
 
 use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict};
 use crate::base::shared_sort::tree_of;
+use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -76,6 +77,21 @@ impl RunRecord {
             elections: report.elections,
             faults: tree_of(report.faults.iter().map(|(name, count)| ((*name).to_owned(), *count))),
         }
+    }
+}
+
+impl Serialize for FoundViolation {
+    /// Its fields, and the results of `rule` and `is_harm`.
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut object = serializer.serialize_struct("FoundViolation", 7)?;
+        object.serialize_field("property", &self.property)?;
+        object.serialize_field("at", &self.at)?;
+        object.serialize_field("step", &self.step)?;
+        object.serialize_field("node", &self.node)?;
+        object.serialize_field("detail", &self.detail)?;
+        object.serialize_field("rule", self.rule())?;
+        object.serialize_field("harm", &self.is_harm())?;
+        object.end()
     }
 }
 

@@ -8,7 +8,7 @@ mod text;
 pub(crate) mod tests;
 
 use crate::base::fault::FaultKind;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, PropertyRule, Violation};
 use crate::base::time::{Span, Time};
 pub(crate) use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
@@ -105,7 +105,7 @@ impl RunReport {
 }
 
 /// A [`Violation`], with the point of the run at which a checker found it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct FoundViolation {
     /// The property that does not hold.
     pub property: Property,
@@ -124,6 +124,25 @@ impl FoundViolation {
     pub fn new(violation: Violation, at: Time, step: u64) -> Self {
         let Violation { property, node, detail } = violation;
         Self { property, at, step, node, detail }
+    }
+
+    /// The name of the condition that does not hold, such as `monotonicity.vote`. That of the property if it has only one,
+    /// or if a saved violation names none.
+    pub fn rule(&self) -> &'static str {
+        self.broken_rule().map_or(self.property.name(), |rule| rule.name)
+    }
+
+    /// Whether it shows a harm, such as a wrong answer, lost data or a standstill. Otherwise it shows a broken rule of the
+    /// protocol, which usually leads to one.
+    pub fn is_harm(&self) -> bool {
+        match self.broken_rule() {
+            Some(rule) => rule.risk.is_none(),
+            None => PropertyRule::all_of(self.property).all(|rule| rule.risk.is_none()),
+        }
+    }
+
+    pub(crate) fn broken_rule(&self) -> Option<&'static PropertyRule> {
+        PropertyRule::of(self.property, &self.detail)
     }
 }
 

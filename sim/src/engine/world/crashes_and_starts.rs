@@ -4,7 +4,7 @@ use super::setup::{config, session_limits};
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
-use crate::base::property::{Property, Violation};
+use crate::base::property::rule;
 use crate::base::randomness::Stream;
 use crate::engine::disk::StartFailure;
 use crate::engine::trace::Record;
@@ -108,8 +108,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.note(Record::Refused { node: id, why });
         if !corrupted {
             let detail = format!("{id} cannot start: {why}; its disk had no faults but crashes");
-            let property = Property::CrashConsistency;
-            return Err(Stop::Violation(Violation { property, node: Some(id), detail }));
+            return Err(Stop::Violation(rule::DISK_IS_READABLE.violation(id, detail)));
         }
         self.counts.fault(FaultKind::RefusedDisk);
         self.hosts[node].wiped = true;

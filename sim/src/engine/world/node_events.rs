@@ -2,7 +2,7 @@
 
 use super::{Stop, World};
 use crate::base::observation::{Fact, RequestKind};
-use crate::base::property::{Property, Violation};
+use crate::base::property::rule;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
@@ -131,7 +131,7 @@ impl<R: Replica> World<'_, R> {
         if host.timer.is_stuck(self.observers.now, host.view.applied) {
             let detail =
                 format!("{} times out again and again: a timeout must move its deadline on", host.id);
-            return Err(Violation { property: Property::Liveness, node: Some(host.id), detail }.into());
+            return Err(rule::NO_ENDLESS_LOOP.violation(host.id, detail).into());
         }
         self.observers.note(Record::Timeout { node: host.id });
         self.step_replica(node, Input::Timeout)

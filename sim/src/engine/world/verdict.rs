@@ -4,7 +4,7 @@ use super::{Stop, World};
 use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::RunDeadline;
 use crate::base::observation::Fact;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, PropertyRule, Violation, rule};
 use crate::base::time::Time;
 use crate::checking::Checkers;
 use crate::engine::event::Event;
@@ -87,9 +87,10 @@ impl<R: Replica> World<'_, R> {
         if self.recovery_check.has_time(self.now()) {
             return Ok(());
         }
-        let liveness = |missing: Option<String>| {
-            missing.map_or(Ok(()), |missing| Err(Violation::new(Property::Liveness, missing)))
+        let liveness = |missing: Option<(&PropertyRule, String)>| {
+            missing.map_or(Ok(()), |(rule, missing)| Err(rule.violation(None, missing)))
         };
+        let outstanding = self.recovery_check.outstanding().map(|text| (rule::OPERATORS_ARE_OBEYED, text));
         // The recovery check begins only after the others.
         let verdict = self
             .declaration
@@ -97,7 +98,7 @@ impl<R: Replica> World<'_, R> {
             .filter(liveness(self.missing_for_convergence()))
             .and_then(|()| self.check_convergence())
             .and_then(|()| self.check_custom(When::Eventually))
-            .and_then(|()| self.declaration.unchecked.filter(liveness(self.recovery_check.outstanding())));
+            .and_then(|()| self.declaration.unchecked.filter(liveness(outstanding)));
         let Err(violation) = verdict else { return Err(Stop::Ended) };
         if self.decommission_disruptive_server()? {
             self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
@@ -108,12 +109,12 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// What the run still waits for, in words; `None` if the cluster has converged.
-    fn missing_for_convergence(&self) -> Option<String> {
+    fn missing_for_convergence(&self) -> Option<(&'static PropertyRule, String)> {
         let checkers = self.observers.checkers.as_ref();
-        checkers.and_then(Checkers::missing_for_convergence).or_else(|| match self.clients.open() {
+        checkers.and_then(Checkers::unmet_liveness_rule).or_else(|| match self.clients.open() {
             0 => None,
-            1 => Some("one operation is unanswered".into()),
-            open => Some(format!("{open} operations are unanswered")),
+            1 => Some((rule::OPERATIONS_END, "one operation is unanswered".into())),
+            open => Some((rule::OPERATIONS_END, format!("{open} operations are unanswered"))),
         })
     }
 

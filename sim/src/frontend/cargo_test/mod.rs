@@ -116,6 +116,7 @@ impl<S: Simulated> Sweep<S> {
     pub fn system(mut self, mut system: System<S>) -> Self {
         system.specification.properties.append(&mut self.system.specification.properties);
         system.switched_off.append(&mut self.system.switched_off);
+        system.switched_off_rules.append(&mut self.system.switched_off_rules);
         Self { system, ..self }
     }
 
@@ -159,6 +160,12 @@ impl<S: Simulated> Sweep<S> {
     #[track_caller]
     pub fn without(self, property: Property) -> Self {
         Self { system: self.system.without(property), ..self }
+    }
+
+    /// See [`System::without_rule`].
+    #[track_caller]
+    pub fn without_rule(self, name: &str) -> Self {
+        Self { system: self.system.without_rule(name), ..self }
     }
 
     /// Demands of [`assert_holds`](Self::assert_holds) that at least one run reaches a [mark](crate::replica::Effects::mark).

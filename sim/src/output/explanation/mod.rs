@@ -26,6 +26,8 @@ mod summary;
 mod property_text;
 
 pub use causal_past::causal_depth;
+#[cfg(feature = "system-cli")]
+pub(crate) use property_text::rule_text;
 pub use property_text::statement;
 pub(crate) use property_text::statement_for;
 
@@ -100,15 +102,16 @@ impl Explanation {
             None => format!("Property: {}", statement_for(property, !recording.has_own_words)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
+        let mut notes = Vec::from_iter(report.violation.as_ref().and_then(property_text::harm_or_rule));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {
-            return Self { statement, ..Self::default() };
+            return Self { statement, notes, ..Self::default() };
         }
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let subjects = Subjects::of(report, recording);
         let mut selection = evidence::select(report, &run, &subjects);
-        let mut notes = summary::notes(&run, &subjects);
+        notes.extend(summary::notes(&run, &subjects));
         if let Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce) =
             report.violated()
         {

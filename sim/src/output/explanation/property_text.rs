@@ -1,6 +1,7 @@
 //! The definitions of the properties as sentences.
 
-use crate::base::property::Property;
+use crate::base::property::{Property, PropertyRule};
+use crate::engine::report::FoundViolation;
 
 /// The definition of `property` as a sentence, with its source.
 pub fn statement(property: Property) -> String {
@@ -14,4 +15,32 @@ pub(crate) fn statement_for(property: Property, is_raft: bool) -> String {
         Some(row) => row.statement_without_raft(),
         None => format!("Custom property: {}.", property.name()),
     }
+}
+
+/// Says whether a violation is a harm or a broken rule. `None` for a custom property, whose author knows that.
+pub(super) fn harm_or_rule(found: &FoundViolation) -> Option<String> {
+    found.property.definition()?;
+    match found.broken_rule() {
+        Some(rule) if !found.is_harm() => Some(format!("Broken rule: {}", rule_text(rule))),
+        rule => found.is_harm().then(|| {
+            let declaration = rule.and_then(|rule| rule.declaration);
+            let advice =
+                declaration.map(|name| format!(" If the system has its own `{name}`, declare them."));
+            format!("This is a harm, not only a broken rule.{}", advice.unwrap_or_default())
+        }),
+    }
+}
+
+/// What a rule demands, what can go wrong without it, and what a system that differs can do.
+pub(crate) fn rule_text(rule: &PropertyRule) -> String {
+    let PropertyRule { name, statement, .. } = rule;
+    let risk = rule.risk.map_or("A violation is a harm.".into(), |risk| format!("Otherwise {risk}."));
+    let advice = match rule.declaration {
+        _ if rule.is_essential => "It cannot be switched off.".into(),
+        Some(declaration) => {
+            format!("If your design differs, declare `{declaration}`, or use `--without {name}`.")
+        }
+        None => format!("If your design differs, use `--without {name}`."),
+    };
+    format!("{statement} {risk} {advice}")
 }

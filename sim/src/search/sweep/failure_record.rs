@@ -7,7 +7,7 @@ use crate::engine::report::{Fingerprint, FoundViolation};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::path::PathBuf;
 
-/// One flat object, in which `property`, `at` and `step` are null unless a property was violated.
+/// One flat object, in which `property`, `rule`, `harm`, `at` and `step` are null unless a property was violated.
 #[derive(Serialize, Deserialize)]
 struct FailureRecord {
     scenario: String,
@@ -15,6 +15,8 @@ struct FailureRecord {
     seed: u64,
     cause: String,
     property: Option<Property>,
+    rule: Option<String>,
+    harm: Option<bool>,
     at: Option<Time>,
     step: Option<u64>,
     detail: String,
@@ -32,6 +34,8 @@ impl Serialize for Failure {
             seed,
             cause: cause.name().to_owned(),
             property: found.map(|found| found.property),
+            rule: found.map(|found| found.rule().to_owned()),
+            harm: found.map(FoundViolation::is_harm),
             at: found.map(|found| found.at),
             step: found.map(|found| found.step),
             detail: cause.detail().to_owned(),

@@ -1,7 +1,7 @@
 //! `--inject` and `--without`: the options that add a bug to the system under test, or switch a property off.
 
 use crate::base::nearest_name::nearest;
-use crate::base::property::Property;
+use crate::base::property::{Property, PropertyRule};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
@@ -19,7 +19,7 @@ pub(crate) struct InjectArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct WithoutArguments {
-    /// Do not check this property; `list properties` shows the names
+    /// Do not check this property or rule; `list properties rules` shows the names
     #[arg(long = "without", value_name = "PROPERTY", global = true, display_order = 99)]
     properties: Vec<String>,
 }
@@ -35,7 +35,14 @@ impl WithoutArguments {
     /// The simulator without these properties.
     pub(crate) fn apply(&self, simulator: Simulator) -> Result<Simulator, Error> {
         self.properties.iter().try_fold(simulator, |simulator, name| {
-            let property = find_property(simulator.system(), name)?;
+            let property = match find_property(simulator.system(), name) {
+                Err(_) if name.contains('.') => {
+                    return Ok(
+                        simulator.without_rule(PropertyRule::to_switch_off(name).map_err(Error::Input)?)
+                    );
+                }
+                property => property?,
+            };
             if !property.can_be_switched_off() {
                 return Err(Error::Input(format!(
                     "{property} cannot be switched off: other checkers rely on it"

@@ -1,4 +1,4 @@
-//! `seaworthy explain`: what an error code, a property or an injected bug means.
+//! `seaworthy explain`: what an error code, a property, a rule or an injected bug means.
 
 use super::list;
 use crate::base::nearest_name::nearest;
@@ -29,6 +29,7 @@ pub(crate) fn explain(
 pub(crate) fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
     let codes = sections().filter_map(|section| section.split_once(": "));
     let entries = list::properties(system).into_iter().chain(list::bugs(system));
+    let entries = entries.chain(list::rules(system).into_iter().filter(|rule| rule.name.contains('.')));
     let described = entries.filter(|entry| !entry.description.is_empty());
     codes
         .map(|(code, text)| (code.into(), text.into()))

@@ -1,14 +1,14 @@
-//! `seaworthy list`: the scenarios, injected bugs and properties of the system under test.
+//! `seaworthy list`: the scenarios, injected bugs, properties and rules of the system under test.
 
 use crate::base::nearest_name::nearest;
-use crate::base::property::Property;
+use crate::base::property::{Property, PropertyRule};
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
-use crate::output::explanation::statement_for;
+use crate::output::explanation::{rule_text, statement_for};
 use crate::scenario::SystemDescription;
 use crate::search::generators::Generator;
 use crate::search::sweep::{Source, SourceError, built_in_names};
@@ -67,6 +67,8 @@ fn entries(system: &SystemDescription, title: &str) -> Result<Vec<Entry>, Source
         "scenarios" => built_in_names(system).map(|name| Source::find(name, system).map(scenario)).collect(),
         "bugs" => Ok(bugs(system)),
         "properties" => Ok(properties(system)),
+        // A folder of that name is listed like any other.
+        "rules" if !std::path::Path::new(title).exists() => Ok(rules(system)),
         _ => match Source::find_all(title, system).inspect(|_| print_skipped(title)) {
             Err(SourceError::Unknown { argument, near }) => Err(SourceError::Unknown {
                 argument,
@@ -108,4 +110,11 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
         },
     };
     system.checked_properties().map(entry).collect()
+}
+
+/// The rules of the properties that are checked, unless they are switched off.
+pub(super) fn rules(system: &SystemDescription) -> Vec<Entry> {
+    let rules = system.checked_properties().flat_map(PropertyRule::all_of);
+    let checked = rules.filter(|rule| !system.declaration.unchecked.names(rule));
+    checked.map(|rule| Entry { kind: "rule", name: rule.name.into(), description: rule_text(rule) }).collect()
 }

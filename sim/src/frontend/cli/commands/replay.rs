@@ -104,6 +104,10 @@ fn by_artifact(
     {
         return Err(Error::Input(format!("this run violates {property}, which is switched off")));
     }
+    let broken = artifact.result.run.violation.as_ref().and_then(|violation| violation.broken_rule());
+    if let Some(rule) = broken.filter(|rule| simulator.system().declaration.unchecked.names(rule)) {
+        return Err(Error::Input(format!("this run violates {}, which is switched off", rule.name)));
+    }
     let seed = artifact.result.run.seed;
     let limit = recording_limit(&arguments.trace);
     let (report, recording) =

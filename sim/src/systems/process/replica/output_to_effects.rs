@@ -1,7 +1,7 @@
 //! Turns the outputs of a process into writes, messages, applied entries and replies.
 
 use super::{ProcessReplica, ProcessWrite};
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, Violation, rule};
 use crate::interface::replica::Effects;
 use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use crate::interface::replica::kv_service::Consensus;
@@ -68,7 +68,7 @@ impl ProcessReplica {
             facts.to,
             chain_length.get()
         );
-        Err(Violation::new(Property::Liveness, detail))
+        Err(rule::NO_ENDLESS_LOOP.violation(None, detail))
     }
 
     fn take_output(
@@ -163,7 +163,7 @@ impl ProcessReplica {
                 "{} appended at index {index}, but after its earlier records only the indices {first} to {end} are possible",
                 self.config.id
             );
-            return Err(Violation::new(Property::Order, detail));
+            return Err(rule::LOG_IS_WRITTEN.violation(None, detail));
         }
         if entries.is_empty() {
             return Ok(Write::Truncate { after: index.previous() });
@@ -184,7 +184,7 @@ impl ProcessReplica {
                 "{} wrote a snapshot up to {} with data that no node was given",
                 self.config.id, snapshot.last
             );
-            return Err(Violation::new(Property::SnapshotMatchesLog, detail));
+            return Err(rule::SNAPSHOT_IS_INTACT.violation(None, detail));
         }
         if self.node.disk.term(snapshot.last.index) == Some(snapshot.last.term) {
             self.apply(snapshot.last.index, effects);
