@@ -140,6 +140,7 @@ pub use search::protocol_coverage;
 #[doc(hidden)]
 pub use systems::builtin::bug_catalogue;
 
+pub use base::design::Design;
 pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;
 pub use custom_property::Cluster;

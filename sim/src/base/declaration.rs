@@ -1,8 +1,10 @@
 //! The one record of what a system shows, assumes, supports and promises.
 
 use crate::base::capabilities::{Capabilities, Feature, Shows};
+use crate::base::design::Design;
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Need, Property, Unchecked};
+use seaworthy_core::membership::Membership;
 
 /// How clients send a request that changes the state. They repeat a read in every case.
 ///
@@ -33,6 +35,7 @@ pub(crate) struct Declaration {
     pub(crate) requests: Requests,
     pub(crate) has_clients: bool,
     pub(crate) roles: NodeRoles,
+    pub(crate) design: Design,
     pub(crate) unchecked: Unchecked,
 }
 
@@ -47,6 +50,7 @@ impl Declaration {
             requests: Requests::InSessions,
             has_clients: true,
             roles: NodeRoles::default(),
+            design: Design::new(),
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
     }
@@ -69,6 +73,44 @@ impl Declaration {
         Ok(self)
     }
 
+    /// Adds a design, and what follows from it. The error says what is wrong with it.
+    pub(crate) fn with_design(mut self, mut design: Design) -> Result<Self, String> {
+        design.mistake.take().map_or(Ok(()), Err)?;
+        let capabilities = &mut self.capabilities;
+        let least = capabilities.min_voters;
+        capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
+        if capabilities.min_voters < least {
+            return Err(format!(
+                "`cluster_sizes` must be at least {least}, as `min_voters` or the roles demand"
+            ));
+        }
+        if !design.always_on.iter().all(|feature| capabilities.has(*feature)) {
+            capabilities.features = [capabilities.features, &design.always_on].concat().leak();
+        }
+        self.unchecked.rules.append(&mut design.unchecked_rules);
+        Ok(Self { design, ..self })
+    }
+
+    /// Whether the system works with this number of voters.
+    pub(crate) fn supports_voters(&self, voters: u64) -> bool {
+        let sizes = &self.design.cluster_sizes;
+        self.capabilities.min_voters <= voters && (sizes.is_empty() || sizes.contains(&voters))
+    }
+
+    /// The supported number of voters that is nearest to this one.
+    pub(crate) fn voters_near(&self, wanted: u64) -> u64 {
+        let nearest =
+            self.design.cluster_sizes.iter().min_by_key(|size| (size.abs_diff(wanted), **size < wanted));
+        nearest.copied().unwrap_or(wanted.max(self.capabilities.min_voters))
+    }
+
+    /// Whether the system works with these members.
+    pub(crate) fn supports_membership(&self, membership: &Membership) -> bool {
+        let has_learners = !membership.learners.is_empty() || !membership.learners_next.is_empty();
+        self.supports_voters(membership.voters.incoming.voters().len() as u64)
+            && (!has_learners || self.capabilities.has(Feature::Learners))
+    }
+
     /// Whether a property applies to the system, and is not switched off.
     pub(crate) fn checks(&self, property: Property) -> bool {
         let has = |need: &Need| match need {
@@ -77,6 +119,7 @@ impl Declaration {
             Need::FollowerReads => self.capabilities.has(Feature::FollowerReads),
             Need::Linearizability => !self.converges && self.has_clients,
             Need::Clients => self.has_clients,
+            Need::CheckQuorum => self.capabilities.has(Feature::CheckQuorum),
             Need::Convergence => self.converges,
             Need::ReadYourWrites => self.read_your_writes,
             Need::MonotonicReads => self.monotonic_reads,

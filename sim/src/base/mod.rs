@@ -20,3 +20,5 @@ pub mod history;
 pub mod capabilities;
 pub(crate) mod node_role;
 pub(crate) mod declaration;
+pub(crate) mod design;
+pub(crate) mod quorums;

@@ -139,6 +139,7 @@ impl Checkers {
             // Such a node may be catching up for any time.
             self.progress = None;
         }
+        self.observed.design = declaration.design.clone();
         self.observed.unchecked = declaration.unchecked.clone();
         Self { activation: system.activation, ..self }
     }

@@ -74,6 +74,7 @@ impl Checkers {
         term: Term,
         entries: CarriedEntries,
     ) -> Result<(), Violation> {
+        self.observed.use_leadership(from);
         if let Some(progress) = &mut self.progress {
             progress.on_leader_message(from, to, entries.previous);
         }

@@ -9,7 +9,7 @@ use crate::engine::cpu::Cpu;
 use crate::engine::disk::Disk;
 use crate::engine::event::Event;
 use crate::engine::node_clock::Clock;
-use crate::interface::replica::Replica;
+use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
 use std::collections::VecDeque;
 
@@ -39,6 +39,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
     /// The same for the facts that the node has stated, with their keys.
     pub(crate) held_facts: VecDeque<(WriteSeq, String, Statement)>,
+    /// Replies that wait for a blocking sync.
+    pub(crate) held_replies: Vec<(Token, ReplyOf<R>)>,
     /// The last index of its log when it last became leader. Entries after it are of its own term.
     pub(crate) log_end_when_elected: LogIndex,
     /// The replica's state after its last step.
@@ -101,6 +103,7 @@ impl<R: Replica> Host<R> {
         self.timer.disarm();
         self.held.clear();
         self.held_facts.clear();
+        self.held_replies.clear();
         self.pending_requests.clear();
         self.background_work = 0;
     }

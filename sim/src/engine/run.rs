@@ -197,6 +197,7 @@ pub(crate) fn run_world<R: Replica>(
     random: &mut Randomness,
     Settings { options, visibility, declaration, keeps_records, limit }: Settings<'_>,
 ) -> (RunReport, Recording) {
+    let scenario = &*declaration.design.in_force(scenario);
     let mut world =
         World::<R>::with_declaration(declaration.clone(), context, specification, scenario, random, options);
     if keeps_records {

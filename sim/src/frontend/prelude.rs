@@ -6,7 +6,7 @@ pub use crate::interface::replica::guarantees::{
     ClientCommand, Guarantees, NodeRole, Requests, WithoutModel,
 };
 pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf, NoClients};
-pub use crate::{Capabilities, Cluster, Feature, Property, Replica, Service, Shows, Sweep, System};
+pub use crate::{Capabilities, Cluster, Design, Feature, Property, Replica, Service, Shows, Sweep, System};
 pub use seaworthy_core::kv::{self, Store};
 pub use seaworthy_core::raft::{ReadMode, Refusal};
 pub use seaworthy_core::role::Role;

@@ -25,6 +25,7 @@ mod validation;
 mod template;
 mod system_description;
 mod restrictions;
+mod fit_to_design;
 pub(crate) mod json_text;
 
 pub use bundle::{Bundled, bundled, index};

@@ -170,6 +170,7 @@ impl SystemDescription {
             class => self.class == class,
         };
         applies
+            && self.declaration.conflict_with(scenario).is_none()
             && scenario.needs_features.iter().all(|feature| self.declaration.capabilities.has(*feature))
             && !self
                 .declaration

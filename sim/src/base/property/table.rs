@@ -27,6 +27,7 @@ pub(crate) enum Need {
     AppliedEntries,
     RaftState,
     FollowerReads,
+    CheckQuorum,
     Linearizability,
     Clients,
     Convergence,
@@ -156,7 +157,7 @@ properties! {
             without_raft: Some("After the last fault every operation soon ends, and all nodes catch up.");
         /// While faults last, requests are still answered if a majority of the voters works and its members reach each other
         /// (Raft §2). Without CheckQuorum Raft cannot keep this, so it is checked only with it.
-        Availability = "availability", needs [RaftState];
+        Availability = "availability", needs [RaftState, CheckQuorum];
         /// A leader keeps its leadership if no fault, no operator and no change of the membership has disturbed any node for
         /// a while, however busy the nodes and however slow their disks are.
         LeaderStability = "leader_stability", needs [RaftState];

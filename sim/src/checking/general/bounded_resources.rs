@@ -199,7 +199,8 @@ fn underreported_usage(
     }
     // A write that is neither answered nor in the log waits in memory, and has at least one byte.
     let held_back = requests.writes_beyond(view.node, view.last.index.0 - view.applied.0);
-    let uncommitted = node.log.bytes(view.commit, view.last.index).unwrap_or(0) + held_back;
+    let uncommitted = node.log.bytes(view.commit, view.last.index).unwrap_or(0)
+        + if observed.design.late_proposals { 0 } else { held_back };
     // A leader that has applied all committed entries, one of its own term among them, answers a read as soon as its
     // leadership is confirmed. So a read without an answer is still pending.
     let up_to_date =

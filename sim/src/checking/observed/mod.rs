@@ -6,6 +6,7 @@ pub(super) mod hash_chain;
 pub(super) mod observed_configurations;
 pub(super) mod observed_snapshots;
 pub(super) mod observed_cluster;
+mod observed_node;
 pub(super) mod observed_committed_log;
 pub(super) mod observed_environment;
 pub(super) mod view_summary;

@@ -1,8 +1,8 @@
 //! Sets of nodes as bits.
 
 use super::observed_cluster::position;
+use crate::base::quorums::{Quorum, Quorums};
 use seaworthy_core::membership::Membership;
-use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::NodeId;
 
 /// A set of nodes: bit n - 1 stands for node n.
@@ -25,6 +25,6 @@ pub(crate) fn those_of(set: Nodes, pick: impl Fn(NodeId) -> bool) -> Nodes {
     members(set).filter(|node| pick(*node)).map(only).sum()
 }
 
-pub(crate) fn is_quorum(membership: &Membership, set: Nodes) -> bool {
-    membership.voters.vote(|voter| Some(set & only(voter) != 0)) == VoteResult::Won
+pub(crate) fn is_quorum(quorums: &Quorums, quorum: Quorum, membership: &Membership, set: Nodes) -> bool {
+    quorums.is_reached(quorum, &membership.voters, |voter| set & only(voter) != 0)
 }

@@ -8,6 +8,7 @@ use super::observed_configurations::MembershipHistory;
 use super::observed_environment::ObservedEnvironment;
 use super::observed_snapshots::ObservedSnapshots;
 use super::view_summary::ViewSummary;
+use crate::base::design::Design;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::property::Unchecked;
 use crate::base::shared_sort::SharedSort;
@@ -16,6 +17,8 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::sync::Arc;
+
+pub(crate) use super::observed_node::{ObservedNode, position};
 
 /// The cluster as the facts describe it.
 #[derive(Clone, Debug)]
@@ -32,58 +35,7 @@ pub(crate) struct ObservedCluster {
     initial_terms: Vec<Term>,
     pub(crate) environment: ObservedEnvironment,
     pub(crate) unchecked: Unchecked,
-}
-
-/// One node as the facts describe it.
-#[derive(Clone, Debug)]
-pub(crate) struct ObservedNode {
-    pub(crate) id: NodeId,
-    /// Whether it runs.
-    pub(crate) up: bool,
-    /// Its visible state after its latest step.
-    pub(crate) last_view: ViewSummary,
-    /// The configuration in force after its latest step.
-    pub(crate) membership: Arc<Membership>,
-    /// The match indices of its current term as leader; that of follower n is at position n - 1.
-    matched: Vec<LogIndex>,
-    /// How many followers it had after its latest step.
-    followers: usize,
-    /// Its log in memory.
-    pub(crate) log: HashChain,
-    /// The configurations in that log.
-    pub(crate) configurations: MembershipHistory,
-    /// Whether those may have changed since they were compared with the configuration in its view.
-    pub(crate) reconfigured: bool,
-    /// The lowest index that was appended since its latest step.
-    pub(crate) appended_from: Option<LogIndex>,
-    /// Whether a snapshot has replaced its whole log since its latest step.
-    pub(crate) log_was_replaced: bool,
-    /// The last index of the snapshot from which it restored its state since its latest step, if it did.
-    pub(crate) restored_from: Option<LogIndex>,
-    /// The last index that its state contains, by applying entries or from a snapshot.
-    pub(crate) applied: LogIndex,
-    /// The last entry of its latest snapshot, durable or not.
-    pub(crate) snapshot: Option<EntryId>,
-    /// Its durable term and vote.
-    pub(crate) disk_hard_state: HardStateFact,
-    /// Its durable log.
-    pub(crate) disk_log: HashChain,
-    /// The index before the first entry of its durable log.
-    pub(crate) disk_base: LogIndex,
-    /// The last entry of its durable snapshot; `None` on a blank disk.
-    pub(crate) disk_snapshot: Option<EntryId>,
-    /// The durable log that it lost with its disk. It still counts towards quorums: the node must not vote or
-    /// acknowledge any more, so it cannot help to replace these entries.
-    lost_log: HashChain,
-    /// The durable term when the disk was lost. The leader of an earlier term may still receive acknowledgements of
-    /// entries that had been overwritten by then.
-    lost_term: Term,
-    /// Whether it lost its disk as a voter, and has not joined again as a member without a vote since.
-    pub(crate) lost_disk_as_voter: bool,
-    /// Whether it has lost its disk at any time.
-    pub(crate) has_ever_lost_disk: bool,
-    /// The candidate that got its vote in each term, except terms in which no node can be elected any more.
-    votes: NodesByTerm,
+    pub(crate) design: Design,
 }
 
 /// The durable state from which a node starts.
@@ -94,11 +46,6 @@ pub(crate) struct BootState<'a> {
     pub(crate) log: &'a LogFacts,
     /// The entry before the first of the log.
     pub(crate) base: Link,
-}
-
-/// The position of a node in a `Vec` with one item per node.
-pub(crate) fn position(node: NodeId) -> usize {
-    usize::try_from(node.get() - 1).expect("a cluster is small")
 }
 
 impl ObservedCluster {
@@ -115,6 +62,7 @@ impl ObservedCluster {
             initial_terms: Vec::new(),
             environment: ObservedEnvironment::default(),
             unchecked: Unchecked::default(),
+            design: Design::new(),
         }
     }
 
@@ -150,6 +98,22 @@ impl ObservedCluster {
         } else {
             None
         }
+    }
+
+    /// Whether the node has waited for its disk within the step to `view`, and needs no other node to commit.
+    pub(crate) fn decides_alone(&self, view: &View) -> bool {
+        self.design.blocking_sync && self.design.quorums.commits_alone(view.node, &view.membership.voters)
+    }
+
+    /// Whether the design lets a node change its vote in `term` to this one. That cannot elect a second leader.
+    pub(crate) fn may_replace_vote(&self, term: Term, vote: Option<NodeId>) -> bool {
+        self.design.leader_replaces_vote
+            && self.leaders.of(term).is_some_and(|leader| vote.is_none_or(|vote| vote == leader))
+    }
+
+    /// A node has sent a message as leader.
+    pub(crate) fn use_leadership(&mut self, node: NodeId) {
+        self.node_mut(node).unused_leadership = None;
     }
 
     fn node_mut(&mut self, node: NodeId) -> &mut ObservedNode {
@@ -352,6 +316,9 @@ impl ObservedCluster {
             self.commit(view);
         }
         let observed = self.node_mut(view.node);
+        if new_leader || observed.leads() {
+            observed.unused_leadership = new_leader.then_some(view.term);
+        }
         let moves = observed.membership != view.membership;
         // A follower that was removed and added again starts at match index 0.
         if new_leader || moves || observed.followers != view.followers.len() {
@@ -391,7 +358,8 @@ impl ObservedCluster {
         let term = self.leading_term(view).expect("only a leader commits new entries");
         let node = &self.nodes[position(view.node)];
         let first = self.committed_log.end().next();
-        self.committed_log.extend(&node.log, view.commit, (view.node, term), &node.membership);
+        let membership = if self.decides_alone(view) { &view.membership } else { &node.membership };
+        self.committed_log.extend(&node.log, view.commit, (view.node, term), membership);
         let appended = node.configurations.since(first);
         let committed = appended.partition_point(|(index, _)| *index <= view.commit);
         if committed > 0 {
@@ -401,81 +369,5 @@ impl ObservedCluster {
                 node.lost_disk_as_voter &= node.disk_snapshot.is_none() || voters.contains(node.id);
             }
         }
-    }
-}
-
-impl ObservedNode {
-    fn new(id: NodeId, count: usize, membership: &Membership) -> Self {
-        Self {
-            id,
-            up: false,
-            last_view: ViewSummary::booted(HardStateFact::default(), &HashChain::new(), LogIndex::ZERO),
-            membership: Arc::new(membership.clone()),
-            matched: vec![LogIndex::ZERO; count],
-            followers: 0,
-            log: HashChain::new(),
-            configurations: MembershipHistory::after(LogIndex::ZERO, membership.clone()),
-            reconfigured: false,
-            appended_from: None,
-            log_was_replaced: false,
-            restored_from: None,
-            applied: LogIndex::ZERO,
-            snapshot: None,
-            disk_hard_state: HardStateFact::default(),
-            disk_log: HashChain::new(),
-            disk_base: LogIndex::ZERO,
-            disk_snapshot: None,
-            lost_log: HashChain::new(),
-            lost_term: Term::ZERO,
-            lost_disk_as_voter: false,
-            has_ever_lost_disk: false,
-            votes: NodesByTerm::default(),
-        }
-    }
-
-    /// Whether it has neither a snapshot nor a log: it belongs to no cluster yet, or lost its disk.
-    pub(crate) fn is_blank(&self) -> bool {
-        self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
-    }
-
-    /// Whether it lost its disk after it had taken part in the cluster. Leaders may have reset their progress for it.
-    pub(crate) fn has_lost_disk(&self) -> bool {
-        Term::ZERO < self.lost_term
-    }
-
-    /// The highest term that was ever durable on the node, also on a disk that it lost.
-    pub(crate) fn durable_term(&self) -> Term {
-        self.disk_hard_state.term.max(self.lost_term)
-    }
-
-    /// Whether its disk, or the disk that it lost, holds the log up to `index` with this hash.
-    pub(crate) fn has_held(&self, index: LogIndex, hash: u64) -> bool {
-        self.disk_log.holds(index, hash) || self.lost_log.holds(index, hash)
-    }
-
-    /// The number of items kept that grows with its log and its terms.
-    pub(crate) fn len(&self) -> usize {
-        let chains = [&self.log, &self.disk_log, &self.lost_log];
-        chains.map(HashChain::len).iter().sum::<usize>() + self.configurations.len() + self.votes.len()
-    }
-
-    /// Whether it runs and is leader.
-    pub(crate) fn leads(&self) -> bool {
-        self.up && self.last_view.role == Role::Leader
-    }
-
-    /// Whether entries of its log were replaced since the latest step.
-    pub(crate) fn has_replaced_entries(&self) -> bool {
-        self.log_was_replaced || self.appended_from.is_some_and(|first| first <= self.last_view.last.index)
-    }
-
-    /// The candidate that got its vote in `term`.
-    pub(crate) fn vote_in(&self, term: Term) -> Option<NodeId> {
-        self.votes.of(term)
-    }
-
-    /// Its match index for `follower` after its latest step, in its current term as leader.
-    pub(crate) fn matched(&self, follower: NodeId) -> LogIndex {
-        self.matched[position(follower)]
     }
 }

@@ -3,6 +3,7 @@
 use super::node_and_membership_text::NodeAtTerm;
 use super::node_sets::{is_quorum, only};
 use super::observed_cluster::{ObservedCluster, ObservedNode, position};
+use crate::base::quorums::Quorum;
 
 /// A clause to append to the detail of a violation; empty if there is no such leader.
 pub(crate) fn remark(observed: &ObservedCluster) -> String {
@@ -28,7 +29,12 @@ fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<String> {
         node.id == leader.id || other.responds && both_ways
     });
     let heard: Vec<&ObservedNode> = heard.map(|(node, _)| node).collect();
-    if !is_quorum(&leader.membership, heard.iter().map(|node| only(node.id)).sum()) {
+    if !is_quorum(
+        &observed.design.quorums,
+        Quorum::Either,
+        &leader.membership,
+        heard.iter().map(|node| only(node.id)).sum(),
+    ) {
         return Some("no quorum can answer it (thesis §6.2)".into());
     }
     let later = heard

@@ -16,6 +16,7 @@ use super::{ProgressSettings, Reliability};
 use crate::base::capabilities::Activation;
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
+use crate::base::quorums::Quorum;
 use crate::base::time::Time;
 use crate::checking::observed::node_and_membership_text::{Voters, list_nodes};
 use crate::checking::observed::node_sets::{Nodes, is_quorum, members, only, those_of};
@@ -164,7 +165,7 @@ fn voters_for(
     });
     let can_win = may_campaign
         && voters & only(candidate.id) != 0
-        && is_quorum(committed, voters)
-        && is_quorum(own, voters);
+        && is_quorum(&observed.design.quorums, Quorum::Election, committed, voters)
+        && is_quorum(&observed.design.quorums, Quorum::Election, own, voters);
     can_win.then_some(voters)
 }

@@ -37,7 +37,7 @@ impl ProgressCheckers {
             reliability: Reliability::default(),
             node_availability: settings
                 .followers_read
-                .then(|| NodeAvailability::new(nodes, settings.timeout)),
+                .then(|| NodeAvailability::new(nodes, settings.timeout, settings.quorums)),
             catch_up: CatchUp::new(nodes, settings),
             election_progress: ElectionProgress::new(nodes, settings),
         }

@@ -16,6 +16,7 @@
 use super::Reliability;
 use crate::base::observation::{Fact, RequestKind, View};
 use crate::base::property::{Property, Violation};
+use crate::base::quorums::{Quorum, Quorums};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::checking::observed::observed_cluster::position;
@@ -34,6 +35,7 @@ const TRIALS: u32 = 5;
 pub(super) struct NodeAvailability {
     /// The least time between two trials.
     interval: Span,
+    quorums: Quorums,
     /// Node n is at position n - 1.
     nodes: Vec<ServingNode>,
     /// The nodes that have lost their disk at any time.
@@ -70,8 +72,8 @@ struct Trials {
 }
 
 impl NodeAvailability {
-    pub(super) fn new(nodes: usize, interval: Span) -> Self {
-        Self { interval, nodes: vec![ServingNode::default(); nodes], lost_disks: 0, answers: 0 }
+    pub(super) fn new(nodes: usize, interval: Span, quorums: Quorums) -> Self {
+        Self { interval, quorums, nodes: vec![ServingNode::default(); nodes], lost_disks: 0, answers: 0 }
     }
 
     #[inline]
@@ -144,7 +146,10 @@ impl NodeAvailability {
             let other = &self.nodes[position(other)];
             (other.term, other.leader) == (leader.term, Some(id))
         });
-        (leader.leads && leader.term == node.term && is_quorum(&leader.membership, followers)).then_some(id)
+        (leader.leads
+            && leader.term == node.term
+            && is_quorum(&self.quorums, Quorum::Both, &leader.membership, followers))
+        .then_some(id)
     }
 
     fn is_healthy_member(&self, id: NodeId, reliability: &Reliability) -> bool {

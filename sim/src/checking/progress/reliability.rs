@@ -1,5 +1,6 @@
 //! What the checkers of progress know about the scenario, and about the environment that its faults have left.
 
+use crate::base::quorums::Quorums;
 use crate::base::time::Span;
 use crate::checking::observed::node_sets::{Nodes, members, only};
 use crate::checking::observed::observed_cluster::position;
@@ -20,6 +21,7 @@ pub(crate) struct ProgressSettings {
     pub(crate) followers_read: bool,
     /// Whether a snapshot fits into a few messages.
     pub(crate) snapshots_are_quick: bool,
+    pub(crate) quorums: Quorums,
 }
 
 /// The hosts and links that never fail, until the environment changes.

@@ -20,6 +20,7 @@
 
 use crate::base::observation::{HostFacts, RequestKind};
 use crate::base::property::{Property, Violation};
+use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_sets::{Nodes, is_quorum};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
@@ -152,6 +153,8 @@ fn responding_voters(observed: &ObservedCluster) -> impl Iterator<Item = &Observ
 fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
     let hosts = &observed.environment.latest.hosts;
     let committed = observed.committed_log.end();
+    let quorums = &observed.design.quorums;
+    let suffices = |membership: &Membership, set| is_quorum(quorums, Quorum::Both, membership, set);
     let members = |set: Nodes| (0..hosts.len()).filter(move |place| set >> place & 1 == 1);
     let nodes_where = |which: &dyn Fn(usize) -> bool| -> Nodes {
         (0..hosts.len()).filter(|place| which(*place)).map(|place| 1 << place).sum()
@@ -171,7 +174,9 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
         } else {
             reached
         };
-        if is_quorum(&leader.membership, heard) && !is_quorum(&leader.membership, reached & persists) {
+        if is_quorum(quorums, Quorum::Either, &leader.membership, heard)
+            && !suffices(&leader.membership, reached & persists)
+        {
             return None;
         }
     }
@@ -185,9 +190,9 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
         in_use.chain([observed.committed_log.configurations.latest().1]).collect();
     let quorum = (1..=works).filter(|set| set & !works == 0).find(|set| {
         members(*set).all(|member| set & !connected[member] == 0 && catches_up_soon(member, *set))
-            && configurations.iter().all(|membership| is_quorum(membership, *set))
+            && configurations.iter().all(|membership| suffices(membership, *set))
             // A leader that has appended its own removal is no voter by it, but its log may be the newest.
-            && members(*set).all(|member| is_quorum(&nodes[member].membership, *set))
+            && members(*set).all(|member| suffices(&nodes[member].membership, *set))
     })?;
     Some(members(quorum).map(|place| nodes[place].id).collect())
 }

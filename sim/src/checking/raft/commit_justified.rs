@@ -7,9 +7,9 @@
 
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
+use crate::base::quorums::Quorum;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::Term;
 
 /// The step to `view` commits new entries, as leader of `term`.
@@ -47,7 +47,7 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     let entry = node.log.id(view.commit).expect("a commit index lies within the log");
     let voters = &node.membership.voters;
     let holds = |voter| observed.node(voter).has_held(view.commit, link.hash);
-    if voters.vote(|voter| holds(voter).then_some(true)) == VoteResult::Won {
+    if observed.design.quorums.is_reached(Quorum::Commit, voters, holds) || observed.decides_alone(view) {
         return Ok(());
     }
     let (holders, all) = (list_voters(observed, voters, holds), Voters(voters));

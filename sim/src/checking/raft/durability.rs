@@ -9,10 +9,10 @@
 //!   entries still count towards the quorum in the first rule: it cannot help to replace them.
 
 use crate::base::property::{Violation, rule};
+use crate::base::quorums::Quorum;
 use crate::checking::general::exactly_once::{ExactlyOnce, Execution};
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::{NodeId, SessionId, Term};
 
 /// The log on a node's disk has lost or replaced entries.
@@ -21,7 +21,7 @@ pub(crate) fn on_loss(observed: &ObservedCluster, node: NodeId) -> Result<(), Vi
     let hash = observed.committed_log.get(end).expect("the end of the committed log is never forgotten").hash;
     let voters = &observed.committed_log.committed_by.voters;
     let holds = |voter| observed.node(voter).has_held(end, hash);
-    if voters.vote(|voter| holds(voter).then_some(true)) == VoteResult::Won {
+    if observed.design.quorums.is_reached(Quorum::Commit, voters, holds) {
         return Ok(());
     }
     let lost = observed

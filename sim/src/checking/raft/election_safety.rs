@@ -12,8 +12,12 @@ use crate::checking::observed::observed_cluster::ObservedCluster;
 /// A node has become a leader.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let me = NodeAtTerm(view.node, view.term);
+    // The node has crashed while it waited for its disk, before the first election had any effect.
+    let has_crashed_in_sync =
+        observed.design.blocking_sync && observed.node(view.node).unused_leadership == Some(view.term);
     let detail = match observed.leaders.of(view.term) {
         None => return Ok(()),
+        Some(leader) if leader == view.node && has_crashed_in_sync => return Ok(()),
         Some(leader) if leader == view.node => {
             format!(
                 "{me} became leader a second time: \

@@ -6,16 +6,19 @@
 
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
+use crate::base::quorums::Quorum;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, Voters, list_voters};
 use crate::checking::observed::observed_cluster::ObservedCluster;
-use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::{NodeId, Term};
 
 /// A node has become a leader. The configuration from before the step counts.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let voters = &observed.node(view.node).membership.voters;
-    let granted = |voter| has_granted(observed, voter, view.node, view.term);
-    if voters.vote(|voter| granted(voter).then_some(true)) == VoteResult::Won {
+    let granted = |voter| {
+        has_granted(observed, voter, view.node, view.term)
+            || voter == view.node && observed.decides_alone(view)
+    };
+    if observed.design.quorums.is_reached(Quorum::Election, voters, granted) {
         return Ok(());
     }
     let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));

@@ -23,7 +23,11 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         failure(rule::TERM_GROWS, went_back(&format!("term of {}", view.node), before.term, view.term))?;
     }
     if view.term == before.term {
-        if before.vote.is_some() && view.vote != before.vote {
+        let is_replaced = || {
+            observed.may_replace_vote(view.term, view.vote)
+                || observed.design.leader_replaces_vote && view.role == Role::Leader
+        };
+        if before.vote.is_some() && view.vote != before.vote && !is_replaced() {
             failure(rule::VOTE_STAYS, changed(view, "vote", before.vote, view.vote))?;
         }
         if view.leader.is_some() && before.leader.is_some() && view.leader != before.leader {

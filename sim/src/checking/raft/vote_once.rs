@@ -18,7 +18,7 @@ pub(crate) fn on_grant(
     candidate: NodeId,
 ) -> Result<(), Violation> {
     match observed.node(voter).vote_in(term) {
-        Some(earlier) if earlier != candidate => {
+        Some(earlier) if earlier != candidate && !observed.may_replace_vote(term, Some(candidate)) => {
             let detail = format!(
                 "{} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step",
                 NodeAtTerm(voter, term)
@@ -37,6 +37,7 @@ pub(crate) fn on_durable(
 ) -> Result<(), Violation> {
     let held = observed.node(node).disk_hard_state;
     match held.vote {
+        Some(_) if observed.may_replace_vote(hard_state.term, hard_state.vote) => Ok(()),
         Some(vote) if held.term == hard_state.term && hard_state.vote != held.vote => {
             let now = hard_state.vote.map_or("none".into(), |vote| format!("one for {vote}"));
             let detail = format!(

@@ -10,6 +10,7 @@ use crate::checking::{Checkers, ProgressSettings, Reliability};
 use seaworthy_core::raft::ReadMode;
 
 const SETTINGS: ProgressSettings = ProgressSettings {
+    quorums: crate::base::quorums::Quorums::MAJORITIES,
     timeout: Span(100),
     shortest_timeout: Span(50),
     timeout_spread: Span(50),

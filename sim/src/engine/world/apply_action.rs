@@ -6,6 +6,7 @@ use crate::base::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
 use crate::base::observation::{Fact, LogFacts};
+use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::duration_sampler::Sampler;
@@ -20,7 +21,6 @@ use crate::interface::replica::Replica;
 use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
@@ -333,8 +333,11 @@ impl<R: Replica> World<'_, R> {
             configurations.extend(pending.flat_map(memberships_in::<R>).map(|(_, membership)| membership));
         }
         let keeps_quorum = |survivors: &[NodeId]| {
-            let is_left = |voter| survivors.contains(&voter).then_some(true);
-            configurations.iter().all(|membership| membership.voters.vote(is_left) == VoteResult::Won)
+            let is_left = |voter| survivors.contains(&voter);
+            let quorums = &self.declaration.design.quorums;
+            configurations
+                .iter()
+                .all(|membership| quorums.is_reached(Quorum::Both, &membership.voters, is_left))
         };
         let usable = self.hosts.iter().filter(|host| !host.is_unusable()).map(|host| host.id);
         let mut survivors: Vec<NodeId> = usable.collect();

@@ -77,6 +77,7 @@ impl<R: Replica> World<'_, R> {
             bugs: self.bugs,
             context: self.context,
             roles: self.declaration.roles,
+            design: &self.declaration.design,
         };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);

@@ -1,7 +1,8 @@
 //! Tells the checkers what faults have left of the environment.
 
 use super::{Stop, World};
-use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::capabilities::Feature;
+use crate::base::declaration::Declaration;
 use crate::base::observation::{Environment, Fact, HostFacts};
 use crate::base::time::Span;
 use crate::checking::{Patience, ProgressSettings, Reliability};
@@ -24,8 +25,8 @@ pub(super) fn patience(scenario: &Scenario) -> Patience {
 const LARGE_STATE: u32 = 64 << 10;
 
 /// What the checkers of progress may expect of a system in a scenario.
-pub(super) fn progress_settings(scenario: &Scenario, system: &Capabilities) -> ProgressSettings {
-    let cluster = &scenario.cluster;
+pub(super) fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> ProgressSettings {
+    let (cluster, system) = (&scenario.cluster, &declaration.capabilities);
     let fastest = scenario.clocks.iter().map(|clock| clock.drift_ppm).max().unwrap_or(0).max(0);
     let by_fastest_clock =
         |span: Span| Span(span.0 / 1_000_000_u64.saturating_add_signed(fastest) * 1_000_000);
@@ -40,6 +41,7 @@ pub(super) fn progress_settings(scenario: &Scenario, system: &Capabilities) -> P
         pre_vote: cluster.pre_vote && system.has(Feature::PreVote),
         followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
         snapshots_are_quick: LARGE_STATE <= cluster.max_chunk_bytes,
+        quorums: declaration.design.quorums,
     }
 }
 
@@ -69,8 +71,10 @@ impl<R: Replica> World<'_, R> {
         };
         let host = |host: &Host<R>| HostFacts {
             responds: host.replica.is_some() && !host.paused,
-            disk_works: host.disk.sync.usual_longest() <= sync,
-            hears: senders(&|from| self.network.is_usable(now, from, host.id, latency)),
+            disk_works: host.disk.sync.usual_longest() <= sync && !self.is_held_up_by_disk(host),
+            hears: senders(&|from| {
+                !self.is_held_up_by_disk(host) && self.network.is_usable(now, from, host.id, latency)
+            }),
             hears_eventually: senders(&|from| !self.network.is_blocked(now, from, host.id)),
         };
         let environment = Environment {
@@ -117,10 +121,21 @@ impl<R: Replica> World<'_, R> {
     /// A host that takes longer for a hundred steps than a heartbeat interval is too slow for this cluster.
     pub(super) fn is_fast(&self, host: &Host<R>) -> bool {
         100 * host.cpu.duration(Work::default()).0 <= self.scenario.cluster.heartbeat_interval.0
+            && !self.is_held_up_by_disk(host)
+    }
+
+    /// Whether a message may wait too long behind the blocking syncs of a node: one for each client, and a few more.
+    fn is_held_up_by_disk(&self, host: &Host<R>) -> bool {
+        if !self.declaration.design.blocking_sync {
+            return false;
+        }
+        let syncs = 4 + u64::from(self.scenario.workload.as_ref().map_or(0, |workload| workload.clients));
+        let (sync, timeout) = (&host.disk.sync, self.scenario.cluster.election_timeout_min.0);
+        timeout / 5 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))
     }
 
     /// Whether no leader has a reason to lose its leadership. Slow disks are none: neither a leader nor its followers
-    /// need a disk to hear each other.
+    /// need a disk to hear each other, unless their syncs block.
     fn is_undisturbed(&self) -> bool {
         let cluster = &self.scenario.cluster;
         // A heartbeat arrives before the shortest election timeout has passed, also if the clock of the follower runs 10 %

@@ -1,8 +1,10 @@
 //! Operators, who request changes of the membership and repeat them until they are done, also after a new election.
 
 use super::{Phase, Stop, World};
+use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
+use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::engine::disk::Disk;
 use crate::engine::event::Event;
@@ -149,7 +151,9 @@ impl<R: Replica> World<'_, R> {
             let view = &self.hosts[position(leader)].view;
             let goal = &self.operators.goals[place];
             let settled = view.membership_index <= view.commit && !view.membership.is_joint();
-            let changes = goal.next(&view.membership);
+            let has_learners = self.declaration.capabilities.has(Feature::Learners);
+            let changes =
+                if has_learners { goal.next(&view.membership) } else { goal.changes(&view.membership) };
             let sensible = self.is_sensible(&view.membership, &changes);
             if changes.is_empty() && settled {
                 let goal = self.operators.goals.swap_remove(place);
@@ -180,8 +184,8 @@ impl<R: Replica> World<'_, R> {
         self.is_sensible(membership, &goal.changes(membership))
     }
 
-    /// Whether there are changes, and the usable voters are a majority after them. Operators know which servers lost
-    /// their disks, and do not let the cluster depend on them.
+    /// Whether there are changes, the system supports their result, and the usable voters are a quorum of it. Operators know
+    /// which servers lost their disks, and do not let the cluster depend on them.
     fn is_sensible(&self, membership: &Membership, changes: &[Change]) -> bool {
         if changes.is_empty() {
             return false;
@@ -190,7 +194,13 @@ impl<R: Replica> World<'_, R> {
         let Ok(next) = membership.change(changes) else { return true };
         let voters = &next.voters.incoming;
         let usable = |node: &&NodeId| !self.hosts[position(**node)].is_unusable();
-        voters.size() <= voters.voters().iter().filter(usable).count()
+        let quorum = self.declaration.design.quorums.size(Quorum::Both, voters.voters().len());
+        quorum <= voters.voters().iter().filter(usable).count() && self.declaration.supports_membership(&next)
+    }
+
+    /// Whether the system works with the members that result from changes, unless the node must refuse them.
+    pub(super) fn is_supported(&self, membership: &Membership, changes: &[Change]) -> bool {
+        membership.change(changes).ok().is_none_or(|next| self.declaration.supports_membership(&next))
     }
 
     fn instruct_leader(&mut self, kind: FaultKind, instruction: Option<Instruction>) {

@@ -10,6 +10,7 @@ mod background_work;
 mod campaign;
 mod client_messages;
 mod disk;
+mod blocking_sync;
 mod environment_report;
 mod operator_requests_after_faults;
 mod interactive;
@@ -58,8 +59,7 @@ use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
 use crate::interface::replica::{Effects, Replica, deviations};
-use crate::scenario::model::Expectation;
-use crate::scenario::model::{Action, Scenario};
+use crate::scenario::model::{Action, Expectation, Scenario};
 use convergence::Convergence;
 use custom_properties::CustomProperties;
 use descriptions::Descriptions;
@@ -143,6 +143,8 @@ pub struct World<'a, R: Replica> {
     written_configurations: Vec<(LogIndex, Membership)>,
     /// The node that counts as leader of a system that shows no roles.
     answered_last_write: Option<NodeId>,
+    /// The highest index that any node has applied. Only kept for a system with a blocking sync.
+    highest_applied: LogIndex,
     phase: Phase,
     /// The time of the last disturbance, once a run goes on although its cluster has recovered.
     calm_since: Option<Time>,
@@ -255,6 +257,7 @@ impl<'a, R: Replica> World<'a, R> {
             founders: membership,
             written_configurations: Vec::new(),
             answered_last_write: None,
+            highest_applied: LogIndex::ZERO,
             phase: Phase::Faults,
             calm_since: None,
             environment_changed: false,

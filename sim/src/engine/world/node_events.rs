@@ -18,6 +18,9 @@ use seaworthy_core::types::NodeId;
 impl<R: Replica> World<'_, R> {
     /// Handles an event at a node. It is lost if the node is down, and waits if the node is paused or busy.
     pub(super) fn handle_node_event(&mut self, node: NodeId, event: Event<R>) -> Result<(), Stop> {
+        if self.waits_for_disk(position(node)) && self.is_up(node) {
+            return self.queue_behind_sync(position(node), event);
+        }
         let now = self.observers.now;
         let host = &mut self.hosts[position(node)];
         if host.replica.is_none() {
@@ -37,9 +40,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Handles the first event that arrived while the node was paused or busy.
     pub(super) fn resume_backlog(&mut self, node: NodeId) -> Result<(), Stop> {
-        let now = self.now();
+        let (now, waits) = (self.now(), self.waits_for_disk(position(node)));
         let host = &mut self.hosts[position(node)];
-        if host.paused {
+        if host.paused || waits && !matches!(host.backlog.front(), Some(Event::Synced { .. })) {
             return Ok(());
         }
         if now < host.busy_until {
@@ -84,6 +87,12 @@ impl<R: Replica> World<'_, R> {
             }
             // Such an instruction was sent before the other servers were shut down, and relies on them.
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
+            // The membership may have changed since the operator has looked at it.
+            Event::Instruct { instruction: Instruction::ChangeMembership(changes), .. }
+                if !self.is_supported(&self.hosts[node].view.membership, &changes) =>
+            {
+                Ok(())
+            }
             Event::Instruct { node: at, token, instruction } => {
                 self.observers.note(Record::Instructed { node: at, instruction: (&instruction).into() });
                 if let Instruction::ChangeMembership(changes) = &instruction {

@@ -58,10 +58,13 @@ pub(super) fn checkers(
     let patience = environment_report::patience(scenario);
     let checkers = checkers.with_session_checks(session_limits(scenario));
     let mut checkers = checkers.with_leader_stability_checks(patience.election);
-    if scenario.cluster.check_quorum || scenario.expects_violation_of(Property::Availability) {
+    if scenario.cluster.check_quorum && system.has(Feature::CheckQuorum)
+        || scenario.expects_violation_of(Property::Availability)
+    {
         checkers = checkers.with_availability_checks(patience);
     }
-    let checkers = checkers.with_progress_checks(environment_report::progress_settings(scenario, system));
+    let checkers =
+        checkers.with_progress_checks(environment_report::progress_settings(scenario, declaration));
     checkers.for_system(declaration)
 }
 
@@ -111,6 +114,7 @@ pub(super) fn host<R: Replica>(
         timer: Timer::default(),
         held: Vec::new(),
         held_facts: VecDeque::new(),
+        held_replies: Vec::new(),
         log_end_when_elected: LogIndex::ZERO,
         view: View::new(id, Arc::new(membership.clone())),
         pending_requests: SortedMap::new(),

@@ -20,10 +20,12 @@ impl<R: Replica> World<'_, R> {
             self.take_stated_facts(node)?;
         }
         self.hold_back_messages(node);
+        let blocks = self.declaration.design.blocking_sync;
+        let syncs_at_once = blocks && self.relies_on_own_writes(node);
         let host = &mut self.hosts[node];
         let effects = &mut self.effects;
         let count = effects.writes.len() + self.outgoing.len() + effects.replies.len();
-        let crashes = host.crash_mid_step && count > 0;
+        let crashes = host.crash_mid_step && count > 0 && !syncs_at_once;
         if crashes {
             let stream = Stream::Disk(host.id);
             let mut left = self.random.below(stream, count as u64 + 1) as usize;
@@ -44,6 +46,9 @@ impl<R: Replica> World<'_, R> {
             host.disk.write(seq, write);
         }
         self.send_outgoing(node)?;
+        if blocks {
+            self.hold_back_replies(node);
+        }
         self.send_replies(node);
         if crashes {
             // After the event, this state is gone.
@@ -52,6 +57,9 @@ impl<R: Replica> World<'_, R> {
             // The writes of the step may already be in progress.
             self.hosts[node].disk.begin_sync();
             return self.crash(node);
+        }
+        if syncs_at_once {
+            return self.sync_at_once(node);
         }
         self.begin_sync(node);
         self.arm_timer(node);

@@ -2,6 +2,7 @@
 
 use super::{Stop, World, position};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use crate::base::quorums::Quorum;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::host::Host;
@@ -98,10 +99,14 @@ impl<R: Replica> World<'_, R> {
                 && passes(leader.id, host.id)
                 && passes(host.id, leader.id)
         };
-        let counts = |node| u64::from(self.hosts.get(position(node)).is_some_and(follows));
+        let counts = |node| self.hosts.get(position(node)).is_some_and(follows);
         leader.view.role == Role::Leader
             && follows(leader)
-            && leader.view.membership.voters.reached_by_quorum(counts) == 1
+            && self.declaration.design.quorums.is_reached(
+                Quorum::Commit,
+                &leader.view.membership.voters,
+                counts,
+            )
     }
 }
 

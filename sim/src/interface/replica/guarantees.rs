@@ -94,7 +94,7 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
 }
 
 impl Declaration {
-    /// That of a system in this process. Panics if its roles are not valid.
+    /// That of a system in this process. Panics if its roles or its design are not valid.
     pub(crate) fn of<R: Replica>() -> Self {
         let guarantees = R::guarantees();
         let declared = Self {
@@ -109,6 +109,8 @@ impl Declaration {
         declared
             .completed()
             .unwrap_or_else(|mistake| panic!("the `ROLES` of {} are not valid: {mistake}", R::SYSTEM))
+            .with_design(R::design())
+            .unwrap_or_else(|mistake| panic!("the design of {} is not valid: {mistake}", R::SYSTEM))
     }
 }
 

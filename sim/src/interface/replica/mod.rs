@@ -31,6 +31,7 @@ pub use storage_format::SparseFile;
 pub use storage_format::StorageFormat;
 
 use crate::base::capabilities::Capabilities;
+use crate::base::design::Design;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use guarantees::Guarantees;
@@ -64,6 +65,7 @@ use std::ops::AddAssign;
 /// | to | implement |
 /// |---|---|
 /// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES), [`guarantees`](Self::guarantees) |
+/// | declare other quorums, fixed timeouts, a blocking sync and the like | [`design`](Self::design) |
 /// | give nodes different parts, such as that of a proxy | [`ROLES`](Self::ROLES) |
 /// | show the replicated state to checkers and properties | [`service`](Self::service), or else [`application`](Self::application) |
 /// | have reports in its own words | [`DEBUG_FORMS`](Self::DEBUG_FORMS) and [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
@@ -144,6 +146,11 @@ pub trait Replica: Sized + 'static {
     /// What the system promises its clients, and how they send their requests. By default linearizability.
     fn guarantees() -> Guarantees<Self> {
         Guarantees::linearizability()
+    }
+
+    /// How the system differs from the published Raft, and from what a scenario sets.
+    fn design() -> Design {
+        Design::new()
     }
 
     /// The node's [`Service`], if it has one.
@@ -234,6 +241,7 @@ pub struct Boot<'a> {
     #[cfg_attr(not(feature = "process"), expect(dead_code))]
     pub(crate) context: &'a dyn Any,
     pub(crate) roles: NodeRoles,
+    pub(crate) design: &'a Design,
 }
 
 impl Boot<'_> {

@@ -3,6 +3,7 @@
 
 mod retarget_action;
 mod possible_faults;
+mod scale;
 pub(super) mod json_schema;
 mod expectations;
 mod actions_and_faults;

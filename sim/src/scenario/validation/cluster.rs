@@ -1,13 +1,11 @@
 //! Checks the nodes, their settings and their initial disks.
 
 use super::Validator;
+use crate::base::quorums::MAX_NODES;
 use crate::scenario::diagnostic::json_path::Path;
 use crate::scenario::model::{Cluster, InitialDisk};
 use crate::scenario::scalar::Ppm;
 use std::collections::BTreeSet;
-
-/// The most nodes, including the spares.
-pub(crate) const MAX_NODES: u64 = 15;
 
 /// The most entries in an initial log.
 const MAX_LOG: usize = 10_000;

@@ -16,8 +16,8 @@ use super::model::{Distribution, Scenario};
 use super::restrictions::remove_unsupported;
 use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
+pub(crate) use crate::base::quorums::MAX_NODES;
 use crate::base::time::Span;
-pub(crate) use cluster::MAX_NODES;
 use std::collections::BTreeSet;
 
 /// The longest name of a scenario, in characters: it becomes part of file names.
@@ -134,10 +134,14 @@ impl Validator<'_> {
         let (name, capabilities) = (&self.system.name, &self.system.declaration.capabilities);
         let cluster = &self.scenario.cluster;
         // A cluster without any voter is wrong for every system, and is reported as such.
-        if (1..capabilities.min_voters).contains(&cluster.nodes.saturating_sub(cluster.learners.len() as u64))
-        {
+        let voters = cluster.nodes.saturating_sub(cluster.learners.len() as u64);
+        if (1..capabilities.min_voters).contains(&voters) {
             let message = format!("{name} needs at least {}", count(capabilities.min_voters, "voter"));
             self.report("E0220", &Path::ROOT.key("cluster").key("nodes"), message, "add nodes");
+        } else if 0 < voters && !self.system.declaration.supports_voters(voters) {
+            let message = format!("{name} does not support {}", count(voters, "voter"));
+            let help = format!("its `cluster_sizes` are {:?}", self.system.declaration.design.cluster_sizes);
+            self.report("E0220", &Path::ROOT.key("cluster").key("nodes"), message, help);
         }
         let unsupported = remove_unsupported(&mut self.scenario.clone(), capabilities);
         for part in unsupported.into_iter().take(LIMIT - self.problems.len()) {

@@ -12,6 +12,7 @@ use super::language::schedule::{Impairment, Messages};
 use super::language::script::{FIRST_LEADER, LATENCY, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
+use crate::base::quorums;
 use crate::base::time::Span;
 use crate::scenario::model::{Action, ReadModeName};
 use crate::scenario::scalar::Target;
@@ -142,7 +143,8 @@ impl Script<'_> {
                 partners.iter().partition(|node| previous.outsiders.contains(node));
             partners = [new, old].concat();
         }
-        let (bare, all) = (self.voters.len() / 2, partners.len());
+        let size = self.system.declaration.design.quorums.size(quorums::Quorum::Both, self.voters.len());
+        let (bare, all) = (size - 1, partners.len());
         let count = self.draw.of(&[(bare, 13), (all, 2), (bare.saturating_sub(1), 1)]).min(all);
         Quorum { leader, outsiders: partners.split_off(count), partners }
     }

@@ -13,7 +13,10 @@ use crate::scenario::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
     let system = script.system;
-    if system.has(Feature::MembershipChanges) && system.min_voters() <= 3 && script.draw.one_in(6) {
+    if system.has(Feature::MembershipChanges)
+        && (3..=5).all(|voters| system.declaration.supports_voters(voters))
+        && script.draw.one_in(6)
+    {
         return disjoint_quorums(script);
     }
     let nodes = script.draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);

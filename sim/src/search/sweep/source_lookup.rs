@@ -123,7 +123,9 @@ impl Source {
         match bundled_with_name(bare(argument)).as_slice() {
             [(name, entry)] => {
                 let file = Some(format!("scenarios/{}", entry.path));
-                Ok(Self::parsed(name, file, system.parse(entry.path, entry.text)?))
+                let mut parsed = system.parse(entry.path, entry.text)?;
+                system.declaration.design.scale(&mut parsed.0);
+                Ok(Self::parsed(name, file, parsed))
             }
             [] => Err(not_found(argument, system)),
             several => {

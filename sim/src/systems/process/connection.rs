@@ -41,6 +41,8 @@ pub(super) struct Connection {
     pub(super) nodes: NodeCount,
     /// Hashes of the states that nodes were given for snapshots. They may write no other.
     pub(super) snapshot_hashes: BTreeSet<u64>,
+    /// Whether any output has had a `vote`.
+    pub(super) reports_votes: bool,
     /// Lines of stderr that are not in the trace yet.
     pub(super) stderr: Vec<String>,
     pool: Arc<Pool>,
@@ -60,6 +62,7 @@ impl Connection {
             hello: Arc::clone(hello),
             nodes: NodeCount(nodes),
             snapshot_hashes: BTreeSet::new(),
+            reports_votes: false,
             stderr: Vec::new(),
             pool: Arc::clone(pool),
             placement,

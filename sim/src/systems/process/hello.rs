@@ -1,17 +1,20 @@
 //! What a process declares in its first output.
 
+use super::design::DesignJson;
 use super::line::parse;
 use super::own_properties::PropertyJson;
 use super::promises::Promises;
 use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::declaration::Declaration;
+use crate::base::design::Design;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::interface::replica::InjectedBug;
 use crate::scenario::{CommandText, SystemDescription};
 use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Value;
 use std::sync::Arc;
 
 /// The version of the protocol.
@@ -38,8 +41,12 @@ pub(super) struct Hello {
     activation: Option<Activation>,
     #[serde(default, deserialize_with = "faults")]
     unsupported_faults: Vec<FaultKind>,
-    #[serde(default, deserialize_with = "or_default")]
-    unchecked: Vec<Property>,
+    /// Properties, and the names of rules.
+    #[serde(default, deserialize_with = "properties_and_rules")]
+    unchecked: (Vec<Property>, Vec<String>),
+    initial_logs: Option<bool>,
+    #[serde(skip)]
+    pub(super) design: Design,
     /// Whether a process can serve several runs at once.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) batches: bool,
@@ -88,8 +95,16 @@ impl Hello {
         let mut hello: Self = parse(line)?;
         let is_raft = hello.guarantee.is_none() && hello.clients != Some(false);
         hello.promises = (!is_raft).then(|| parse(line)).transpose()?;
+        let rules = hello.unchecked.1.iter().map(String::as_str);
+        hello.design = rules.fold(parse::<DesignJson>(line)?.into(), Design::without_rule);
+        for (feature, same) in
+            [(Feature::PreVote, ProcessFeature::PreVote), (Feature::CheckQuorum, ProcessFeature::CheckQuorum)]
+        {
+            hello.features.extend(hello.design.always_on.contains(&feature).then_some(same));
+        }
         hello.validate()?;
         hello.promises.as_ref().map_or(Ok(()), |promises| hello.validate_promises(promises))?;
+        hello.declaration()?;
         Ok(hello)
     }
 
@@ -98,7 +113,7 @@ impl Hello {
     }
 
     pub(super) fn min_voters(&self) -> u64 {
-        self.min_voters.unwrap_or(2)
+        self.min_voters.unwrap_or(if self.design.cluster_sizes.contains(&1) { 1 } else { 2 })
     }
 
     pub(super) fn activation(&self) -> Activation {
@@ -126,7 +141,8 @@ impl Hello {
             Err(format!("`min_voters` must be from 1 to {MIN_VOTERS_MAX}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
             Err("the feature `follower_reads` needs `reads`".into())
-        } else if let Some(property) = self.unchecked.iter().find(|property| !property.can_be_switched_off())
+        } else if let Some(property) =
+            self.unchecked.0.iter().find(|property| !property.can_be_switched_off())
         {
             Err(format!("`{property}` cannot be unchecked: other checkers rely on it"))
         } else {
@@ -144,8 +160,7 @@ impl Hello {
                 "a system that is no Raft can have only the features `persisted` and `minority_down`".into(),
             );
         }
-        promises.validate()?;
-        self.declaration().map(drop).map_err(|mistake| format!("in `roles`, {mistake}"))
+        promises.validate()
     }
 
     /// The system as scenarios see it. Its few lists are leaked, because those of all other systems are constants.
@@ -169,7 +184,8 @@ impl Hello {
     fn declaration(&self) -> Result<Declaration, String> {
         let capabilities = self.capabilities();
         let promised = self.promises.as_ref().map(|promises| promises.declaration(capabilities));
-        promised.unwrap_or_else(|| Declaration::new(capabilities)).completed()
+        let completed = promised.unwrap_or_else(|| Declaration::new(capabilities)).completed();
+        completed.map_err(|mistake| format!("in `roles`, {mistake}"))?.with_design(self.design.clone())
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -185,11 +201,13 @@ impl Hello {
             ProcessFeature::MinorityDown => Some(Feature::MinorityDown),
             ProcessFeature::Persisted | ProcessFeature::Reads => None,
         });
-        let mut unchecked = [&self.unchecked[..], &[Property::BoundedResources]].concat();
+        let mut unchecked = [&self.unchecked.0[..], &[Property::BoundedResources]].concat();
         unchecked.extend((!self.has(ProcessFeature::CheckQuorum)).then_some(Property::Availability));
-        unchecked.extend((!self.has(ProcessFeature::Persisted)).then_some(Property::LeaderStability));
+        let heartbeats_wait = !self.has(ProcessFeature::Persisted) && !self.design.blocking_sync;
+        unchecked.extend(heartbeats_wait.then_some(Property::LeaderStability));
         let (shows, implied): (_, &[_]) = match self.promises {
             Some(_) => (Shows::Answers, &[]),
+            None if self.initial_logs == Some(false) => (Shows::RaftState, &[Feature::MinorityDown]),
             None => (Shows::RaftState, &[Feature::MinorityDown, Feature::InitialLogs]),
         };
         Capabilities {
@@ -218,4 +236,17 @@ fn faults<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<FaultKind>, 
         })
     };
     or_default::<_, Vec<String>>(deserializer)?.iter().map(find).collect()
+}
+
+fn properties_and_rules<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<(Vec<Property>, Vec<String>), D::Error> {
+    let (mut properties, mut rules) = (Vec::new(), Vec::new());
+    for name in or_default::<_, Vec<Value>>(deserializer)? {
+        match name {
+            Value::String(rule) if rule.contains('.') => rules.push(rule),
+            property => properties.push(Property::deserialize(property).map_err(D::Error::custom)?),
+        }
+    }
+    Ok((properties, rules))
 }

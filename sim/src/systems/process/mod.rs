@@ -16,6 +16,7 @@
 mod line;
 mod json_commands;
 mod promises;
+mod design;
 mod hello;
 mod input;
 mod output;

@@ -8,7 +8,6 @@ use super::output::Output;
 use super::shared_fields::{Data, NodeCount};
 use crate::base::observation::{FollowerView, View};
 use crate::base::property::Violation;
-use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::disk_content::Disk;
 use crate::interface::replica::kv_service::Consensus;
 use seaworthy_core::role::Role;
@@ -35,7 +34,9 @@ pub(super) struct RemoteNode {
     /// The outputs for the last input, until they are turned into effects.
     pub(super) outputs: Result<Vec<Output>, Violation>,
     /// The reads that were proposed as entries, with their ids.
-    pub(super) reads_in_log: SortedMap<EntryId, Vec<u8>>,
+    pub(super) reads_in_log: Vec<(EntryId, Vec<u8>)>,
+    /// The proposals of this leadership that the node has not appended at once. Their clients were refused.
+    pub(super) dropped_proposals: Vec<Bytes>,
 }
 
 impl RemoteNode {
@@ -51,7 +52,8 @@ impl RemoteNode {
             deadline: Instant::NEVER,
             disk,
             outputs: Ok(Vec::new()),
-            reads_in_log: SortedMap::new(),
+            reads_in_log: Vec::new(),
+            dropped_proposals: Vec::new(),
         }
     }
 
@@ -59,6 +61,15 @@ impl RemoteNode {
         let node = self.view.node;
         let line = self.annotator.with_fires(input.line(node, self.now));
         self.outputs = self.connection.borrow_mut().exchange(node, &line);
+    }
+
+    /// Gives a process that reports no votes the one that it has written.
+    pub(super) fn complete_vote(&mut self) {
+        let (connection, written) = (&mut self.connection.borrow_mut(), self.disk.hard_state());
+        connection.reports_votes |= self.view.vote.is_some();
+        if !connection.reports_votes && written.term == self.view.term {
+            self.view.vote = written.vote;
+        }
     }
 
     /// Takes over the state in an output.
@@ -105,14 +116,21 @@ impl Consensus for RemoteNode {
     fn propose(&mut self, data: Bytes) -> Option<EntryId> {
         let data = Data(data);
         self.send(&NodeInput::Propose { data: data.clone() });
-        self.outputs.iter().flatten().rev().find_map(|output| output.appends(&data))
+        if self.hello.design.late_proposals {
+            // This entry also confirms a read, whatever it will hold: it is appended after the read has arrived.
+            return Some(EntryId { term: self.view.term, index: self.disk.last().index.next() });
+        }
+        let appended = self.outputs.iter().flatten().rev().find_map(|output| output.appends(&data));
+        self.dropped_proposals.retain(|dropped| *dropped != data.0);
+        self.dropped_proposals.extend(appended.is_none().then_some(data.0));
+        appended
     }
 
     fn read_index(&mut self, context: Vec<u8>) {
         if self.hello.has(ProcessFeature::Reads) {
             self.send(&NodeInput::Read { id: Data(context.into()) });
         } else if let Some(id) = self.propose(Bytes::new(READ_ENTRY)) {
-            self.reads_in_log.insert(id, context);
+            self.reads_in_log.push((id, context));
         }
     }
 }

@@ -26,7 +26,7 @@ const NODES: u64 = 3;
 
 impl Script<'_> {
     pub(crate) fn allows_contested_election(&self) -> bool {
-        self.system.min_voters() <= NODES
+        self.system.declaration.supports_voters(NODES)
     }
 
     /// The whole run, with its settings.

@@ -32,6 +32,8 @@ impl Script<'_> {
     /// Begins a fault of any minority. Returns its first action; `None` for a partial partition that spares all links.
     pub(crate) fn lasting_fault(&mut self, fault: LastingFault) -> Option<Action> {
         let actions = match fault {
+            // Two voters have no minority.
+            _ if self.voters.len() < 3 => Vec::new(),
             LastingFault::HangingDisks => self.draw.hanging_disks(&self.scenario.cluster, &self.voters),
             LastingFault::SingleLink => single_link(self.scenario.cluster.nodes),
             LastingFault::MinorityDown => vec![Action::Crash(vec![Target::AMinority])],

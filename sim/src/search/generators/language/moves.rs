@@ -186,8 +186,10 @@ impl Script<'_> {
     pub(crate) fn change_membership(&mut self, once: bool) {
         let cluster = &self.scenario.cluster;
         let newcomers = cluster.learners.iter().copied().chain(cluster.nodes + 1..=cluster.servers());
-        let newcomer = newcomers.into_iter().find(|node| !self.voters.contains(node));
-        let may_shrink = self.system.min_voters() < self.voters.len() as u64;
+        let (declaration, voters) = (&self.system.declaration, self.voters.len() as u64);
+        let may_grow = declaration.supports_voters(voters + 1);
+        let newcomer = newcomers.into_iter().find(|node| may_grow && !self.voters.contains(node));
+        let may_shrink = 0 < voters && declaration.supports_voters(voters - 1);
         let (mut add, mut learn, mut remove) = (Vec::new(), Vec::new(), Vec::new());
         match newcomer {
             Some(node) if !may_shrink || !self.draw.one_in(5) => {

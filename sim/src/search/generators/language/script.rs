@@ -2,9 +2,9 @@
 
 use super::claim::claim;
 use super::draw::Draw;
-use super::schedule::{SYNC, Schedule};
+use super::schedule::{SYNC, Schedule, rule_for_all};
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Fault, Nemesis, Workload};
+use crate::scenario::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenario::scalar::Target;
 use crate::scenario::{MAX_NODES, Scenario, SystemDescription};
 
@@ -109,6 +109,10 @@ impl<'a> Script<'a> {
 
     /// Makes the first leader campaign.
     pub(crate) fn start(&mut self) {
+        if self.system.declaration.design.campaigns_at_boot && !self.draw.one_in(4) {
+            // Otherwise any node may win, and the moves would miss the leader.
+            self.schedule.add_rule(rule_for_all(Span(self.schedule.now.0 + SYNC.0), Verdict::Drop));
+        }
         // No node votes before the lease grant of its start has ended.
         let has_leases = self.scenario.cluster.lease_drift.is_some();
         self.schedule.wait(if has_leases { self.timeouts(1) } else { Span::millis(1) });
@@ -142,6 +146,7 @@ impl<'a> Script<'a> {
                 ..Workload::default()
             });
         }
+        system.declaration.design.scale(&mut scenario);
         system.add_commands_and_fault_points(&mut scenario, seed);
         Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario), ..scenario }
     }

@@ -7,10 +7,9 @@ use super::script::{LATENCY, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::MAX_NODES;
-use crate::scenario::Scenario;
 use crate::scenario::model::{Clock, Distribution, ReadModeName, Workload};
 use crate::scenario::scalar::Ppm;
+use crate::scenario::{MAX_NODES, Scenario};
 use Setting::*;
 
 /// No clock drifts where there are such leases, so any bound holds.
@@ -22,7 +21,7 @@ type Weighted<'a, T> = &'a [(T, u32)];
 /// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenario::model::Cluster).
 #[derive(Clone, Copy)]
 pub(crate) enum Setting<'a> {
-    /// One of the sizes that the system allows, or else its smallest.
+    /// One of the sizes that the system allows, or else the nearest that it does.
     Nodes(Weighted<'a, u64>),
     /// Whether the last node is a learner, if that leaves enough voters.
     Learner(Odds),
@@ -55,7 +54,10 @@ pub(crate) enum Setting<'a> {
 impl Script<'_> {
     /// Draws these settings, in their order.
     pub(crate) fn choose(&mut self, settings: &[Setting<'_>]) {
-        settings.iter().for_each(|setting| self.choose_one(*setting));
+        for setting in settings {
+            self.choose_one(*setting);
+            self.system.declaration.design.shape(&mut self.scenario.cluster);
+        }
     }
 
     fn choose_one(&mut self, setting: Setting<'_>) {
@@ -64,13 +66,14 @@ impl Script<'_> {
         } = self;
         match setting {
             Nodes(sizes) => {
-                let least = system.min_voters();
-                cluster.nodes = draw.of_allowed(sizes, |nodes| least <= nodes).unwrap_or(least);
+                let allowed = draw.of_allowed(sizes, |nodes| system.declaration.supports_voters(nodes));
+                cluster.nodes = allowed.unwrap_or_else(|| system.declaration.voters_near(sizes[0].0));
                 self.voters = Vec::from_iter(1..=cluster.nodes);
             }
             Learner(odds) => {
                 let has_learners = system.has(Feature::Learners);
-                let is_needed_as_voter = has_learners && cluster.nodes <= system.min_voters();
+                let is_needed_as_voter =
+                    has_learners && !system.declaration.supports_voters(cluster.nodes - 1);
                 wanted.learner = (draw.happens(odds) && !is_needed_as_voter).then_some(cluster.nodes);
                 cluster.learners = Vec::from_iter(wanted.learner.filter(|_| has_learners));
                 self.voters =
@@ -120,7 +123,7 @@ impl Script<'_> {
         }
     }
 
-    /// A cluster of this size, or of the smallest that the system allows. It may have a learner.
+    /// A cluster of this size, or of the nearest that the system allows. It may have a learner.
     pub(crate) fn cluster_of(&mut self, nodes: u64, timeout_millis: u64) {
         let allows_learner = self.system.has(Feature::Learners) && self.system.min_voters() < nodes;
         self.choose(&[
@@ -189,7 +192,11 @@ impl Script<'_> {
     /// Not every Raft promises elections then. So of the checks of progress at elections only `election_progress` stays, which
     /// can be switched off without losing the others.
     pub(crate) fn hasten_a_clock(&mut self) {
-        if self.system.shows_raft_state() && self.system.supports(FaultKind::ClockJump) {
+        let checks_availability = self.system.declaration.design.always_on.contains(&Feature::CheckQuorum);
+        if !checks_availability
+            && self.system.shows_raft_state()
+            && self.system.supports(FaultKind::ClockJump)
+        {
             let any = self.any_node();
             let (node, drift_ppm) =
                 (self.draw.of(&[(self.victim, 3), (any, 1)]), self.draw.of(&[(500_000, 1), (1_000_000, 3)]));

@@ -116,7 +116,7 @@ impl Script<'_> {
         self.scenario.nemesis.clear();
         self.end_at(self.time_to_notice(2));
         self.schedule.wait(Span(2 * self.scenario.cluster.election_timeout_max.0));
-        while self.lasting_fault(fault).is_none() {}
+        while self.lasting_fault(fault).is_none() && 3 <= self.voters.len() {}
         self.allow_long_recovery();
     }
 }

@@ -69,7 +69,7 @@ impl Replica for ProcessReplica {
         if let Some(write) = disk.name_founders_if_blank(boot) {
             effects.write(ProcessWrite::Raft(write));
         }
-        let service = KvService::new(boot.config, disk.snapshot());
+        let service = KvService::start(boot, disk.snapshot());
         let connection = boot.context.downcast_ref().expect("the run of a process has a connection");
         let mut node = RemoteNode::new(connection, boot.config.id, now, disk);
         let hash = node.disk.snapshot().map(|snapshot| xxh3_64(&snapshot.data));
@@ -199,13 +199,7 @@ impl ProcessReplica {
             Instruction::TransferLeadership(to) => self.node.send(&NodeInput::Transfer { to: to.get() }),
             Instruction::StepDown => self.node.send(&NodeInput::StepDown),
             Instruction::ChangeMembership(changes) => {
-                let next = self.node.view.membership.change(changes).map_err(Refusal::Change)?;
-                let has_learners = !next.learners.is_empty() || !next.learners_next.is_empty();
-                if (next.voters.incoming.voters().len() as u64) < self.node.hello.min_voters()
-                    || has_learners && !self.node.hello.has(ProcessFeature::Learners)
-                {
-                    return Err(Refusal::Busy);
-                }
+                self.node.view.membership.change(changes).map_err(Refusal::Change)?;
                 self.node
                     .send(&NodeInput::ChangeMembership { changes: changes.iter().map(Into::into).collect() });
             }

@@ -90,6 +90,7 @@ impl ProcessReplica {
             self.pending_records.push_back(seq);
         }
         state_facts(output.facts, effects);
+        self.node.complete_vote();
         for sent in output.sends {
             let facts = sent
                 .fields
@@ -108,6 +109,7 @@ impl ProcessReplica {
         }
         if leader_before != (self.node.view.term, self.node.leader()) {
             self.node.reads_in_log.clear();
+            self.node.dropped_proposals.clear();
             self.service.fail_waiting_clients(self.node.leader(), &mut effects.replies);
         }
         Ok(())
@@ -168,6 +170,10 @@ impl ProcessReplica {
         if entries.is_empty() {
             return Ok(Write::Truncate { after: index.previous() });
         }
+        let is_late = |entry: &EntryJson| self.node.dropped_proposals.contains(&entry.data.0);
+        if self.node.leads() && entries.iter().skip((end.0 - index.0) as usize).any(is_late) {
+            return Err(self.invalid("it appends the data of an earlier `propose`; append that at once, or declare `late_proposals`"));
+        }
         let entry = |(index, json): (u64, EntryJson)| {
             let membership =
                 json.membership.map(|json| self.node.nodes.membership(&json).map(Box::new)).transpose();
@@ -204,7 +210,7 @@ impl ProcessReplica {
                 entry.data = Bytes::default();
             }
             effects.applied.push(self.service.apply(&entry, &mut effects.replies));
-            if let Some(read) = self.node.reads_in_log.remove(&entry.id) {
+            for (_, read) in self.node.reads_in_log.extract_if(.., |(id, _)| *id == entry.id) {
                 self.service.confirm(&read, index);
             }
         }

@@ -1,0 +1,130 @@
+//! The legal ways in which a system may differ from the published Raft, and from what a scenario sets.
+
+use crate::base::capabilities::Feature;
+use crate::base::property::PropertyRule;
+use crate::base::quorums::{MAX_NODES, Quorums};
+use crate::base::time::Span;
+use std::time::Duration;
+
+/// The result of [`Replica::design`](crate::Replica::design). Checkers and random scenarios keep to it, so that the system
+/// keeps all its properties. `docs/declarations.md` is the guide.
+///
+/// ```
+/// use seaworthy_sim::{Design, Feature};
+///
+/// let design = Design::new().quorums(4, 3, 2).always_on(Feature::PreVote).blocking_sync();
+/// ```
+///
+/// A design that is not valid is refused before the first run, with a panic that names the mistake.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+#[must_use]
+pub struct Design {
+    pub(crate) quorums: Quorums,
+    pub(crate) always_on: Vec<Feature>,
+    pub(crate) campaigns_at_boot: bool,
+    pub(crate) blocking_sync: bool,
+    pub(crate) late_proposals: bool,
+    pub(crate) leader_replaces_vote: bool,
+    pub(crate) timeouts: Option<Timeouts>,
+    /// Numbers of voters; empty for any.
+    pub(crate) cluster_sizes: Vec<u64>,
+    pub(crate) unchecked_rules: Vec<&'static PropertyRule>,
+    /// The first argument that was not valid.
+    pub(crate) mistake: Option<String>,
+}
+
+/// The three timeouts of a cluster. Each is longer than the one before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Timeouts {
+    pub(crate) heartbeat: Span,
+    pub(crate) election_min: Span,
+    pub(crate) election_max: Span,
+}
+
+impl Design {
+    /// That of the published Raft, with the settings of each scenario.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Of so many `voters`, `election` elect a leader and `commit` commit an entry. Together they must be more than
+    /// `voters`. Other numbers of voters use majorities.
+    pub fn quorums(mut self, voters: u64, election: u64, commit: u64) -> Self {
+        let result = self.quorums.set(voters, election, commit);
+        self.with_mistake(result.err())
+    }
+
+    /// [`Feature::PreVote`] or [`Feature::CheckQuorum`] is on, whatever a scenario sets.
+    pub fn always_on(mut self, feature: Feature) -> Self {
+        self.always_on.push(feature);
+        let is_setting = matches!(feature, Feature::PreVote | Feature::CheckQuorum);
+        self.demand(is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
+    }
+
+    /// A node may campaign as soon as it starts, without waiting for a timeout.
+    pub fn campaigns_at_boot(self) -> Self {
+        Self { campaigns_at_boot: true, ..self }
+    }
+
+    /// A node waits for its disk. After a step with writes it gets no input, and its replies wait, until they are durable.
+    pub fn blocking_sync(self) -> Self {
+        Self { blocking_sync: true, ..self }
+    }
+
+    /// A leader may append a proposal in a later step: see
+    /// [`Consensus::propose`](crate::replica::kv_service::Consensus::propose).
+    pub fn late_proposals(self) -> Self {
+        Self { late_proposals: true, ..self }
+    }
+
+    /// Once its term has a leader, a node may drop its vote, or take that leader as its vote.
+    pub fn leader_replaces_vote(self) -> Self {
+        Self { leader_replaces_vote: true, ..self }
+    }
+
+    /// The system has these timeouts, whatever a scenario sets. Random and bundled scenarios are scaled to them.
+    pub fn timeouts(
+        self,
+        heartbeat_interval: Duration,
+        election_timeout_min: Duration,
+        election_timeout_max: Duration,
+    ) -> Self {
+        let (min, max) = (election_timeout_min, election_timeout_max);
+        let are_valid = (Duration::from_millis(1)..min).contains(&heartbeat_interval)
+            && (min..=Duration::from_secs(120)).contains(&max);
+        let timeouts = are_valid.then(|| {
+            // The upper bound of a scenario is exclusive.
+            let spans = [heartbeat_interval, min, max.max(min + Duration::from_micros(1))];
+            let [heartbeat, election_min, election_max] = spans.map(|span| Span(span.as_nanos() as u64));
+            Timeouts { heartbeat, election_min, election_max }
+        });
+        Self { timeouts, ..self }.demand(
+            are_valid,
+            "`timeouts` need 1 ms ≤ heartbeat_interval < election_timeout_min ≤ election_timeout_max ≤ 120 s",
+        )
+    }
+
+    /// The numbers of voters with which the system works. No change of the membership asks for another.
+    pub fn cluster_sizes(self, sizes: impl IntoIterator<Item = u64>) -> Self {
+        let cluster_sizes = Vec::from_iter(sizes.into_iter().take(4 * MAX_NODES as usize));
+        let are_valid = cluster_sizes.iter().all(|size| (1..=MAX_NODES).contains(size))
+            && cluster_sizes.iter().any(|size| 1 < *size);
+        Self { cluster_sizes, ..self }
+            .demand(are_valid, "`cluster_sizes` must be from 1 to 15, and one of them above 1")
+    }
+
+    /// The system is not meant to keep this rule, such as `"monotonicity.vote"`. `list rules` shows the names.
+    pub fn without_rule(mut self, name: &str) -> Self {
+        let result = PropertyRule::to_switch_off(name).map(|rule| self.unchecked_rules.push(rule));
+        self.with_mistake(result.err())
+    }
+
+    fn demand(self, condition: bool, mistake: &str) -> Self {
+        self.with_mistake((!condition).then(|| mistake.to_owned()))
+    }
+
+    fn with_mistake(self, mistake: Option<String>) -> Self {
+        Self { mistake: self.mistake.or(mistake), ..self }
+    }
+}

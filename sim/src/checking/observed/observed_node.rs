@@ -1,0 +1,147 @@
+//! The record of one node: an outline of its memory and its disk.
+
+use super::hash_chain::HashChain;
+use super::nodes_by_term::NodesByTerm;
+use super::observed_configurations::MembershipHistory;
+use super::view_summary::ViewSummary;
+use crate::base::observation::HardStateFact;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
+use std::sync::Arc;
+
+/// One node as the facts describe it.
+#[derive(Clone, Debug)]
+pub(crate) struct ObservedNode {
+    pub(crate) id: NodeId,
+    /// Whether it runs.
+    pub(crate) up: bool,
+    /// Its visible state after its latest step.
+    pub(crate) last_view: ViewSummary,
+    /// The configuration in force after its latest step.
+    pub(crate) membership: Arc<Membership>,
+    /// The match indices of its current term as leader; that of follower n is at position n - 1.
+    pub(super) matched: Vec<LogIndex>,
+    /// How many followers it had after its latest step.
+    pub(super) followers: usize,
+    /// Its log in memory.
+    pub(crate) log: HashChain,
+    /// The configurations in that log.
+    pub(crate) configurations: MembershipHistory,
+    /// Whether those may have changed since they were compared with the configuration in its view.
+    pub(crate) reconfigured: bool,
+    /// The lowest index that was appended since its latest step.
+    pub(crate) appended_from: Option<LogIndex>,
+    /// Whether a snapshot has replaced its whole log since its latest step.
+    pub(crate) log_was_replaced: bool,
+    /// The last index of the snapshot from which it restored its state since its latest step, if it did.
+    pub(crate) restored_from: Option<LogIndex>,
+    /// The last index that its state contains, by applying entries or from a snapshot.
+    pub(crate) applied: LogIndex,
+    /// The last entry of its latest snapshot, durable or not.
+    pub(crate) snapshot: Option<EntryId>,
+    /// Its durable term and vote.
+    pub(crate) disk_hard_state: HardStateFact,
+    /// Its durable log.
+    pub(crate) disk_log: HashChain,
+    /// The index before the first entry of its durable log.
+    pub(crate) disk_base: LogIndex,
+    /// The last entry of its durable snapshot; `None` on a blank disk.
+    pub(crate) disk_snapshot: Option<EntryId>,
+    /// The durable log that it lost with its disk. It still counts towards quorums: the node must not vote or
+    /// acknowledge any more, so it cannot help to replace these entries.
+    pub(super) lost_log: HashChain,
+    /// The durable term when the disk was lost. The leader of an earlier term may still receive acknowledgements of
+    /// entries that had been overwritten by then.
+    pub(super) lost_term: Term,
+    /// Whether it lost its disk as a voter, and has not joined again as a member without a vote since.
+    pub(crate) lost_disk_as_voter: bool,
+    /// Whether it has lost its disk at any time.
+    pub(crate) has_ever_lost_disk: bool,
+    /// The term that it has won, until it takes a further step as its leader, or sends a message as that.
+    pub(crate) unused_leadership: Option<Term>,
+    /// The candidate that got its vote in each term, except terms in which no node can be elected any more.
+    pub(super) votes: NodesByTerm,
+}
+
+impl ObservedNode {
+    pub(super) fn new(id: NodeId, count: usize, membership: &Membership) -> Self {
+        Self {
+            id,
+            up: false,
+            last_view: ViewSummary::booted(HardStateFact::default(), &HashChain::new(), LogIndex::ZERO),
+            membership: Arc::new(membership.clone()),
+            matched: vec![LogIndex::ZERO; count],
+            followers: 0,
+            log: HashChain::new(),
+            configurations: MembershipHistory::after(LogIndex::ZERO, membership.clone()),
+            reconfigured: false,
+            appended_from: None,
+            log_was_replaced: false,
+            restored_from: None,
+            applied: LogIndex::ZERO,
+            snapshot: None,
+            disk_hard_state: HardStateFact::default(),
+            disk_log: HashChain::new(),
+            disk_base: LogIndex::ZERO,
+            disk_snapshot: None,
+            lost_log: HashChain::new(),
+            lost_term: Term::ZERO,
+            lost_disk_as_voter: false,
+            has_ever_lost_disk: false,
+            unused_leadership: None,
+            votes: NodesByTerm::default(),
+        }
+    }
+
+    /// Whether it has neither a snapshot nor a log: it belongs to no cluster yet, or lost its disk.
+    pub(crate) fn is_blank(&self) -> bool {
+        self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
+    }
+
+    /// Whether it lost its disk after it had taken part in the cluster. Leaders may have reset their progress for it.
+    pub(crate) fn has_lost_disk(&self) -> bool {
+        Term::ZERO < self.lost_term
+    }
+
+    /// The highest term that was ever durable on the node, also on a disk that it lost.
+    pub(crate) fn durable_term(&self) -> Term {
+        self.disk_hard_state.term.max(self.lost_term)
+    }
+
+    /// Whether its disk, or the disk that it lost, holds the log up to `index` with this hash.
+    pub(crate) fn has_held(&self, index: LogIndex, hash: u64) -> bool {
+        self.disk_log.holds(index, hash) || self.lost_log.holds(index, hash)
+    }
+
+    /// The number of items kept that grows with its log and its terms.
+    pub(crate) fn len(&self) -> usize {
+        let chains = [&self.log, &self.disk_log, &self.lost_log];
+        chains.map(HashChain::len).iter().sum::<usize>() + self.configurations.len() + self.votes.len()
+    }
+
+    /// Whether it runs and is leader.
+    pub(crate) fn leads(&self) -> bool {
+        self.up && self.last_view.role == Role::Leader
+    }
+
+    /// Whether entries of its log were replaced since the latest step.
+    pub(crate) fn has_replaced_entries(&self) -> bool {
+        self.log_was_replaced || self.appended_from.is_some_and(|first| first <= self.last_view.last.index)
+    }
+
+    /// The candidate that got its vote in `term`.
+    pub(crate) fn vote_in(&self, term: Term) -> Option<NodeId> {
+        self.votes.of(term)
+    }
+
+    /// Its match index for `follower` after its latest step, in its current term as leader.
+    pub(crate) fn matched(&self, follower: NodeId) -> LogIndex {
+        self.matched[position(follower)]
+    }
+}
+
+/// The position of a node in a `Vec` with one item per node.
+pub(crate) fn position(node: NodeId) -> usize {
+    usize::try_from(node.get() - 1).expect("a cluster is small")
+}

@@ -1,0 +1,60 @@
+//! The fields of `hello` that declare the design of a system.
+
+use crate::base::capabilities::Feature;
+use crate::base::design::Design;
+use serde::Deserialize;
+use std::time::Duration;
+
+/// Each field stands for the method of [`Design`] with the same name.
+#[derive(Deserialize)]
+pub(super) struct DesignJson {
+    quorums: Option<Vec<QuorumsJson>>,
+    always_on: Option<Vec<Feature>>,
+    campaigns_at_boot: Option<bool>,
+    blocking_sync: Option<bool>,
+    late_proposals: Option<bool>,
+    leader_replaces_vote: Option<bool>,
+    timeouts: Option<TimeoutsJson>,
+    cluster_sizes: Option<Vec<u64>>,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "quorums, as in {\"voters\":4,\"election\":3,\"commit\":2}")]
+struct QuorumsJson {
+    voters: u64,
+    election: u64,
+    commit: u64,
+}
+
+/// In microseconds.
+#[derive(Deserialize)]
+#[serde(expecting = "an object with `heartbeat_interval`, `election_timeout_min` and `election_timeout_max`")]
+struct TimeoutsJson {
+    heartbeat_interval: u64,
+    election_timeout_min: u64,
+    election_timeout_max: u64,
+}
+
+impl From<DesignJson> for Design {
+    fn from(json: DesignJson) -> Self {
+        let mut design = Self {
+            campaigns_at_boot: json.campaigns_at_boot.unwrap_or(false),
+            blocking_sync: json.blocking_sync.unwrap_or(false),
+            late_proposals: json.late_proposals.unwrap_or(false),
+            leader_replaces_vote: json.leader_replaces_vote.unwrap_or(false),
+            ..Self::new()
+        };
+        for QuorumsJson { voters, election, commit } in json.quorums.into_iter().flatten() {
+            design = design.quorums(voters, election, commit);
+        }
+        if let Some(json) = json.timeouts {
+            let micros = [json.heartbeat_interval, json.election_timeout_min, json.election_timeout_max];
+            let [heartbeat, min, max] = micros.map(Duration::from_micros);
+            design = design.timeouts(heartbeat, min, max);
+        }
+        if let Some(sizes) = json.cluster_sizes.filter(|sizes| !sizes.is_empty()) {
+            design = design.cluster_sizes(sizes);
+        }
+        json.always_on.into_iter().flatten().fold(design, Self::always_on)
+    }
+}
