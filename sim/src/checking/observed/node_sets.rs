@@ -1,6 +1,6 @@
 //! Sets of nodes as bits.
 
-use super::observed_cluster::position;
+use super::observed_node::position;
 use crate::base::quorums::{Quorum, Quorums};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;

@@ -308,6 +308,9 @@ impl ObservedCluster {
     /// Records a step. All indices in `view` were checked against the log before.
     pub(crate) fn step(&mut self, view: &View, at: Time) {
         self.environment.now = at;
+        if self.node(view.node).appended_from.is_some() {
+            self.environment.on_append(view.node);
+        }
         let new_leader = self.becomes_leader(view);
         if new_leader {
             self.record_leader(view.term, view.node);

@@ -6,7 +6,10 @@
 //!
 //! - For a while no fault has begun or ended, no operator has sent an instruction, no node has appended a configuration,
 //!   and no request of this kind has been answered. There are two kinds: writes, and reads that need a leader.
-//! - After that, each voter that responds has got a request, and has had time to answer it.
+//! - After that, each voter that responds has got a request, and has had time to answer it. A request to a follower says
+//!   nothing about that node as leader, so a new leader needs a request of its own. Only the first few leaders do: a
+//!   cluster that elects one after the other stands still too.
+//! - If a disk hangs and its node no longer leads, the time for an election has passed since the first write to it.
 //! - A quorum of the committed configuration, and of every one in use, **works**: its nodes run, their disks are fast
 //!   enough, each lacks at most a few committed entries, and every message between two of them arrives in time. So the
 //!   one with the newest log can be elected, and can commit. This was also true when the requests arrived: a node may
@@ -54,15 +57,23 @@ struct Progress {
     answered_at: Time,
     /// For each node, when it got the first one after the time that an election may take.
     asked_at: Vec<Time>,
-    /// When such a first one arrived for the last time while no quorum worked.
+    /// The number of leaders that were elected since the first request after `counted_from`.
+    elections: u32,
+    counted_from: Time,
+    /// When the first one for a node arrived for the last time while no quorum worked.
     asked_without_quorum_at: Option<Time>,
 }
+
+/// The number of new leaders in a row that each get a request of their own before the cluster is accused.
+const NEW_LEADERS: u32 = 2;
 
 impl Availability {
     pub(crate) fn new(nodes: usize) -> Self {
         let progress = Progress {
             answered_at: Time::ZERO,
             asked_at: vec![Time::ZERO; nodes],
+            elections: 0,
+            counted_from: Time::ZERO,
             asked_without_quorum_at: None,
         };
         Self { patience: None, reads: progress.clone(), writes: progress }
@@ -79,6 +90,16 @@ impl Availability {
             RequestKind::Read(ReadMode::Stale) => None,
             RequestKind::Read(_) => Some(&mut self.reads),
             RequestKind::Write { .. } => Some(&mut self.writes),
+        }
+    }
+
+    /// A node has become leader.
+    pub(crate) fn on_election(&mut self, leader: NodeId) {
+        for progress in [&mut self.reads, &mut self.writes] {
+            progress.elections += 1;
+            if progress.elections <= NEW_LEADERS {
+                progress.asked_at[position(leader)] = Time::ZERO;
+            }
         }
     }
 
@@ -104,6 +125,9 @@ impl Availability {
         if now < led_from {
             return Ok(());
         }
+        if progress.counted_from != led_from {
+            (progress.counted_from, progress.elections) = (led_from, 0);
+        }
         let asked_at = &mut progress.asked_at[position(node)];
         if *asked_at < led_from {
             *asked_at = now;
@@ -115,7 +139,7 @@ impl Availability {
             let asked_at = progress.asked_at[position(node.id)];
             led_from <= asked_at && asked_at + patience.answer <= now
         };
-        if !responding_voters(observed).all(has_had_time) {
+        if !responding_voters(observed).all(has_had_time) || replaces_stalled_leader(observed, patience) {
             return Ok(());
         }
         let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < led_from);
@@ -136,6 +160,15 @@ impl Availability {
         );
         Err(Violation { property: Property::Availability, node: None, detail })
     }
+}
+
+/// Whether a disk has begun to hang so lately that the election which it has caused may still be under way.
+fn replaces_stalled_leader(observed: &ObservedCluster, patience: Patience) -> bool {
+    let environment = &observed.environment;
+    environment.now < environment.stalled_at + patience.election
+        && observed.leaders.latest().is_some_and(|(_, leader)| {
+            !environment.has_working_disk(leader) && !observed.node(leader).leads()
+        })
 }
 
 /// The nodes that respond and may be leader by the configuration that they use.

@@ -129,3 +129,37 @@ fn slow_links_excuse_a_cluster_only_if_they_give_its_leader_a_quorum() {
     assert!(!is_accused_with(&[(1, 3)]));
     assert!(is_accused_with(&[(5, 2), (5, 3)]), "n5 does not lead");
 }
+
+#[test]
+fn a_new_leader_is_judged_only_by_a_request_that_has_reached_it_as_leader() {
+    let mut cluster = disturbed(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+    cluster.elect(3, &[2, 4]);
+    ask(&mut cluster, 1_500, &[1, 3], READ);
+    cluster.assert_no_violation();
+    ask(&mut cluster, 1_510, &[1], READ);
+    cluster.assert_violation(Availability, "no node has answered a read");
+}
+
+#[test]
+fn one_new_leader_after_the_other_is_no_excuse() {
+    let mut cluster = disturbed(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    for round in 0..4 {
+        cluster.assert_no_violation();
+        ask(&mut cluster, 1_100 + 10 * round, &[1, 2, 3, 4, 5], READ);
+        cluster.elect(3, &[2, 4]);
+    }
+    cluster.assert_violation(Availability, "no node has answered a read");
+}
+
+#[test]
+fn the_election_after_a_hanging_disk_has_its_time_from_the_first_write() {
+    let mut cluster = disturbed(&[(1, 2), (1, 3), (1, 4), (2, 3), (2, 4), (3, 4)], &[1]);
+    ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
+    cluster.propose(1);
+    cluster.adopt(1, 2, None);
+    ask(&mut cluster, 1_199, &[1], READ);
+    cluster.assert_no_violation();
+    ask(&mut cluster, 1_200, &[1], READ);
+    cluster.assert_violation(Availability, "no node has answered a read");
+}
