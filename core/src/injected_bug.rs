@@ -86,6 +86,8 @@ macro_rules! named_bugs {
 named_bugs! {
     /// A learner does not campaign, although its log is too new for it to vote for any candidate.
     LearnerNeverCampaigns = "learner_never_campaigns",
+    /// A former voter campaigns, although it knows that its removal is committed.
+    RemovedVoterCampaigns = "removed_voter_campaigns",
 }
 
 impl NamedBug {

@@ -141,25 +141,26 @@ impl<B: Bugs> Node<B> {
         Cow::Borrowed(&self.configurations.latest().voters)
     }
 
-    /// Whether this node may ask for votes: as a voter of one of the last two configurations of its log. A voter that
-    /// is being removed must be able to win, because it may be the only one with the newest log (openraft#2098); and
-    /// after a restart a node does not know which of the two configurations is committed.
+    /// Whether this node may ask for votes. A voter that is being removed must be able to win until it knows that its
+    /// removal is committed, because it may be the only one with the newest log (openraft#2098).
     pub(super) fn may_campaign(&self) -> bool {
-        let votes = |membership: &Membership| membership.voters.contains(self.config.id);
-        votes(self.configurations.latest()) || self.configurations.previous().is_some_and(votes)
+        self.may_be_voter(self.config.id) || B::INJECTED && self.may_campaign_with_bugs()
     }
 
-    /// Whether this node is a learner of one of the last two configurations of its log.
+    /// Whether this node is a learner of a configuration that may be in force.
     pub(super) fn may_be_learner(&self) -> bool {
-        let learns = |membership: &Membership| membership.learners.contains(&self.config.id);
-        learns(self.configurations.latest()) || self.configurations.previous().is_some_and(learns)
+        self.may_be_in_force(|membership| membership.learners.contains(&self.config.id))
     }
 
-    /// Whether `node` is a voter of the configuration in force, or of the previous one while that may still come back.
+    /// Whether `node` is a voter of a configuration that may be in force.
     pub(super) fn may_be_voter(&self, node: NodeId) -> bool {
-        let votes = |membership: &Membership| membership.voters.contains(node);
+        self.may_be_in_force(|membership| membership.voters.contains(node))
+    }
+
+    /// Whether the latest configuration is such a one, or the previous one while that may still come back.
+    fn may_be_in_force(&self, is_wanted: impl Fn(&Membership) -> bool) -> bool {
         let uncommitted = self.commit < self.configurations.latest_index();
-        votes(self.configurations.latest())
-            || uncommitted && self.configurations.previous().is_some_and(votes)
+        is_wanted(self.configurations.latest())
+            || uncommitted && self.configurations.previous().is_some_and(is_wanted)
     }
 }

@@ -4,7 +4,7 @@ use super::super::Node;
 use super::super::role_state::State;
 use super::Before;
 use crate::effect::Effects;
-use crate::injected_bug::{Bug, Bugs};
+use crate::injected_bug::{Bug, Bugs, NamedBug};
 use crate::input::Input;
 use crate::message::{Body, Message};
 use crate::quorum::{JointMajority, Majority};
@@ -108,6 +108,12 @@ impl<B: Bugs> Node<B> {
             }
             _ => {}
         }
+    }
+
+    /// Whether a node without a vote campaigns because of a bug.
+    pub(in super::super) fn may_campaign_with_bugs(&self) -> bool {
+        NamedBug::RemovedVoterCampaigns.is_in(self.bugs)
+            && self.configurations.previous().is_some_and(|previous| previous.voters.contains(self.config.id))
     }
 
     /// The voters that decide, in the opinion of a node with bugs.

@@ -120,6 +120,12 @@ impl ObservedNode {
         chains.map(HashChain::len).iter().sum::<usize>() + self.configurations.len() + self.votes.len()
     }
 
+    /// Whether it is no member of the last configuration in its log, and has applied that one.
+    pub(crate) fn knows_of_its_removal(&self) -> bool {
+        let (index, latest) = self.configurations.latest();
+        LogIndex::ZERO < index && index <= self.last_view.applied && !latest.contains(self.id)
+    }
+
     /// Whether it runs and is leader.
     pub(crate) fn leads(&self) -> bool {
         self.up && self.last_view.role == Role::Leader

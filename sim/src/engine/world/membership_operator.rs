@@ -1,14 +1,15 @@
 //! Operators, who request changes of the membership and repeat them until they are done, also after a new election.
 
+use super::environment_report::patience;
 use super::{Phase, Stop, World};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::base::observation::{Fact, View};
+use crate::base::observation::Fact;
 use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::engine::disk::Disk;
 use crate::engine::event::Event;
-use crate::engine::host::position;
+use crate::engine::host::{Host, position};
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
@@ -16,7 +17,6 @@ use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::raft::Instruction;
-use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Token};
 
 #[cfg(test)]
@@ -234,26 +234,31 @@ impl<R: Replica> World<'_, R> {
         nodes.iter().try_for_each(|node| self.shut_down(*node))
     }
 
-    /// Shuts down a removed server that [`Self::decommission`] has not reached because the operators have stopped, if it keeps
-    /// the others from settling: they have committed its removal and elected leaders since, and it knows none of them.
-    /// Returns whether there was one.
+    /// Shuts down a removed server that [`Self::decommission`] has not reached, if it keeps the others from settling and
+    /// cannot know better (thesis §4.2.3): it still campaigns, and no leader since its removal has reached it. Returns
+    /// whether there was one.
     pub(super) fn decommission_disruptive_server(&mut self) -> Result<bool, Stop> {
-        let cluster = &self.scenario.cluster;
-        if !self.operators_have_stopped() || cluster.pre_vote || cluster.check_quorum {
+        let (cluster, system) = (&self.scenario.cluster, &self.declaration.capabilities);
+        if cluster.pre_vote && system.has(Feature::PreVote)
+            || cluster.check_quorum && system.has(Feature::CheckQuorum)
+        {
             return Ok(false);
         }
-        let running = || self.hosts.iter().filter(|host| host.replica.is_some()).map(|host| &host.view);
-        let furthest = running().max_by_key(|view| view.commit);
+        let running = || self.hosts.iter().filter(|host| host.replica.is_some());
+        let furthest = running().map(|host| &host.view).max_by_key(|view| view.commit);
         let Some(furthest) = furthest.filter(|view| view.membership_index <= view.commit) else {
             return Ok(false);
         };
-        let disrupts = |view: &&View| {
+        let lately = patience(self.scenario).election;
+        let disrupts = |Host { view, campaigned_at, .. }: &&Host<R>| {
+            let knows = !view.membership.contains(view.node) && view.membership_index <= view.commit;
             !furthest.membership.contains(view.node)
-                && view.role != Role::Leader
+                && !knows
+                && campaigned_at.is_some_and(|at| self.now() <= at + lately)
                 && view.last.term < furthest.last.term
                 && furthest.last.term <= view.term
         };
-        let Some(node) = running().find(disrupts).map(|view| view.node) else { return Ok(false) };
+        let Some(node) = running().find(disrupts).map(|host| host.id) else { return Ok(false) };
         self.shut_down(node).map(|()| true)
     }
 

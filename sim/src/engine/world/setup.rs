@@ -115,6 +115,7 @@ pub(super) fn host<R: Replica>(
         held: Vec::new(),
         held_facts: VecDeque::new(),
         held_replies: Vec::new(),
+        campaigned_at: None,
         log_end_when_elected: LogIndex::ZERO,
         view: View::new(id, Arc::new(membership.clone())),
         pending_requests: SortedMap::new(),

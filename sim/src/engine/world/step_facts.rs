@@ -110,6 +110,8 @@ impl<R: Replica> World<'_, R> {
             if role == Role::Leader {
                 self.counts.elections += 1;
                 host.log_end_when_elected = last.index;
+            } else if role == Role::Candidate {
+                host.campaigned_at = Some(self.observers.now);
             }
             self.observers.note(Record::Became { node, term, role });
         }

@@ -100,7 +100,7 @@ impl<R: Replica> World<'_, R> {
             .and_then(|()| self.check_custom(When::Eventually))
             .and_then(|()| self.declaration.unchecked.filter(liveness(outstanding)));
         let Err(violation) = verdict else { return Err(Stop::Ended) };
-        if self.decommission_disruptive_server()? {
+        if violation.property == Property::Liveness && self.decommission_disruptive_server()? {
             self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
             return Ok(());
         }

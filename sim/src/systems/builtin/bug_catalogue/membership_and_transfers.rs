@@ -224,4 +224,12 @@ pub const BUGS: &[InjectedBug] = &[
         "injected/learner-never-campaigns",
         "only the old leader must know of a promotion, and only the learner must hear the next leader",
     ),
+    bug(
+        "removed_voter_campaigns",
+        &[],
+        "a former voter campaigns, although it knows that its removal is committed",
+        "Seaworthy 0.1.1",
+        &[P::MembershipSafety],
+        1,
+    ),
 ];
