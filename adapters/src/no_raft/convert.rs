@@ -1,0 +1,54 @@
+//! Converts the types of noraft to those of the simulator, and back.
+
+use noraft::{ClusterConfig, Log, LogEntries, LogEntry, LogPosition};
+use seaworthy_core::membership::Membership;
+use seaworthy_core::quorum::Majority;
+use seaworthy_core::types::{EntryId, NodeId};
+use seaworthy_sim::replica::disk_content::Disk;
+use std::collections::BTreeSet;
+
+pub(super) fn node_id(id: noraft::NodeId) -> NodeId {
+    NodeId::new(id.get())
+}
+
+pub(super) fn entry_id(position: LogPosition) -> EntryId {
+    EntryId::new(position.term.get(), position.index.get())
+}
+
+pub(super) fn log_position(id: EntryId) -> LogPosition {
+    LogPosition { term: id.term.0.into(), index: id.index.0.into() }
+}
+
+pub(super) fn membership(config: &ClusterConfig) -> Membership {
+    let ids = |nodes: &BTreeSet<_>| Vec::from_iter(nodes.iter().copied().map(node_id));
+    let is_joint = config.is_joint_consensus();
+    let (new, old) =
+        if is_joint { (&config.new_voters, &config.voters) } else { (&config.voters, &BTreeSet::new()) };
+    let mut members =
+        Membership { learners: ids(&config.non_voters), auto_leave: is_joint, ..Membership::new(ids(new)) };
+    members.voters.outgoing = Majority::new(ids(old));
+    members
+}
+
+pub(super) fn cluster_config(members: &Membership) -> ClusterConfig {
+    let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.get().into()).collect();
+    let [new, old] = [&members.voters.incoming, &members.voters.outgoing].map(|half| ids(half.voters()));
+    let (voters, new_voters) = if members.is_joint() { (old, new) } else { (new, BTreeSet::new()) };
+    ClusterConfig { voters, new_voters, non_voters: ids(&members.learners) }
+}
+
+/// The node that a disk holds. noraft keeps only the kinds of the entries, and not their data.
+pub(super) fn restart(id: NodeId, disk: &Disk) -> noraft::Node {
+    let mut entries = LogEntries::new(log_position(disk.base()));
+    for entry in disk.entries(disk.base().index.next(), disk.last().index.next()) {
+        let term = log_position(entry.id).term;
+        entries.push(match &entry.membership {
+            Some(members) => LogEntry::ClusterConfig(cluster_config(members)),
+            None if term == entries.last_position().term => LogEntry::Command,
+            None => LogEntry::Term(term),
+        });
+    }
+    let (state, snapshot) = (disk.hard_state(), disk.snapshot().expect("the disk names the founders"));
+    let log = Log::new(cluster_config(&snapshot.membership), entries);
+    noraft::Node::restart(id.get().into(), state.term.0.into(), state.vote.map(|vote| vote.get().into()), log)
+}
