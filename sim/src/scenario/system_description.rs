@@ -162,14 +162,18 @@ impl SystemDescription {
         }
     }
 
-    /// Whether the system must pass a bundled scenario that is valid for it.
-    pub(crate) fn must_pass(&self, scenario: &Scenario) -> bool {
-        let applies = match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
+    /// Whether the claim of a scenario is about this kind of system.
+    pub(crate) fn is_addressed_by(&self, scenario: &Scenario) -> bool {
+        match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
             HoldsFor::AnySystem => true,
             HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
             class => self.class == class,
-        };
-        applies
+        }
+    }
+
+    /// Whether the system must pass a bundled scenario that is valid for it.
+    pub(crate) fn must_pass(&self, scenario: &Scenario) -> bool {
+        self.is_addressed_by(scenario)
             && self.declaration.conflict_with(scenario).is_none()
             && scenario.needs_features.iter().all(|feature| self.declaration.capabilities.has(*feature))
             && !self

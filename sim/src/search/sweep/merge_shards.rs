@@ -18,6 +18,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     let shards = one_of_each(results)?;
     let plan = &shards[0].plan;
     let mut whole = Summary::new(&[]);
+    whole.skipped_scenarios.clone_from(&shards[0].summary.skipped_scenarios);
     let mut failures: Vec<_> = shards.iter().map(|result| result.summary.failures.iter()).collect();
     for (position, batch) in plan.batches.iter().enumerate() {
         let figures = merge_scenario(&shards, position, batch);

@@ -9,6 +9,8 @@ mod selection;
 mod scenario_source;
 mod scenario_folder;
 mod scenario_names;
+#[cfg(feature = "system-cli")]
+pub(crate) mod skipped_scenarios;
 mod source_lookup;
 mod failing_run;
 mod turns;

@@ -50,6 +50,9 @@ pub struct Summary {
     pub failures: Vec<Failure>,
     /// The first ten undecided runs, in the same order.
     pub undecided: Vec<UndecidedRun>,
+    /// The numbers of bundled scenarios that need another design, by the part of the declaration that differs.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub skipped_scenarios: BTreeMap<String, u64>,
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
@@ -197,6 +200,7 @@ impl Summary {
             coverage: None,
             failures: Vec::new(),
             undecided: Vec::new(),
+            skipped_scenarios: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             fingerprints: BTreeSet::new(),
             running,

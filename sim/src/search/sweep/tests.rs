@@ -336,6 +336,8 @@ fn the_json_of_a_sweep_has_the_documented_fields() {
               "seed": 7,
               "cause": "violation",
               "property": "election_safety",
+              "rule": "election_safety",
+              "harm": false,
               "at": "3.39s",
               "step": 12,
               "detail": "n1@3 and n2@3 both lead",

@@ -10,6 +10,7 @@ use crate::frontend::cli::terminal::output::{BAD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings, threads};
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
+use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, ExaminedRun, FailuresByCause, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures,
     Source, Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
@@ -84,6 +85,7 @@ fn run_batches<'a>(
     let mut summary = Summary::new(batches);
     summary.shard = arguments.shard;
     summary.declare(simulator.system());
+    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios);
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
     let failures = FailuresByCause::new(batches.len());
     let mut running =

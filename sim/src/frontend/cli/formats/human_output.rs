@@ -210,7 +210,7 @@ fn wrapped(name: &str) -> String {
     lines
 }
 
-/// The last lines of a sweep: its speed, and the verdict.
+/// The last lines of a sweep: what it has skipped and its speed, and the verdict.
 pub(crate) fn sweep_verdict(summary: &Summary) -> [String; 2] {
     let speed = &summary.speed;
     let speed = format!(
@@ -220,8 +220,15 @@ pub(crate) fn sweep_verdict(summary: &Summary) -> [String; 2] {
         grouped(speed.virtual_per_wall as u64),
         short_number(speed.steps_per_second as u64),
     );
+    let reasons = summary.skipped_scenarios.iter().map(|(reason, count)| format!("{count} for {reason}"));
+    let skipped = match summary.skipped_scenarios.values().sum() {
+        0 => String::new(),
+        all => {
+            format!("skipped {}: {}\n", counted(all, "bundled scenario"), Vec::from_iter(reasons).join(", "))
+        }
+    };
     let (style, word, rest) = verdict_of(summary);
-    [format!("{FAINT}{speed}{FAINT:#}"), format!("{style}{word}{style:#}{rest}")]
+    [format!("{FAINT}{skipped}{speed}{FAINT:#}"), format!("{style}{word}{style:#}{rest}")]
 }
 
 /// The verdict of a sweep: the style of its first words, these words, and the rest of the line.
