@@ -100,7 +100,8 @@ def try_seeds(defect: Defect, seeds: str) -> str | None:
     failures = last_object([*defect.command, "sweep", "--seeds=0..0", f"--swarm-seeds={seeds}"])["failures"]
     for failure in failures:
         is_random = "/" not in failure["argument"]
-        if is_random and re.fullmatch(defect.symptom, f"{failure['property']}: {failure['detail']}", re.DOTALL):
+        detail = failure["detail"].removesuffix(f" [{failure['rule']}]")
+        if is_random and re.fullmatch(defect.symptom, f"{failure['property']}: {detail}", re.DOTALL):
             return str(failure["argument"])
     return None
 

@@ -5,6 +5,7 @@ mod scripted_cluster;
 
 mod crashes;
 mod elections;
+mod designs;
 mod leases;
 mod leader_stability;
 mod availability;

@@ -51,7 +51,9 @@ fn the_json_of_a_run_has_exactly_the_documented_fields() {
             "at": "3.39s",
             "step": 12,
             "node": 1,
-            "detail": "n1@3 and n2@3 both lead"
+            "detail": "n1@3 and n2@3 both lead",
+            "rule": "election_safety",
+            "harm": false
           },
           "missed": null,
           "cutoff": null,

@@ -256,7 +256,6 @@ impl<R: Replica> World<'_, R> {
                 && !knows
                 && campaigned_at.is_some_and(|at| self.now() <= at + lately)
                 && view.last.term < furthest.last.term
-                && furthest.last.term <= view.term
         };
         let Some(node) = running().find(disrupts).map(|host| host.id) else { return Ok(false) };
         self.shut_down(node).map(|()| true)

@@ -38,6 +38,8 @@ mod recording_limit;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
+mod design_tests;
+#[cfg(test)]
 mod toy_replica;
 
 use crate::base::declaration::Declaration;

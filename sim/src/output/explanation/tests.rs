@@ -196,7 +196,7 @@ fn a_damaged_file_is_named_with_its_damage() {
     let mut runs = (0..20).map(|seed| run_recorded(&scenario, seed));
     let (report, recording) = runs.find(|(report, _)| report.violation.is_some()).expect("the bug shows");
     let notes = Explanation::new(&report, &recording).notes.join("\n");
-    assert!(notes.starts_with("At 1.000000s, n2 disk data damaged: "), "{notes}");
+    assert!(notes.contains("\nAt 1.000000s, n2 disk data damaged: "), "{notes}");
     let kinds = [".segment flipped.", ".segment zeroed.", ".segment cut from ", ".segment deleted."];
     assert!(kinds.iter().any(|kind| notes.contains(kind)), "{notes}");
 }

@@ -1,11 +1,13 @@
 use super::*;
 use crate::base::capabilities::Shows;
+use crate::base::design::Design;
 use crate::base::fault::FAULT_KINDS;
 use crate::engine::report::{RunReport, Verdict};
 use crate::run::run;
 use crate::scenario::CommandText;
 use crate::scenario::model::Action;
 use language::draw::Draw;
+use std::time::Duration;
 
 fn system_with(capabilities: Capabilities) -> SystemDescription {
     let mut system = FULL_RAFT.clone();
@@ -35,6 +37,56 @@ pub(crate) fn systems() -> impl Iterator<Item = SystemDescription> {
         .into_iter()
         .chain(random)
         .map(system_with)
+}
+
+/// A random design. `quorums` says whether it may have others than majorities.
+pub(crate) fn any_design(seed: u64, quorums: bool) -> Design {
+    let mut draw = Draw::seeded(seed);
+    let mut design =
+        Design { campaigns_at_boot: draw.one_in(2), blocking_sync: draw.one_in(2), ..Design::new() };
+    design.always_on.extend([Feature::PreVote, Feature::CheckQuorum].into_iter().filter(|_| draw.one_in(2)));
+    if !draw.one_in(4) {
+        let sizes: &[u64] = draw.any_of(&[
+            &[2][..],
+            &[3],
+            &[4],
+            &[7],
+            &[1, 2],
+            &[3, 5],
+            &[3, 4],
+            &[1, 3, 5, 7],
+            &[2, 3, 4, 5],
+        ]);
+        design = design.cluster_sizes(sizes.iter().copied());
+    }
+    if draw.one_in(2) {
+        let millis = draw.any_of(&[
+            [1, 10, 20],
+            [100, 1_000, 2_000],
+            [50, 300, 450],
+            [100, 350, 1_400],
+            [5_000, 60_000, 120_000],
+        ]);
+        let [heartbeat, min, max] = millis.map(Duration::from_millis);
+        design = design.timeouts(heartbeat, min, max);
+    }
+    if quorums && draw.one_in(2) { design.quorums(3, 3, 1).quorums(4, 3, 2).quorums(5, 3, 4) } else { design }
+}
+
+#[test]
+fn each_scenario_keeps_to_the_design_of_its_system() {
+    for (number, mut system) in (0..).zip(systems()) {
+        system.declaration.capabilities.min_voters = 1;
+        system.declaration = system.declaration.with_design(any_design(number, true)).unwrap();
+        let design = &system.declaration.design;
+        for generator in GENERATORS {
+            for seed in number * 10..(number + 1) * 10 {
+                let scenario = generator.scenario(seed, &system);
+                assert_eq!(system.validate(&scenario), Ok(()), "{} for {design:?}", scenario.name);
+                assert_eq!(*design.in_force(&scenario), scenario, "{design:?}");
+            }
+        }
+    }
 }
 
 /// Nothing has to be taken from them, or drawn again.

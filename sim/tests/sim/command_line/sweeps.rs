@@ -63,12 +63,17 @@ fn a_sweep_ends_with_a_table_and_a_verdict() {
     assert_eq!(lines.next_back(), Some("ok: 5 runs, 5 distinct"));
 }
 
-/// Without PreVote and CheckQuorum, a removed server deposes each leader. No Raft can prevent that (thesis §4.2.3).
 #[test]
-fn a_removed_server_that_survives_with_a_quorum_is_no_violation() {
-    let result = TestDirectory::new().run("run reconfigurations --seed 10218906 --trace");
+fn a_server_that_knows_of_its_removal_needs_no_excuse_and_gets_none() {
+    let directory = TestDirectory::new();
+    let result = directory.run("run reconfigurations --seed 10218906 --trace");
     assert_eq!(result.code, 0, "{}", result.stderr);
-    assert!(result.stdout.contains("n4 shut down permanently"), "the run no longer has such a server");
+    assert!(!result.stdout.contains("n4 shut down permanently"));
+    let with_bug = "run reconfigurations --seed 10218906 --inject removed_voter_campaigns";
+    let rule = directory.run(with_bug).stdout;
+    assert!(rule.contains("[membership_safety.no_campaign]") && rule.contains("Broken rule: "), "{rule}");
+    let harm = directory.run(&format!("{with_bug} --without membership_safety.no_campaign")).stdout;
+    assert!(harm.contains("VIOLATION liveness") && harm.contains("This is a harm"), "{harm}");
 }
 
 #[test]

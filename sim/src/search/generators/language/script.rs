@@ -95,6 +95,7 @@ impl<'a> Script<'a> {
     /// Adds a fault at random times, unless the system does not support it.
     pub(crate) fn add_nemesis(&mut self, nemesis: Nemesis) {
         if self.system.declaration.capabilities.supports_nemesis(nemesis.fault)
+            && nemesis.fault.properties().min_nodes <= self.scenario.cluster.servers()
             && (nemesis.fault != Fault::Stragglers || self.allows_stragglers())
         {
             self.scenario.nemesis.push(nemesis);

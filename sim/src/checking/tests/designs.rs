@@ -1,0 +1,98 @@
+//! A declaration excuses what it names and nothing else, and so does the switch of a rule.
+
+use super::scripted_cluster::ScriptedCluster;
+use crate::base::capabilities::Capabilities;
+use crate::base::declaration::Declaration;
+use crate::base::design::Design;
+use crate::base::observation::Promise;
+use crate::base::property::PropertyRule;
+
+/// The rule that four nodes with this design break.
+fn broken(design: Design, steps: impl Fn(&mut ScriptedCluster)) -> Option<&'static str> {
+    let declaration = Declaration::new(Capabilities::FULL_RAFT).with_design(design).unwrap();
+    let mut cluster = ScriptedCluster::new(4).map_checkers(|checkers| checkers.for_system(&declaration));
+    steps(&mut cluster);
+    cluster.found().map(|found| PropertyRule::of(found.property, &found.detail).unwrap().name)
+}
+
+#[test]
+fn half_of_the_voters_commit_if_that_is_declared() {
+    let commits_with = |followers: &'static [u64]| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.elect(1, &[2, 3]);
+            cluster.sync(1);
+            followers.iter().for_each(|follower| cluster.catch_up(1, *follower));
+            cluster.commit(1, 1);
+            cluster.crash(2, 0);
+            cluster.boot(2);
+        }
+    };
+    assert_eq!(broken(Design::new(), commits_with(&[2])), Some("commit_justified.quorum"));
+    assert_eq!(broken(Design::new().quorums(4, 3, 2), commits_with(&[2])), None);
+    assert_eq!(broken(Design::new().quorums(4, 3, 2), commits_with(&[])), Some("commit_justified.quorum"));
+}
+
+#[test]
+fn only_the_elected_leader_replaces_a_vote() {
+    let changes_vote = |has_leader, vote| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.campaign(4);
+            cluster.sync(4);
+            if has_leader {
+                cluster.elect(1, &[2, 3]);
+            }
+            cluster.adopt(4, 1, vote);
+            cluster.sync(4);
+        }
+    };
+    let design = || Design::new().leader_replaces_vote();
+    for vote in [Some(1), None] {
+        assert_eq!(broken(design(), changes_vote(true, vote)), None);
+        assert_eq!(broken(design(), changes_vote(false, vote)), Some("monotonicity.vote"));
+        assert_eq!(broken(Design::new(), changes_vote(true, vote)), Some("monotonicity.vote"));
+    }
+    assert_eq!(broken(design(), changes_vote(true, Some(2))), Some("monotonicity.vote"));
+}
+
+#[test]
+fn an_election_that_ends_within_a_blocking_sync_may_be_repeated() {
+    let wins_twice = |sends| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.campaign(1);
+            cluster.sync(1);
+            for voter in [2, 3] {
+                cluster.adopt(voter, 1, Some(1));
+                cluster.sync(voter);
+                cluster.send_vote(voter, 1);
+            }
+            for _ in 0..2 {
+                cluster.node(1).role = seaworthy_core::role::Role::Leader;
+                cluster.step(1);
+                if sends {
+                    cluster.release(1, 2, 1, Promise::Lead);
+                }
+                cluster.crash(1, 0);
+                cluster.boot(1);
+            }
+        }
+    };
+    assert_eq!(broken(Design::new().blocking_sync(), wins_twice(false)), None);
+    assert_eq!(broken(Design::new().blocking_sync(), wins_twice(true)), Some("election_safety.elected_once"));
+    assert_eq!(broken(Design::new(), wins_twice(false)), Some("election_safety.elected_once"));
+}
+
+#[test]
+fn a_rule_that_is_off_hides_no_other_rule_of_the_same_step() {
+    let forgets = |cluster: &mut ScriptedCluster| {
+        cluster.elect(1, &[2, 3]);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.node(1).hard_state.vote = None;
+        cluster.node(1).matched.fill(0);
+        cluster.step(1);
+    };
+    let without = |rules: &[&str]| rules.iter().copied().fold(Design::new(), Design::without_rule);
+    assert_eq!(broken(without(&[]), forgets), Some("monotonicity.vote"));
+    assert_eq!(broken(without(&["monotonicity.vote"]), forgets), Some("monotonicity.match_index"));
+    assert_eq!(broken(without(&["monotonicity.vote", "monotonicity.match_index"]), forgets), None);
+}
