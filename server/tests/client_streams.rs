@@ -5,10 +5,11 @@ mod start_single_server;
 
 use lossy_proxy::{Fault, Proxy};
 use seaworthy_core::kv::{Answer, Command};
-use seaworthy_core::types::Bytes;
+use seaworthy_core::membership::Change;
+use seaworthy_core::types::{Bytes, NodeId};
 use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
 use seaworthy_history::{Budget, Outcome, Recorder, Value, Verdict, check};
-use seaworthy_server::client::{Client, ClientError, Settings};
+use seaworthy_server::client::{Client, ClientError, Failure, Settings};
 use seaworthy_server::grpc::Endpoints;
 use start_single_server::server_of;
 use std::time::Duration;
@@ -108,15 +109,30 @@ async fn an_operator_learns_that_a_refused_retry_leaves_the_outcome_unknown() {
     let proxy = Proxy::start(&address).await;
     // Wait until the server leads.
     append_and_read(&proxy, Bytes::from("a"), "x").await;
-    let denied = Fault::Reject(Code::PermissionDenied);
-    for (faults, unknown) in
-        [(vec![denied], ""), (vec![Fault::LoseReply(Code::Unavailable), denied], "unknown outcome: ")]
-    {
+    let denied = Fault::LoseReply(Code::PermissionDenied);
+    for (faults, unknown) in [(vec![Fault::Damage], ""), (vec![denied, Fault::Damage], "unknown outcome: ")] {
         proxy.set_faults(&faults);
         let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_seaworthy-server"));
         command.env_clear().args(["member", "--endpoints", &proxy.address, "add", "2"]);
         let output = command.output().await.expect("the program starts");
-        let expected = format!("(error) {unknown}{}: rejected by the proxy\n", proxy.address);
-        assert_eq!(String::from_utf8_lossy(&output.stdout), expected);
+        let expected = format!("(error) {unknown}{}: ", proxy.address);
+        assert!(output.stdout.starts_with(expected.as_bytes()), "{output:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_status_of_a_proxy_leaves_the_outcome_of_each_instruction_unknown() {
+    use Code::{InvalidArgument, OutOfRange, PermissionDenied, ResourceExhausted, Unimplemented};
+    let (_server, address) = server_of(7, 1, None).await;
+    let proxy = Proxy::start(&address).await;
+    let (endpoints, node) = (Endpoints::new(Vec::new(), None), NodeId::new(2));
+    let mut results = vec![
+        endpoints.transfer_leadership(&proxy.address, node).await,
+        endpoints.take_snapshot(&proxy.address).await,
+    ];
+    for code in [PermissionDenied, InvalidArgument, OutOfRange, Unimplemented, ResourceExhausted] {
+        proxy.set_faults(&[Fault::LoseReply(code)]);
+        results.push(endpoints.change_membership(&proxy.address, vec![Change::Remove(node)]).await);
+    }
+    assert!(results.iter().all(|result| matches!(result, Err(Failure::Unknown { .. }))), "{results:?}");
 }

@@ -156,14 +156,8 @@ impl Endpoints {
     ) -> Result<proto::ExecuteReply, Failure> {
         let writes = request.session != 0;
         let reply = self.channel(server).await?.execute(request).await;
-        reply.map_err(|status| match self.failure(server, &status) {
-            // Only the server knows that a write did not run: a proxy may have passed it on before it answered.
-            Failure::RetryLater(reason) | Failure::Invalid(reason)
-                if writes && !status.metadata().contains_key(OWN_STATUS) =>
-            {
-                Failure::Unknown { reason, leader: None }
-            }
-            failure => failure,
+        reply.map_err(|status| {
+            if writes { self.failure_of_change(server, &status) } else { self.failure(server, &status) }
         })
     }
 
@@ -177,7 +171,7 @@ impl Endpoints {
         server: &str,
         reply: Result<tonic::Response<proto::InstructReply>, tonic::Status>,
     ) -> Result<(), Failure> {
-        let reply = reply.map_err(|status| self.failure(server, &status))?.into_inner();
+        let reply = reply.map_err(|status| self.failure_of_change(server, &status))?.into_inner();
         reply.refusal.map_or(Ok(()), |refusal| Err(client_codec::decode_refusal(refusal)))
     }
 
@@ -209,7 +203,20 @@ impl Endpoints {
         ))
     }
 
-    /// Converts the error of a call.
+    /// Converts the error of a write or an instruction. Only the server knows that it did not run: a proxy may have passed it
+    /// on before it answered.
+    fn failure_of_change(&self, server: &str, status: &tonic::Status) -> Failure {
+        match self.failure(server, status) {
+            Failure::RetryLater(reason) | Failure::Invalid(reason)
+                if !status.metadata().contains_key(OWN_STATUS) =>
+            {
+                Failure::Unknown { reason, leader: None }
+            }
+            failure => failure,
+        }
+    }
+
+    /// Converts the error of a call that changes nothing.
     fn failure(&self, server: &str, status: &tonic::Status) -> Failure {
         // If the error comes from this side, its source says more than the status.
         let text = status.source().map_or_else(|| status.message().to_owned(), describe);

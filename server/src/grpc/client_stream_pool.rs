@@ -1,11 +1,11 @@
 //! The client's side of `ExecuteStream`: sends each request over a stream that has no other one, and keeps the stream for
 //! the next request.
 
-use super::REPLY_MAX;
 use super::proto::execute_reply::Reply;
 use super::proto::store_client::StoreClient;
 use super::proto::{ExecuteReply, ExecuteRequest, ExecuteStreamReply};
 use super::whole_answer::READS_PIECES;
+use super::{OWN_STATUS, REPLY_MAX};
 use crate::unpoisoned_lock::lock_unpoisoned;
 use prost::Message as _;
 use std::collections::VecDeque;
@@ -74,11 +74,11 @@ impl RequestStreams {
             None => match self.open(request.clone()).await {
                 Err(status) if status.code() == Code::Unimplemented => {
                     self.unsupported.store(true, Ordering::Relaxed);
-                    let writes = request.session != 0;
+                    let may_have_run = request.session != 0 && !status.metadata().contains_key(OWN_STATUS);
                     let second = self.call(request).await;
                     // A proxy may have passed the first attempt on, so the second cannot show that a write had no effect.
                     let answered = matches!(second, Ok(ExecuteReply { reply: Some(Reply::Answer(_)) }));
-                    return if writes && !answered { Err(status) } else { second };
+                    return if may_have_run && !answered { Err(status) } else { second };
                 }
                 opened => opened?,
             },

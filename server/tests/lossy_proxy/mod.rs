@@ -24,7 +24,7 @@ pub(crate) enum Fault {
     LoseReply(Code),
     /// Answers with this status, and does not pass the request on.
     Reject(Code),
-    /// Passes a write on with an invalid command, so that the server itself refuses it.
+    /// Passes the request on with an invalid command or change, so that the server itself refuses it.
     Damage,
 }
 
@@ -123,7 +123,11 @@ impl Admin for Proxy {
         if let Some(Fault::Reject(code)) = fault {
             return Err(Status::new(code, "rejected by the proxy"));
         }
-        let reply = AdminClient::new(self.server.clone()).change_membership(request.into_inner()).await?;
+        let mut request = request.into_inner();
+        if let Some(Fault::Damage) = fault {
+            request.changes.push(Default::default());
+        }
+        let reply = AdminClient::new(self.server.clone()).change_membership(request).await?;
         match fault {
             Some(Fault::LoseReply(code)) => Err(Status::new(code, "lost by the proxy")),
             _ => Ok(Response::new(reply.into_inner())),

@@ -94,7 +94,10 @@ impl Backend {
                 let attempt = self.instruct(*node, Instruction::TakeSnapshot);
                 let taken = time::timeout(COMMAND_TIMEOUT, attempt).await;
                 let taken = taken.map_err(|_| format!("{node} did not answer within {COMMAND_TIMEOUT:?}"))?;
-                taken.map(|()| "OK".to_owned()).map_err(|failure| failure.to_string())
+                taken.map(|()| "OK".to_owned()).map_err(|failure| match failure {
+                    Failure::Unknown { reason, .. } => ClientError::Unknown { reason }.to_string(),
+                    failure => failure.to_string(),
+                })
             }
             #[cfg_attr(not(feature = "simulator"), expect(unused_variables))]
             OperatorCommand::Save(path) => match self {
