@@ -50,7 +50,7 @@ pub(super) fn table(statuses: &[ServerStatus]) -> String {
                 let matched = follower.map_or("-".to_owned(), |follower| follower.matched.to_string());
                 let numbers = [status.term.0, status.commit.0, status.applied.0];
                 let [term, commit, applied] = numbers.map(|number| number.to_string());
-                let role = role_name(status).to_owned();
+                let role = role_name(status, statuses).to_owned();
                 [status.id.to_string(), role, term, commit, applied, status.last.to_string(), matched]
             }
             Err(failure) => {
@@ -103,10 +103,55 @@ pub(super) fn lost_entries(earlier: &[ServerStatus], later: &[ServerStatus]) -> 
     alarms.collect()
 }
 
-fn role_name(status: &Status) -> &'static str {
+fn role_name(status: &Status, statuses: &[ServerStatus]) -> &'static str {
+    // A server may never hear of its removal, so the newest log says who is a member.
+    let all = statuses.iter().filter_map(|(_, status)| status.as_ref().ok());
+    let newest = all.max_by_key(|status| (status.last.term, status.last.index)).unwrap_or(status);
     match status.role {
         Role::Follower if status.snapshot.is_none() => "blank",
+        role if role != Role::Leader && !newest.membership.contains(status.id) => "removed",
         Role::Follower if !status.membership.voters.contains(status.id) => "learner",
         role => role.name(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seaworthy_core::membership::Membership;
+    use seaworthy_core::types::{EntryId, LogIndex, Term};
+
+    /// A follower whose log ends at `last`, with these members.
+    fn follower(id: u64, last: u64, voters: &[u64], learners: &[u64]) -> ServerStatus {
+        let nodes = |ids: &[u64]| Vec::from_iter(ids.iter().copied().map(NodeId::new));
+        let status = Status {
+            id: NodeId::new(id),
+            role: Role::Follower,
+            term: Term(1),
+            leader: None,
+            commit: LogIndex(last),
+            applied: LogIndex(last),
+            last: EntryId::new(1, last),
+            snapshot: Some(EntryId::ZERO),
+            state_hash: 0,
+            keys: None,
+            differs_from: Vec::new(),
+            membership: Membership { learners: nodes(learners), ..Membership::new(nodes(voters)) },
+            followers: Vec::new(),
+        };
+        (String::new(), Ok(status))
+    }
+
+    #[test]
+    fn a_removed_server_is_shown_as_such_whether_or_not_it_knows() {
+        let table = table(&[
+            follower(1, 9, &[1], &[2]),
+            follower(2, 3, &[1], &[]),
+            follower(3, 9, &[1], &[2]),
+            follower(4, 5, &[1, 4], &[5]),
+            follower(5, 5, &[1, 4], &[5]),
+        ]);
+        let roles = Vec::from_iter(table.lines().skip(1).filter_map(|line| line.split_whitespace().nth(1)));
+        assert_eq!(roles, ["follower", "learner", "removed", "removed", "removed"]);
     }
 }
