@@ -32,6 +32,8 @@ type node struct {
 	lastTransferTerm uint64
 	asksForPreVotes  bool // Whether its last campaign has not got further.
 
+	lastCommit   uint64 // The library's own commit index at the last output.
+	lastApplied  uint64 // The same for its applied index.
 	shownCommit  uint64
 	shownServers []raft.Server
 	output       protocol.Output   // The output that is being collected.
@@ -99,7 +101,10 @@ func (n *node) run(f func()) {
 	out := n.output
 	n.output = protocol.Output{}
 	out.Role, out.Leader = n.role(), n.leader()
-	out.Term, out.Vote, out.Commit = n.storage.term, n.storage.vote, n.raft.AppliedIndex()
+	out.Term, out.Vote, out.Commit = n.storage.term, n.storage.vote, n.commitIndex()
+	if applied := n.raft.AppliedIndex(); applied != out.Commit {
+		out.Applied = &applied
+	}
 	// Only a write, or the return from one, changes the configuration.
 	if n.shownServers == nil || len(out.Writes) > 0 || wasBlocked && !n.storage.isBlocked() {
 		conf := n.configuration()
@@ -117,9 +122,24 @@ func (n *node) run(f func()) {
 	if out.Role == "leader" && out.Membership != nil && n.shownCommit < out.Commit {
 		before := out
 		before.Commit, before.Sends, before.Reads = n.shownCommit, nil, nil
+		before.Applied = new(min(n.shownCommit, n.raft.AppliedIndex()))
 		n.outputs, out.Writes = append(n.outputs, before), nil
 	}
 	n.outputs, n.shownCommit = append(n.outputs, out), out.Commit
+}
+
+// commitIndex includes the snapshot, which does not move the library's commit index, unless that would hide a fall.
+// The simulator never takes back an applied entry, so a fall of the applied index is shown here too.
+func (n *node) commitIndex() uint64 {
+	commit, applied := n.lastCommit, n.lastApplied
+	n.lastCommit, n.lastApplied = n.raft.CommitIndex(), n.raft.AppliedIndex()
+	switch {
+	case n.lastCommit < commit:
+		return n.lastCommit
+	case n.lastApplied < applied:
+		return n.lastApplied
+	}
+	return max(n.lastCommit, n.storage.snapshot.meta.Index)
 }
 
 // role tells apart the states that the library calls Candidate.
@@ -161,6 +181,7 @@ func (n *node) onInput(in *protocol.Input) {
 
 func (n *node) startLibrary() {
 	n.raft = must(raft.NewRaft(&n.config, &n.machine, n.storage, n.storage, n.storage, n.transport))
+	n.lastCommit = 0 // The library does not store it, and a workaround restarts the library.
 }
 
 // read confirms reads in batches. The library keeps the calls of VerifyLeader in a map by their address, so the order

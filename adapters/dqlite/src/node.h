@@ -151,8 +151,7 @@ class Node {
     void write_output(JsonWriter &out) {
         if (library.state == RAFT_UNAVAILABLE) throw std::runtime_error("the library has shut itself down");
         out.begin_object().text("role", role()).shifted("term", library.current_term);
-        // The simulator installs a snapshot when its write begins, the library when it ends.
-        out.shifted("commit", std::max(library.commit_index, library.log.snapshot.last_index));
+        out.shifted("commit", commit_index());
         if (library.voted_for != 0) out.number("vote", library.voted_for);
         if (raft_id id = leader()) out.number("leader", id);
         if (auto time = deadline()) out.number("deadline", std::max(*time, now + 1) - UPTIME);
@@ -161,6 +160,13 @@ class Node {
         write_membership(out);
         disk.write_output(out);
         out.drain("sends", sends).end_object();
+    }
+
+    // The simulator installs a snapshot when its write begins, the library when it ends. So the snapshot counts too,
+    // unless that hides a fall.
+    raft_index commit_index() {
+        raft_index index = library.commit_index;
+        return index < std::exchange(last_commit, index) ? index : std::max(index, library.log.snapshot.last_index);
     }
 
     const char *role() const {
@@ -206,7 +212,9 @@ class Node {
             const raft_progress &progress = library.leader_state.progress[i];
             out.begin_object().number("node", library.configuration.servers[i].id);
             out.shifted("match_index", progress.match_index);
-            out.shifted("next_index", std::max(progress.next_index, BOOTSTRAP + 1)).end_object();
+            // The bootstrap entry has no index in the simulator, so the entry after it stands in.
+            bool lacks_bootstrap = progress.match_index == 0 && progress.next_index == BOOTSTRAP;
+            out.shifted("next_index", progress.next_index + lacks_bootstrap).end_object();
         }
         out.end_array();
     }
@@ -346,6 +354,7 @@ class Node {
 
     JsonWriter sends;
     bool missed_snapshot = false;
+    raft_index last_commit = 0;
     Configuration shown_configuration;
     // The last term whose leader this node has known.
     raft_term leader_term = 0;

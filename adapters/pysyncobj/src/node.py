@@ -71,6 +71,7 @@ class Node:
         self.bugs = start["bugs"]
         self.outputs = []
         self.transfer = None
+        self.last_indices = (0, 0)
         self.disk = Disk({**start, "vote": None} if "forgets_vote" in self.bugs else start)
         self.disk.load_journal(start["log"])
         workarounds.before_start(self)
@@ -139,8 +140,8 @@ class Node:
             "term": library.raftCurrentTerm,
             "vote": self.disk.journal.getVotedForNodeId(),
             "leader": leader and leader.id,
-            # Loading a dump moves only the applied index.
-            "commit": max(library.raftCommitIndex, library.raftLastApplied) - OFFSET,
+            "commit": self.commit_index() - OFFSET,
+            "applied": library.raftLastApplied - OFFSET,
             "deadline": round(self.deadline() * SECOND) + 1 - UPTIME,
         }
         if output["role"] == "leader":
@@ -157,6 +158,18 @@ class Node:
             if "never_syncs" in self.bugs:
                 output["sends"] = [{**message, "early": True} for message in output["sends"]]
         return output
+
+    def commit_index(self) -> int:
+        """Loading a dump does not move the library's commit index, so the dump counts too, unless that hides a fall.
+
+        The simulator never takes back an applied entry, so a fall of the applied index is shown here too.
+        """
+        commit, applied = self.library.raftCommitIndex, self.library.raftLastApplied
+        last_commit, last_applied = self.last_indices
+        self.last_indices = (commit, applied)
+        if commit < last_commit:
+            return commit
+        return applied if applied < last_applied else max(commit, self.disk.dump_index)
 
     def deadline(self):
         # The tick after a dump compacts the journal.

@@ -51,7 +51,9 @@ impl RaftLogStorage<Types> for Node {
 
     /// Only for the checkers. As in Raft Figure 2, and as the library allows, the commit index is not written.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
-        self.state().commit = committed;
+        let before = std::mem::replace(&mut self.state().commit, committed);
+        // The checkers see at least the end of the snapshot as committed, which would hide a fall below it.
+        assert!(before <= committed, "the commit index went back from {before:?} to {committed:?}");
         Ok(())
     }
 
