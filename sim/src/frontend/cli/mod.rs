@@ -53,6 +53,10 @@ pub(crate) enum Error {
     #[cfg(feature = "process")]
     #[error("the system is not deterministic: {0}")]
     NotDeterministic(String),
+    /// That process has ended, hung or broken the protocol outside of a run.
+    #[cfg(feature = "process")]
+    #[error("{0}")]
+    ProcessFailed(String),
     /// The results could not be written.
     #[error("cannot write the output: {0}")]
     Io(#[from] io::Error),
@@ -196,6 +200,8 @@ fn report_error(error: &Error) -> Exit {
         Error::Process(_) => Exit::BadInput,
         #[cfg(feature = "process")]
         Error::NotDeterministic(_) => Exit::NotDeterministic,
+        #[cfg(feature = "process")]
+        Error::ProcessFailed(_) => Exit::Failed,
         Error::Io(_) => Exit::Internal,
     }
 }

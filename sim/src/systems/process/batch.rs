@@ -1,11 +1,13 @@
 //! One process for all runs that a thread interleaves. It gets the next input of each in one write.
 //!
-//! Whatever goes wrong here cannot be blamed on one run. So no error has details: each run that it hits is repeated alone.
+//! Whatever goes wrong here cannot be blamed on one run. So each run that it hits is repeated alone.
 
 use super::child::Child;
 use super::input::{FLUSH, RESET, append_to_batch};
+use super::line::invalid;
 use super::pool::Pool;
 use crate::base::interleaving::let_others_run;
+use crate::base::property::Violation;
 use std::cell::RefCell;
 use std::ops::Range;
 use std::rc::{Rc, Weak};
@@ -97,8 +99,10 @@ impl SharedProcess {
     fn send(&mut self) {
         self.batches += 1;
         self.places.clear();
-        let outputs =
-            self.child.as_mut().and_then(|child| exchange_batch(child, &mut self.inputs, self.input_count));
+        let outputs = self
+            .child
+            .as_mut()
+            .and_then(|child| exchange_batch(child, &mut self.inputs, self.input_count).ok());
         self.input_count = 0;
         let Some(outputs) = outputs else { return self.child = None };
         let mut start = 0;
@@ -118,8 +122,12 @@ impl Drop for SharedProcess {
     }
 }
 
-/// Sends `count` inputs and `flush`, and empties `inputs`. Returns the outputs, if there is exactly one line for each.
-pub(super) fn exchange_batch(child: &mut Child, inputs: &mut Vec<u8>, count: usize) -> Option<String> {
+/// Sends `count` inputs and `flush`, and empties `inputs`. Fails unless there is exactly one line for each.
+pub(super) fn exchange_batch(
+    child: &mut Child,
+    inputs: &mut Vec<u8>,
+    count: usize,
+) -> Result<String, Violation> {
     #[derive(serde::Deserialize)]
     struct Flushed {
         flushed: bool,
@@ -128,11 +136,17 @@ pub(super) fn exchange_batch(child: &mut Child, inputs: &mut Vec<u8>, count: usi
     inputs.push(b'\n');
     let outputs = child.exchange_lines(inputs, count + 1);
     inputs.clear();
+    let mut outputs = outputs.map_err(|violation| child.with_stderr(violation))?;
     // Only runs without a trace are batched.
     child.pipes.take_stderr();
-    let mut outputs = outputs?;
-    let end = outputs.rfind('\n')?;
-    let is_complete = serde_json::from_str::<Flushed>(&outputs[end..]).ok()?.flushed;
-    outputs.truncate(end);
-    is_complete.then_some(outputs)
+    let (others, last) = outputs.rsplit_once('\n').unwrap_or(("", &outputs));
+    if !serde_json::from_str::<Flushed>(last).is_ok_and(|output| output.flushed) {
+        return Err(invalid(
+            r#"`flush` needs the output {"flushed":true}, after one line per input"#,
+            FLUSH,
+            last,
+        ));
+    }
+    outputs.truncate(others.len());
+    Ok(outputs)
 }

@@ -8,8 +8,11 @@ use crate::base::property::{Property, Violation};
 use serde_json::{Map, Value};
 use std::time::Duration;
 
-/// The first output may take this many times as long as others, because a runtime starts or a compiler runs.
+/// The first outputs may take this many times as long as others, because a runtime starts, or compiles or loads code.
 const START_TIMEOUT_FACTOR: u32 = 4;
+
+/// Their number: those for `hello`, for `reset`, and for the first `start` or the first batch.
+const SLOW_OUTPUTS: u8 = 3;
 
 /// The most lines of stderr in an error message.
 const STDERR_LINES_MAX: usize = 20;
@@ -17,6 +20,7 @@ const STDERR_LINES_MAX: usize = 20;
 pub(super) struct Child {
     pub(super) pipes: Pipes,
     timeout: Duration,
+    slow_outputs_left: u8,
     /// The field that every output of a node has, and by which it differs from that for `reset`.
     field_of_nodes: &'static str,
 }
@@ -26,10 +30,9 @@ impl Child {
         let pipes = Pipes::spawn(command).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
-        let mut child =
-            Self { pipes, timeout: timeout.saturating_mul(START_TIMEOUT_FACTOR), field_of_nodes: "role" };
+        let mut child = Self { pipes, timeout, slow_outputs_left: SLOW_OUTPUTS, field_of_nodes: "role" };
         let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
-        Ok((Self { timeout, ..child }, hello))
+        Ok((child, hello))
     }
 
     fn greet(&mut self) -> Result<Hello, Violation> {
@@ -62,26 +65,29 @@ impl Child {
         })
     }
 
-    /// The outputs for `count` inputs, of which each ends with a line break.
-    pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Option<String> {
-        self.pipes.exchange(inputs, count, self.timeout).ok()
-    }
-
     /// The output for an input.
     pub(super) fn exchange(&mut self, input: &str) -> Result<String, Violation> {
-        self.pipes.exchange(&[input.as_bytes(), b"\n"].concat(), 1, self.timeout).map_err(|cause| {
+        self.exchange_lines(&[input.as_bytes(), b"\n"].concat(), 1)
+    }
+
+    /// The outputs for `count` inputs, of which each ends with a line break.
+    pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Result<String, Violation> {
+        let factor = if 0 < self.slow_outputs_left { START_TIMEOUT_FACTOR } else { 1 };
+        let timeout = self.timeout.saturating_mul(factor);
+        self.slow_outputs_left = self.slow_outputs_left.saturating_sub(1);
+        self.pipes.exchange(inputs, count, timeout).map_err(|cause| {
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let what = match cause {
                 NoLine::Closed(Some(status)) => format!("ended ({status})"),
                 NoLine::Closed(None) => "closed its stdout".into(),
                 NoLine::TimedOut => format!(
-                    "printed no whole line within {:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout",
-                    self.timeout
+                    "printed no whole line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
                 ),
                 NoLine::TooLong => format!("printed a line of more than {} MiB", LINE_BYTES_MAX >> 20),
                 NoLine::Io(error) => format!("cannot be read: {error}"),
             };
-            Violation::new(property, format!("the process {what}{}", quote("input", input)))
+            let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote("input", line)));
+            Violation::new(property, format!("the process {what}{inputs}"))
         })
     }
 

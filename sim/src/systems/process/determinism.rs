@@ -24,10 +24,32 @@ const SURVIVES_RESET: &str =
 const SHARED_STATE: &str = "a process that serves only this node gives another output. Do the nodes share state, such as one \
                             random generator?";
 const BATCHES: &str = "the process gives another output in a batch. Does it keep the nodes of each `run` apart, also at \
-                       `reset`, and answer `flush`?";
+                       `reset`?";
 
 /// The number of bytes that a report quotes before the first difference.
 const CONTEXT_BYTES: usize = 80;
+
+/// Why the check has failed.
+pub(crate) enum DeterminismFailure {
+    /// The first line that differs, with the likely cause.
+    Differs(String),
+    /// A process has ended, hung or broken the protocol, so that there was no output to compare.
+    NoOutput(String),
+}
+
+impl DeterminismFailure {
+    fn no_output(part: &str, position: usize, violation: &Violation) -> Self {
+        Self::NoOutput(format!("at line {} of the check of {part}, {}", position + 1, violation.detail))
+    }
+
+    fn into_text(self) -> String {
+        let (Self::Differs(text) | Self::NoOutput(text)) = self;
+        text
+    }
+}
+
+/// The position of the first input that gets another output, and that output.
+type Difference = Option<(usize, String)>;
 
 impl DeterminismCheck for ProcessSystem {
     fn run_again(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> RunReport {
@@ -36,54 +58,74 @@ impl DeterminismCheck for ProcessSystem {
     }
 
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
-        let mut transcript = self.transcript_with(scenario, seed, settings);
-        // Each replay would wait for a hang again.
-        transcript.pop_if(|last| last.output.is_none());
-        self.compare(&transcript).unwrap_or_else(|violation| {
-            Some(format!("a second process does not start, although the first did: {}", violation.detail))
-        })
+        self.compare(self.transcript_with(scenario, seed, settings)).err().map(DeterminismFailure::into_text)
     }
 }
 
 impl ProcessSystem {
-    /// The first line of a transcript for which another process gives another output. Fails if one does not start.
-    fn compare(&self, transcript: &[Exchange]) -> Result<Option<String>, Violation> {
-        let mut child = self.pool.start_child()?;
-        if let Some((position, output)) = replay(&mut child, transcript, |_| true) {
+    /// Gives the inputs of a transcript to other processes.
+    fn compare(&self, mut transcript: Vec<Exchange>) -> Result<(), DeterminismFailure> {
+        // Each replay would wait for a hang again.
+        transcript.pop_if(|last| last.output.is_none());
+        let transcript = &transcript[..];
+        let start_child = || {
+            self.pool.start_child().map_err(|Violation { detail, .. }| {
+                DeterminismFailure::Differs(format!(
+                    "a second process does not start, although the first did: {detail}"
+                ))
+            })
+        };
+        let blame = |cause, difference: Difference| {
+            difference.map_or(Ok(()), |(position, output)| {
+                Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
+            })
+        };
+        let mut child = start_child()?;
+        if let Some((position, output)) = replay(&mut child, transcript, "a second process", |_| true)? {
             // The transcript may be that of a used process. Then new ones agree with each other.
             let mut of_new = transcript[..=position].to_vec();
-            of_new[position].output.clone_from(&output);
+            of_new[position].output = Some(output.clone());
             let agrees = |_| {
-                self.pool.start_child().is_ok_and(|mut child| replay(&mut child, &of_new, |_| true).is_none())
+                matches!(
+                    start_child()
+                        .and_then(|mut child| replay(&mut child, &of_new, "a new process", |_| true)),
+                    Ok(None)
+                )
             };
-            let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
-            return Ok(Some(describe(cause, transcript, position, output)));
+            return blame(
+                if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS },
+                Some((position, output)),
+            );
         }
         // Every run ends with `reset`, and reports its failure as a violation. After a surplus line, the outputs of the
         // transcript would not belong to its inputs.
         if child.reset().is_err() {
-            return Ok(None);
+            return Ok(());
         }
-        if let Some((position, output)) = replay(&mut child, transcript, |_| true) {
-            return Ok(Some(describe(SURVIVES_RESET, transcript, position, output)));
-        }
+        blame(SURVIVES_RESET, replay(&mut child, transcript, "a second run after `reset`", |_| true)?)?;
         let mut differences = Vec::new();
         for node in BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node)) {
-            differences
-                .extend(replay(&mut self.pool.start_child()?, transcript, |exchange| exchange.node == node));
+            let is_own = |exchange: &Exchange| exchange.node == node;
+            differences.extend(replay(&mut start_child()?, transcript, "one process per node", is_own)?);
         }
-        if let Some((position, output)) = differences.into_iter().min() {
-            return Ok(Some(describe(SHARED_STATE, transcript, position, output)));
-        }
-        let in_batches = self.hello.batches.then(|| replay_in_batches(&mut child, transcript)).flatten();
-        Ok(in_batches.map(|(position, output)| describe(BATCHES, transcript, position, output)))
+        blame(SHARED_STATE, differences.into_iter().min())?;
+        if self.hello.batches { blame(BATCHES, replay_in_batches(&mut child, transcript)?) } else { Ok(()) }
     }
 
     /// Checks on one short run with clients and a restart that the outputs depend on the inputs alone.
     ///
     /// # Errors
-    /// The first line that differs, with the likely cause.
+    /// The first line that differs, with the likely cause; or the line at which a process has ended.
     pub fn check_determinism(&self) -> Result<(), String> {
+        self.compare_sample().map_err(DeterminismFailure::into_text)
+    }
+
+    pub(crate) fn compare_sample(&self) -> Result<(), DeterminismFailure> {
+        self.compare(self.transcript(&self.sample(), 0))
+    }
+
+    /// A short scenario with clients, snapshots and a restart, as far as the system supports them.
+    pub(super) fn sample(&self) -> Scenario {
         let at = |millis, action| TimelineEvent { at: Span::millis(millis), action };
         let mut sample = Scenario {
             duration: Span::seconds(2),
@@ -95,50 +137,60 @@ impl ProcessSystem {
             ..Scenario::named("sample", "Outputs depend on the inputs alone.")
         };
         (sample.cluster.snapshot_interval, sample.cluster.trailing_entries) = (10, 0);
-        sample.cluster.nodes = sample.cluster.nodes.max(self.description.declaration.capabilities.min_voters);
+        sample.cluster.nodes = self.description.declaration.voters_near(sample.cluster.nodes);
         sample.liveness.check = false;
-        let sample = self.description.adapt(sample.clone(), 0).unwrap_or(sample);
-        self.first_difference(&sample, 0, Settings::of(&self.description)).map_or(Ok(()), Err)
+        self.description.declaration.design.scale(&mut sample);
+        self.description.adapt(sample.clone(), 0).unwrap_or(sample)
     }
 }
 
-/// Sends the selected inputs. Returns the position of the first that gets another output, and that output.
+/// Sends the selected inputs, in this `part` of the check.
 fn replay(
     child: &mut Child,
     transcript: &[Exchange],
+    part: &str,
     select: impl Fn(&Exchange) -> bool,
-) -> Option<(usize, Option<String>)> {
-    transcript.iter().enumerate().filter(|(_, exchange)| select(exchange)).find_map(|(position, exchange)| {
-        let output = child.exchange(&exchange.input).ok();
-        differs(&output, &exchange.output).then_some((position, output))
-    })
+) -> Result<Difference, DeterminismFailure> {
+    for (position, exchange) in transcript.iter().enumerate().filter(|(_, exchange)| select(exchange)) {
+        child.pipes.take_stderr();
+        let output = child.exchange(&exchange.input).map_err(|violation| {
+            DeterminismFailure::no_output(part, position, &child.with_stderr(violation))
+        })?;
+        if differs(&output, exchange) {
+            return Ok(Some((position, output)));
+        }
+    }
+    Ok(None)
 }
 
 /// As [`replay`], for two runs at once, while a third one is reset again and again.
-fn replay_in_batches(child: &mut Child, transcript: &[Exchange]) -> Option<(usize, Option<String>)> {
+fn replay_in_batches(child: &mut Child, transcript: &[Exchange]) -> Result<Difference, DeterminismFailure> {
     let mut inputs = Vec::new();
-    transcript.iter().enumerate().find_map(|(position, exchange)| {
+    for (position, exchange) in transcript.iter().enumerate() {
         for (run, input) in [(1, &*exchange.input), (2, &exchange.input), (3, RESET)] {
             append_to_batch(&mut inputs, run, input);
         }
-        let Some(outputs) = exchange_batch(child, &mut inputs, 3) else { return Some((position, None)) };
-        let mut outputs = outputs.split('\n').take(2).map(|line| Some(line.to_owned()));
-        outputs.find(|output| differs(output, &exchange.output)).map(|output| (position, output))
-    })
+        let outputs = exchange_batch(child, &mut inputs, 3)
+            .map_err(|violation| DeterminismFailure::no_output("batches", position, &violation))?;
+        if let Some(output) = outputs.split('\n').take(2).find(|output| differs(output, exchange)) {
+            return Ok(Some((position, output.to_owned())));
+        }
+    }
+    Ok(None)
 }
 
 /// The order of keys does not matter, and text that is no JSON is a violation of its own.
-fn differs(one: &Option<String>, other: &Option<String>) -> bool {
-    let json = |line: &Option<String>| line.as_ref().map(|line| serde_json::from_str::<Value>(line).ok());
-    one != other && json(one) != json(other)
+fn differs(output: &str, first: &Exchange) -> bool {
+    let json = |line: &str| serde_json::from_str::<Value>(line).ok();
+    first.output.as_deref().is_some_and(|first| output != first && json(output) != json(first))
 }
 
-fn describe(cause: &str, transcript: &[Exchange], position: usize, other: Option<String>) -> String {
+fn describe(cause: &str, transcript: &[Exchange], position: usize, second: &str) -> String {
     let Exchange { input, output, .. } = &transcript[position];
-    let [first, second] = [output.clone(), other].map(|line| line.unwrap_or_else(|| "nothing".into()));
+    let first = output.as_deref().unwrap_or_default();
     let common = first.bytes().zip(second.bytes()).take_while(|(one, other)| one == other).count();
     let start = first.floor_char_boundary(common.saturating_sub(CONTEXT_BYTES));
     let excerpt = |line: &str| format!("{}{}", if start == 0 { "" } else { "…" }, &line[start..]);
-    let lines = [quote("input", input), quote("first", &excerpt(&first)), quote("second", &excerpt(&second))];
+    let lines = [quote("input", input), quote("first", &excerpt(first)), quote("second", &excerpt(second))];
     format!("at line {} of the transcript, {cause}{}", position + 1, lines.concat())
 }

@@ -48,6 +48,8 @@ use any_system::AnyReplica;
 use child::Child;
 pub use connection::Exchange;
 use connection::{Connection, Placement};
+#[cfg(feature = "system-cli")]
+pub(crate) use determinism::DeterminismFailure;
 use hello::Hello;
 #[cfg(feature = "system-cli")]
 pub(crate) use input::HELLO;

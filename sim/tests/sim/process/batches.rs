@@ -59,3 +59,24 @@ fn a_process_that_mixes_up_its_runs_is_refused() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     seaworthy.expect(&batched("", "wrong key"), "sweep calm.json", 5, &["another output in a batch"]);
 }
+
+#[test]
+fn a_process_that_ends_in_the_check_of_determinism_is_reported_as_that() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    for (statement, part) in [
+        ("assert 'run' not in event, 'no room'", "batches"),
+        (
+            "assert os.environ.setdefault('FIRST_NODE', str(node.id)) == '1', 'no room'",
+            "one process per node",
+        ),
+    ] {
+        let headline = format!("of the check of {part}, the process ended (exit status: 1)");
+        let text = seaworthy.expect(
+            &batched(statement, "run"),
+            "sweep calm.json",
+            1,
+            &[&headline, "stderr: AssertionError: no room"],
+        );
+        assert!(!text.contains("not deterministic"), "{text}");
+    }
+}

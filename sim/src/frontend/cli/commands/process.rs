@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::conformance::{self, CheckResult};
-use crate::systems::process::{HELLO, ProcessSystem};
+use crate::systems::process::{DeterminismFailure, HELLO, ProcessSystem};
 
 pub(crate) fn process(
     system: &SystemArguments,
@@ -53,12 +53,13 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         Ok(system) => conformance::check(&system),
         Err(error) => vec![("hello, reset", CheckResult::Failed(error.detail))],
     };
+    let indented = |text: &str| text.replace('\n', "\n       ");
     for (name, result) in &results {
         output.line(match result {
             CheckResult::Passed => format!("{GOOD}ok{GOOD:#}       {name}"),
-            CheckResult::Warning(text) => format!("{UNSURE}warning{UNSURE:#}  {name}: {text}"),
+            CheckResult::Warning(text) => format!("{UNSURE}warning{UNSURE:#}  {name}: {}", indented(text)),
             CheckResult::Failed(text) => {
-                format!("{BAD}FAILED{BAD:#}   {name}: {}", text.replace('\n', "\n       "))
+                format!("{BAD}FAILED{BAD:#}   {name}: {}", indented(text))
             }
             CheckResult::Skipped(text) => format!("{FAINT}skipped  {name} ({text}){FAINT:#}"),
         })?;
@@ -70,6 +71,10 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
             counted(failed as u64, "check")
         ))?;
         return Ok(Exit::Failed);
+    }
+    if results.iter().any(|(_, result)| matches!(result, CheckResult::Warning(_))) {
+        output
+            .line("\nWhile there are warnings, a sweep may miss a bug, or report a legal design as one.")?;
     }
     let option = if arguments.system.is_some() {
         String::new()
@@ -91,7 +96,10 @@ pub(crate) fn simulator_for(system: &SystemArguments, command: &Command) -> Resu
         command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
     };
     if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
-        process.check_determinism().map_err(Error::NotDeterministic)?;
+        process.compare_sample().map_err(|failure| match failure {
+            DeterminismFailure::Differs(text) => Error::NotDeterministic(text),
+            DeterminismFailure::NoOutput(text) => Error::ProcessFailed(text),
+        })?;
     }
     Ok(process.as_ref().map(ProcessSystem::simulator))
 }
