@@ -31,6 +31,9 @@ const NAMES_MAX: usize = 200;
 pub(super) struct Hello {
     protocol: u64,
     name: String,
+    /// As the process has printed it.
+    #[serde(skip)]
+    pub(super) line: String,
     #[serde(default, deserialize_with = "or_default")]
     features: Vec<ProcessFeature>,
     #[serde(default, deserialize_with = "or_default")]
@@ -92,7 +95,7 @@ enum Assumption {
 impl Hello {
     /// Reads a line, and checks it.
     pub(super) fn parse(line: &str) -> Result<Self, String> {
-        let mut hello: Self = parse(line)?;
+        let mut hello = Self { line: line.to_owned(), ..parse(line)? };
         let is_raft = hello.guarantee.is_none() && hello.clients != Some(false);
         hello.promises = (!is_raft).then(|| parse(line)).transpose()?;
         let rules = hello.unchecked.1.iter().map(String::as_str);

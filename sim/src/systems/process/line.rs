@@ -50,3 +50,9 @@ pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
 pub(super) fn quote(label: &str, line: &str) -> String {
     format!("\n  {:8}{}", format!("{label}:"), printable(line, QUOTED_MAX))
 }
+
+/// Two further lines with an input and its output. They are cut late, because any field may be the one that was judged.
+pub(super) fn quote_exchange(input: &str, output: &str) -> String {
+    let [input, output] = [input, output].map(|line| printable(line, 4 * QUOTED_MAX));
+    format!("\n  input:  {input}\n  output: {output}")
+}

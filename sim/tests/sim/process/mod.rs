@@ -4,6 +4,7 @@
 
 mod batches;
 mod facts_and_properties;
+mod conformance;
 mod other_systems;
 mod same_commands;
 
@@ -167,12 +168,24 @@ fn a_program_that_does_not_answer_hello_is_refused_with_the_reason() {
 /// The verdict does not depend on the timeout, since the process never answers.
 #[test]
 fn a_process_that_hangs_is_a_violation() {
-    let system = after_start("echo waiting >&2; sleep 600");
+    let system =
+        after_start(r#"echo '{"role":"follower","term":0,"commit":0}'; echo waiting >&2; sleep 600"#);
     Seaworthy::new().expect(
         &system,
         "--system-timeout 2s replay calm.json --seed 0",
         1,
         &["VIOLATION process_protocol", "it hangs"],
+    );
+}
+
+#[test]
+fn the_first_start_of_a_process_may_take_longer() {
+    let system = after_start(r#"sleep 2.2; echo '{"error":"awake"}'"#);
+    Seaworthy::new().expect(
+        &system,
+        "--system-timeout 2s process transcript calm.json --outputs",
+        0,
+        &["awake"],
     );
 }
 
@@ -318,26 +331,6 @@ fn a_failure_that_needs_the_state_of_earlier_runs_is_not_saved() {
     );
     let parts = ["NOT DETERMINISTIC", "Does some state survive `reset`?"];
     seaworthy.expect(&system, "sweep calm.json --seeds 12 --jobs 1 --max-failures 1", 5, &parts);
-}
-
-#[test]
-fn the_conformance_test_names_what_is_missing() {
-    let Some(seaworthy) = Seaworthy::with_python() else { return };
-    for (statement, code, line) in [
-        ("output['term'] = 0", 1, "FAILED   start: expected a follower with the term 2"),
-        ("assert 'added_in_a_later_version' not in event", 1, "FAILED   unknown fields"),
-        ("if event['type'] == 'campaign': output['sends'] = []", 1, "FAILED   campaign"),
-        ("if event['type'] == 'message': output['sends'] = []", 1, "FAILED   message"),
-        ("if node.role == 'leader': output['deadline'] = node.now", 1, "FAILED   heartbeat"),
-        ("if proposed: output['writes'] = []", 1, "FAILED   propose: expected an `append` record"),
-        ("node.settings['max_batch_entries'] = 99", 0, "warning  max_batch_entries: a message has 5 entries"),
-    ] {
-        seaworthy.expect(&broken(statement), "process check", code, &[line]);
-    }
-    let claims_too_much = broken("assert event['type'] != 'persisted'")
-        + " reads snapshots transfers step_down membership_changes";
-    seaworthy.expect(&claims_too_much, "process check", 1, &["ok       propose", "5 checks failed"]);
-    seaworthy.expect(&(claims_too_much + " persisted"), "process check", 1, &[r#""type":"persisted""#]);
 }
 
 #[test]

@@ -1,132 +1,291 @@
-//! Three nodes of a process without any fault: writes are durable at once, and messages arrive at once.
+//! The nodes of a Raft on one clock. Writes are durable at once, and nearly all messages arrive at once. Then the time
+//! moves on to the next deadline of any node.
 
-use crate::interface::replica::MessageFacts;
+use super::step::Step;
+use crate::base::capabilities::Feature;
+use crate::base::declaration::Declaration;
 use crate::systems::process::ProcessSystem;
-use crate::systems::process::connection::{Connection, Placement};
+use crate::systems::process::connection::{Connection, Exchange, Placement};
 use crate::systems::process::hello::ProcessFeature;
+use crate::systems::process::input::MICROSECOND;
 use crate::systems::process::line::quote;
 use crate::systems::process::output::Output;
+use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use serde_json::{Value, json};
 use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 /// The inputs of the specification, one per type.
 pub(super) const EXAMPLES: &str = include_str!("examples.jsonl");
 
-/// The most inputs until a cluster must have done what a check waits for.
-const INPUTS_MAX: usize = 2_000;
+/// The settings that are times.
+pub(super) const TIMEOUTS: [&str; 3] = ["heartbeat_interval", "election_timeout_min", "election_timeout_max"];
+
+/// The most inputs while the time stands still.
+const INPUTS_PER_INSTANT_MAX: usize = 2_000;
+
+/// After this many answers in a row, each further one takes time: a node may poll without a pause until a timer fires.
+const INSTANT_ANSWERS_MAX: u32 = 32;
+
+/// A check waits for both this many election timeouts and this many inputs per node: a node may have longer timeouts than
+/// it was told, or count short ticks.
+const PATIENCE: (u64, usize) = (20, 2_000);
+
+/// The most inputs of one check.
+const INPUTS_MAX: usize = 200_000;
 
 /// The input of this type in the specification.
-pub(super) fn example(kind: &str) -> Value {
+fn example(kind: &str) -> Value {
     let mut inputs =
         EXAMPLES.lines().map(|line| serde_json::from_str::<Value>(line).expect("examples are JSON"));
     inputs.find(|input| input["type"] == kind).expect("each type has an example")
 }
 
-pub(super) struct Cluster {
-    connection: Connection,
-    /// The clock of each node. Only timeouts move it, so that no other node times out meanwhile.
-    clocks: [u64; 3],
-    /// All outputs of each node.
-    outputs: [Vec<Output>; 3],
-    /// All messages so far.
-    pub(super) sent: Vec<MessageFacts>,
-    /// The inputs that follow from earlier outputs.
-    pub(super) pending: VecDeque<Value>,
-    last_example: Value,
+struct PendingInput {
+    node: u64,
+    /// Those after `node` and `now`.
+    fields: String,
+    /// The sender of a message.
+    from: Option<u64>,
+    /// The number of inputs in a row that have led to it.
+    answers: u32,
 }
 
-impl Cluster {
-    pub(super) fn new(system: &ProcessSystem) -> Self {
+impl PendingInput {
+    fn new(node: u64, fields: String) -> Self {
+        Self { node, fields, from: None, answers: 0 }
+    }
+}
+
+pub(super) struct Cluster<'a> {
+    pub(super) system: &'a ProcessSystem,
+    connection: Connection,
+    /// The `start` of each node, except for its number and its seed.
+    pub(super) start: Value,
+    pub(super) now: u64,
+    pub(super) steps: Vec<Step>,
+    /// Messages from and to these nodes do not arrive.
+    pub(super) isolated: Vec<u64>,
+    /// For each node, the position of its last step and the number of its records.
+    progress: Vec<(usize, usize)>,
+    /// The inputs that follow from earlier outputs, in the order in which they are due, with that time.
+    pending: VecDeque<(u64, PendingInput)>,
+}
+
+impl<'a> Cluster<'a> {
+    /// No node has started yet.
+    pub(super) fn new(system: &'a ProcessSystem, voters: u64) -> Self {
+        let mut start = example("start");
+        start["membership"]["voters"] = Value::from_iter(1..=voters);
+        start["vote"] = voters.min(3).into();
+        if !system.description.has(Feature::InitialLogs) {
+            [start["term"], start["vote"], start["log"]] = [json!(0), Value::Null, json!([])];
+        }
+        let design = &system.description.declaration.design;
+        if let Some(own) = design.timeouts {
+            let spans = [own.heartbeat, own.election_min, own.election_max];
+            for (name, span) in TIMEOUTS.into_iter().zip(spans) {
+                start["settings"][name] = (span.0 / MICROSECOND).into();
+            }
+        }
+        start["settings"]["pre_vote"] = design.always_on.contains(&Feature::PreVote).into();
+        start["settings"]["check_quorum"] = design.always_on.contains(&Feature::CheckQuorum).into();
         Self {
-            connection: Connection::new(&system.pool, &system.hello, 3, Placement::OneProcess),
-            clocks: [0; 3],
-            outputs: Default::default(),
-            sent: Vec::new(),
+            system,
+            connection: Connection::new(&system.pool, &system.hello, voters, Placement::OneProcess),
+            start,
+            now: 0,
+            steps: Vec::new(),
+            isolated: Vec::new(),
+            progress: vec![(0, 0); voters as usize],
             pending: VecDeque::new(),
-            last_example: Value::Null,
         }
     }
 
-    /// Sends the example of this type, with some `fields` replaced.
-    pub(super) fn send_example(&mut self, kind: &str, fields: Value) -> Result<(), String> {
-        self.last_example = example(kind);
-        for (name, value) in fields.as_object().into_iter().flatten() {
-            self.last_example[name] = value.clone();
-        }
-        self.send(self.last_example.clone())
+    pub(super) fn declaration(&self) -> &'a Declaration {
+        &self.system.description.declaration
     }
 
-    /// Sends an input at the node's current time.
-    fn send(&mut self, mut input: Value) -> Result<(), String> {
-        let node = NodeId::new(input["node"].as_u64().expect("an input names its node"));
-        let position = node.get() as usize - 1;
-        input["now"] = self.clocks[position].into();
-        self.connection.stderr.clear();
-        let outputs = self.connection.exchange(node, &input.to_string()).map_err(|violation| {
-            self.connection.stderr.iter().fold(violation.detail, |text, line| text + &quote("stderr", line))
-        })?;
-        let has_written = outputs.iter().any(|output| !output.writes.is_empty());
-        if has_written && self.connection.hello.has(ProcessFeature::Persisted) {
-            let count: usize =
-                self.outputs[position].iter().chain(&outputs).map(|output| output.writes.len()).sum();
-            self.pending.push_back(json!({"type": "persisted", "node": node.get(), "count": count}));
+    pub(super) fn nodes(&self) -> RangeInclusive<u64> {
+        1..=self.connection.nodes.0
+    }
+
+    /// The values of [`TIMEOUTS`].
+    pub(super) fn timeouts(&self) -> [u64; 3] {
+        TIMEOUTS.map(|name| self.start["settings"][name].as_u64().expect("the example has it"))
+    }
+
+    /// The longest time that `count` election timeouts take.
+    pub(super) fn election_timeouts(&self, count: u64) -> u64 {
+        count * self.timeouts()[2]
+    }
+
+    /// The last step of a node.
+    pub(super) fn last(&self, node: u64) -> &Step {
+        &self.steps[self.progress[node as usize - 1].0]
+    }
+
+    pub(super) fn state(&self, node: u64) -> &Output {
+        self.last(node).state()
+    }
+
+    /// The leader of the highest term.
+    pub(super) fn leader(&self) -> Option<u64> {
+        let leaders = self.nodes().filter(|node| self.state(*node).role == Role::Leader);
+        leaders.max_by_key(|node| self.state(*node).term.0)
+    }
+
+    /// The last node that is not the leader.
+    pub(super) fn follower(&self) -> u64 {
+        self.nodes().rfind(|node| Some(*node) != self.leader()).expect("a cluster has several nodes")
+    }
+
+    pub(super) fn start_nodes(&mut self) -> Result<(), String> {
+        for node in self.nodes() {
+            self.start["seed"] = (6 + node).into();
+            self.send_example(node, "start", &self.start.clone())?;
         }
-        for message in outputs.iter().flat_map(|output| &output.sends) {
-            let facts = message.fields.facts(node, self.connection.nodes)?;
-            let message = serde_json::to_value(&message.json).map_err(|error| error.to_string())?;
-            self.pending.push_back(
-                json!({"type": "message", "node": facts.to.get(), "from": node.get(), "message": message}),
-            );
-            self.sent.push(facts);
-        }
-        self.outputs[position].extend(outputs);
         Ok(())
     }
 
-    /// Delivers messages until `done`. If there are none, the node `waiting` times out.
-    pub(super) fn run_until(
+    /// Sends the example of this type, with some `fields` replaced. Returns the position of that step.
+    pub(super) fn send_example(&mut self, node: u64, kind: &str, fields: &Value) -> Result<usize, String> {
+        let mut all = example(kind).as_object().cloned().unwrap_or_default();
+        all.extend(fields.as_object().cloned().unwrap_or_default());
+        all.retain(|name, _| !["node", "now", "type"].contains(&name.as_str()));
+        all.sort_keys();
+        let fields = all
+            .iter()
+            .fold(format!(r#""type":"{kind}""#), |text, (name, value)| format!(r#"{text},"{name}":{value}"#));
+        let position = self.steps.len();
+        self.send(PendingInput::new(node, fields)).map(|()| position)
+    }
+
+    /// Sends an input. With a blocking sync, the next one for this node tells that its records are durable.
+    fn send(&mut self, input: PendingInput) -> Result<(), String> {
+        let mut next = Some(input);
+        while let Some(PendingInput { node, fields, answers, .. }) = next.take() {
+            let step = self.exchange(node, &fields)?;
+            let (last, count) = &mut self.progress[node as usize - 1];
+            (*last, *count) = (self.steps.len(), *count + step.records().count());
+            let answers = answers + 1;
+            if step.records().next().is_some() && self.system.hello.has(ProcessFeature::Persisted) {
+                let fields = format!(r#""type":"persisted","count":{count}"#);
+                let persisted = PendingInput { node, fields, from: None, answers };
+                if self.declaration().design.blocking_sync {
+                    next = Some(persisted);
+                } else {
+                    self.schedule(persisted);
+                }
+            }
+            for (message, facts) in step.outputs.iter().flat_map(|output| &output.sends).zip(&step.sent) {
+                let to = facts.to.get();
+                if to == node || !self.isolated.contains(&node) && !self.isolated.contains(&to) {
+                    let fields = format!(r#""type":"message","from":{node},"message":{}"#, message.json);
+                    self.schedule(PendingInput { node: to, fields, from: Some(node), answers });
+                }
+            }
+            self.steps.push(step);
+            self.check_that_time_passes()?;
+        }
+        Ok(())
+    }
+
+    /// No message overtakes another on its link.
+    fn schedule(&mut self, input: PendingInput) {
+        let is_slow = input.from.is_some() && INSTANT_ANSWERS_MAX < input.answers;
+        let due = self.now + if is_slow { self.timeouts()[0] / 10 } else { 0 };
+        let ahead =
+            self.pending.iter().rfind(|(_, other)| (other.from, other.node) == (input.from, input.node));
+        let due = ahead.map_or(due, |(other, _)| due.max(*other));
+        self.pending.insert(self.pending.partition_point(|(other, _)| *other <= due), (due, input));
+    }
+
+    /// Whether no message is under way.
+    pub(super) fn is_idle(&self) -> bool {
+        self.pending.is_empty()
+    }
+
+    fn exchange(&mut self, node: u64, fields: &str) -> Result<Step, String> {
+        let input = format!(r#"{{"node":{node},"now":{},{fields}}}"#, self.now);
+        let node = NodeId::new(node);
+        self.connection.stderr.clear();
+        let valid_line = |input: &str, line: &str| Output::parse_all(input, line).map(|_| line.to_owned());
+        let line = self.connection.exchange_with(node, &input, valid_line).map_err(|violation| {
+            self.connection.stderr.iter().fold(violation.detail, |text, line| text + &quote("stderr", line))
+        })?;
+        Step::new(Exchange { node, input, output: Some(line) }, self.connection.nodes)
+    }
+
+    fn check_that_time_passes(&self) -> Result<(), String> {
+        let Some(first) = self.steps.len().checked_sub(INPUTS_PER_INSTANT_MAX) else { return Ok(()) };
+        let last = &self.steps[self.steps.len() - 1];
+        if self.steps[first].now < self.now {
+            return last.expect(
+                first < INPUTS_MAX,
+                "that the nodes need fewer inputs: their deadlines are too close",
+            );
+        }
+        Err(match self.steps[first + INPUTS_PER_INSTANT_MAX / 2..].iter().rfind(|step| step.is("timeout")) {
+            Some(step) => {
+                step.shows("expected that a `timeout` moves the `deadline` on, to a time after `now`")
+            }
+            None if last.is("persisted") => last.shows("expected that the node stops writing"),
+            None => last.shows("expected that the nodes stop answering each other"),
+        })
+    }
+
+    /// Runs until `done`, or for this many microseconds. Returns whether it is done.
+    ///
+    /// `done` gets the steps since it was last asked; at first those of the current instant.
+    pub(super) fn run_for(
         &mut self,
-        waiting: usize,
-        expected: &str,
-        done: impl Fn(&Self) -> bool,
-    ) -> Result<(), String> {
-        for _ in 0..INPUTS_MAX {
-            if done(self) {
-                break;
-            } else if let Some(input) = self.pending.pop_front() {
+        micros: u64,
+        done: impl Fn(&Self, &[Step]) -> bool,
+    ) -> Result<bool, String> {
+        let end = self.now + micros;
+        let is_done = self.run(done, |_, deadline| end < deadline)?;
+        if !is_done {
+            self.now = end;
+        }
+        Ok(is_done)
+    }
+
+    /// The same for as long as any Raft may need.
+    pub(super) fn run_until(&mut self, done: impl Fn(&Self, &[Step]) -> bool) -> Result<bool, String> {
+        let end = self.now + self.election_timeouts(PATIENCE.0);
+        let inputs = self.steps.len() + PATIENCE.1 * self.progress.len();
+        self.run(done, |cluster, deadline| end < deadline && inputs < cluster.steps.len())
+    }
+
+    fn run(
+        &mut self,
+        done: impl Fn(&Self, &[Step]) -> bool,
+        gives_up: impl Fn(&Self, u64) -> bool,
+    ) -> Result<bool, String> {
+        let mut seen = self.steps.partition_point(|step| step.now < self.now);
+        loop {
+            while self.pending.front().is_some_and(|(due, _)| *due <= self.now)
+                && let Some((_, input)) = self.pending.pop_front()
+            {
                 self.send(input)?;
-            } else if let Some(deadline) = self.state(waiting).deadline {
-                self.clocks[waiting - 1] = self.clocks[waiting - 1].max(deadline.0);
-                self.send(json!({"type": "timeout", "node": waiting}))?;
-            } else {
-                return self.expect(
-                    &format!("{expected}, but no message is under way, and n{waiting} has no `deadline`"),
-                    false,
-                );
+            }
+            if done(self, &self.steps[seen..]) {
+                return Ok(true);
+            }
+            seen = self.steps.len();
+            let timers = self.nodes().filter_map(|node| Some((self.state(node).deadline?.0, Some(node))));
+            let next = timers.chain(self.pending.front().map(|(due, _)| (*due, None))).min();
+            let Some((due, timer)) = next.filter(|(due, _)| !gives_up(self, *due)) else { return Ok(false) };
+            self.now = self.now.max(due);
+            if let Some(node) = timer {
+                self.send(PendingInput::new(node, r#""type":"timeout""#.into()))?;
             }
         }
-        self.expect(expected, done(self))
     }
 
-    pub(super) fn expect(&self, expected: &str, holds: bool) -> Result<(), String> {
-        if holds {
-            Ok(())
-        } else {
-            Err(format!("expected {expected}{}", quote("after", &self.last_example.to_string())))
-        }
-    }
-
-    /// The last output of a node.
-    pub(super) fn state(&self, node: usize) -> &Output {
-        self.outputs(node).last().expect("the node has started")
-    }
-
-    pub(super) fn outputs(&self, node: usize) -> &[Output] {
-        &self.outputs[node - 1]
-    }
-
-    pub(super) fn finish(mut self) -> Result<(), String> {
+    pub(super) fn finish(&mut self) -> Result<(), String> {
         self.connection.finish().map_err(|violation| violation.detail)
     }
 }

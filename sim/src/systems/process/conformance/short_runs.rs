@@ -1,34 +1,44 @@
-//! Checks by short simulated runs: all those of a process that is no Raft, and that of the fault points of any process.
+//! Checks by short simulated runs: all those of a process that is no Raft, and the sample run and the fault points of any process.
 
-use super::CheckResult;
+use super::{CheckResult, Results};
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
+use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
+use crate::engine::run::Settings;
 use crate::scenario::Scenario;
 use crate::systems::process::ProcessSystem;
 use crate::systems::process::any_system::NodeOutput;
-use crate::systems::process::connection::{Connection, Placement};
-use crate::systems::process::line::quote;
+use crate::systems::process::connection::{Connection, Exchange, Placement};
+use crate::systems::process::line::{quote, quote_exchange};
 use crate::systems::process::promises::Promises;
 use seaworthy_core::types::NodeId;
 use serde_json::{Value, json};
 
-/// The checks of a process that has declared a guarantee. Each needs the one before it.
-pub(super) fn of_any_system(system: &ProcessSystem, promises: &Promises) -> Vec<(&'static str, CheckResult)> {
-    let checks: [(&str, &dyn Fn() -> CheckResult); 5] = [
-        ("start", &|| run(system, json!({"duration": "1us", "liveness": {"check": false}}), |_| None)),
+/// The checks of a process that has declared a guarantee. Returns whether its nodes start.
+pub(super) fn of_any_system(system: &ProcessSystem, promises: &Promises, results: &mut Results) -> bool {
+    let start = run(system, json!({"duration": "1us", "liveness": {"check": false}}), |_| None);
+    let starts = !matches!(start, CheckResult::Failed(_));
+    results.add("start", start);
+    let checks: [(&str, &dyn Fn() -> CheckResult); 4] = [
         ("timeout, message", &|| run(system, json!({"duration": "1s"}), |_| None)),
         ("request", &|| requests(system, promises)),
         ("disk", &|| restart(system)),
         ("unknown fields", &|| unknown_fields(system)),
     ];
-    let mut results: Vec<(&str, CheckResult)> = Vec::new();
     for (name, check) in checks {
-        let failed = results.iter().find(|(_, result)| matches!(result, CheckResult::Failed(_)));
-        let skipped = failed.map(|(failed, _)| CheckResult::Skipped(format!("`{failed}` must pass first")));
-        results.push((name, skipped.unwrap_or_else(check)));
+        results.add(name, if starts { check() } else { CheckResult::after("start") });
     }
-    results
+    starts
+}
+
+/// Whether the process keeps to the protocol with clients and a restart, and the lines of that run. Its bugs are left to a sweep.
+pub(super) fn sample_run(system: &ProcessSystem, sample: &Scenario) -> (CheckResult, Vec<Exchange>) {
+    let run = ShortRun::new(system, sample);
+    let is_assertion = run.report.violation.as_ref().is_some_and(|found| found.property == Property::NoPanic)
+        && run.transcript.last().is_some_and(|last| last.output.is_some());
+    let severity = if is_assertion { CheckResult::Warning } else { CheckResult::Failed };
+    (run.mistake.map_or(CheckResult::Passed, severity), run.transcript)
 }
 
 /// Lets all fault points fire often. Outputs with `marks`, `notes`, `asked` and `state_text` are checked in every run.
@@ -38,8 +48,8 @@ pub(super) fn marks_and_fault_points(system: &ProcessSystem) -> CheckResult {
         return CheckResult::Skipped("optional: none are declared".into());
     }
     let rules = Value::from_iter(points.iter().map(|name| json!({"name": name, "probability": 0.2})));
-    run(system, json!({"duration": "2s", "workload": {"clients": 2}, "fault_points": rules}), |report| {
-        let never = points.iter().find(|name| !report.reached.fault_points_asked.contains_key(*name))?;
+    run(system, json!({"duration": "2s", "workload": {"clients": 2}, "fault_points": rules}), |run| {
+        let never = points.iter().find(|name| !run.report.reached.fault_points_asked.contains_key(*name))?;
         let text = format!(
             "no output has named {never:?} in `asked`; that is right only if a calm run does not get there"
         );
@@ -53,9 +63,11 @@ fn requests(system: &ProcessSystem, promises: &Promises) -> CheckResult {
     }
     let mut results = promises.samples().into_iter().map(|command| {
         let invoke = json!({"at": "2s", "do": {"invoke": {"client": 1, "command": command}}});
-        run(system, json!({"duration": "3s", "timeline": [invoke]}), |report| {
-            let text = format!("expected an answer in `replies`{}", quote("command", &command.to_string()));
-            (report.operations.ok == 0).then_some(CheckResult::Failed(text))
+        run(system, json!({"duration": "3s", "timeline": [invoke]}), |run| {
+            let request = run.transcript.iter().find(|lines| lines.input.contains(r#""type":"request""#));
+            let lines = request.map_or_else(|| quote("command", &command.to_string()), quoted);
+            let text = format!("expected an answer in `replies`, in this or a later output{lines}");
+            (run.report.operations.ok == 0).then_some(CheckResult::Failed(text))
         })
     });
     results.find(|result| *result != CheckResult::Passed).unwrap_or(CheckResult::Passed)
@@ -93,27 +105,61 @@ fn unknown_fields(system: &ProcessSystem) -> CheckResult {
 fn run(
     system: &ProcessSystem,
     fields: Value,
-    judge: impl Fn(&RunReport) -> Option<CheckResult>,
+    judge: impl Fn(&ShortRun) -> Option<CheckResult>,
 ) -> CheckResult {
-    let (report, recording) = match scenario(system, fields) {
-        Ok(scenario) => system.simulator().run_recorded(&scenario, 0),
+    let run = match scenario(system, fields) {
+        Ok(scenario) => ShortRun::new(system, &scenario),
         Err(mistake) => return CheckResult::Failed(mistake),
     };
-    let Some(found) = &report.violation else { return judge(&report).unwrap_or(CheckResult::Passed) };
-    if !matches!(found.property, Property::ProcessProtocol | Property::NoPanic) {
-        return CheckResult::Warning(format!("a short run violates {}: {}", found.property, found.detail));
+    match (&run.mistake, &run.report.violation) {
+        (Some(mistake), _) => CheckResult::Failed(mistake.clone()),
+        (None, Some(found)) => {
+            CheckResult::Warning(format!("a short run violates {}: {}", found.property, found.detail))
+        }
+        (None, None) => judge(&run).unwrap_or(CheckResult::Passed),
     }
-    let logged = recording.trace.iter().filter(|line| line.step == report.steps && line.is_logged());
-    CheckResult::Failed(logged.fold(found.detail.clone(), |text, line| text + &quote("stderr", &line.text)))
+}
+
+struct ShortRun {
+    report: RunReport,
+    transcript: Vec<Exchange>,
+    /// How the process has ended or broken the protocol, with the lines of that step.
+    mistake: Option<String>,
+}
+
+impl ShortRun {
+    fn new(system: &ProcessSystem, scenario: &Scenario) -> Self {
+        let mut settings = Settings::of(&system.description);
+        settings.options.record = true;
+        let connection = system.connect(scenario, Placement::OneProcess).with_transcript();
+        let (report, recording, transcript) =
+            system.run(connection, scenario, &mut Randomness::seeded(0), settings);
+        let found = report.violation.as_ref();
+        let found =
+            found.filter(|found| matches!(found.property, Property::ProcessProtocol | Property::NoPanic));
+        let mistake = found.map(|found| {
+            let mut text = found.detail.clone();
+            text.extend(transcript.last().filter(|_| !found.detail.contains("\n  input:")).map(quoted));
+            let logged = recording.trace.iter().filter(|line| line.step == report.steps && line.is_logged());
+            logged.fold(text, |text, line| text + &quote("stderr", &line.text))
+        });
+        Self { report, transcript, mistake }
+    }
+}
+
+fn quoted(lines: &Exchange) -> String {
+    quote_exchange(&lines.input, lines.output.as_deref().unwrap_or_default())
 }
 
 fn scenario(system: &ProcessSystem, mut fields: Value) -> Result<Scenario, String> {
     fields["name"] = "conformance".into();
     fields["claim"] = "The process speaks the protocol.".into();
-    fields["cluster"] = json!({"nodes": system.description.declaration.capabilities.min_voters.max(3)});
+    fields["cluster"] = json!({"nodes": system.description.declaration.voters_near(3)});
     if let Some(fields) = fields.as_object_mut().filter(|_| !system.description.declaration.has_clients) {
         fields.remove("workload");
     }
     let parsed = system.description.parse("conformance.json", &fields.to_string());
-    parsed.map(|(scenario, _)| scenario).map_err(|diagnostics| diagnostics.to_string())
+    let (mut scenario, _) = parsed.map_err(|diagnostics| diagnostics.to_string())?;
+    system.description.declaration.design.scale(&mut scenario);
+    Ok(scenario)
 }

@@ -1,0 +1,167 @@
+//! The checks that a Raft has the design that it declares, and obeys its settings. Any other design is legal too, so an error
+//! here is only a warning, which names the declaration.
+
+use super::cluster::{Cluster, TIMEOUTS};
+use super::inputs::{commit, elect, new_proposal};
+use super::step::Step;
+use crate::base::fault::FaultKind;
+use crate::base::quorums::Quorum;
+use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
+use crate::systems::process::hello::ProcessFeature;
+use seaworthy_core::role::Role;
+
+/// A measured time may differ from its setting by this factor, because libraries count ticks, or add up several timers.
+const TOLERANCE: u64 = 3;
+
+/// Lets a follower fall behind, so that the leader has more entries to send than fit into a message.
+pub(super) fn batch_size(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    if cluster.system.description.supports(FaultKind::Drop) {
+        cluster.isolated = vec![cluster.follower()];
+    }
+    for _ in 0..4 {
+        let leader = elect(cluster)?;
+        cluster.send_example(leader, "propose", &new_proposal(cluster))?;
+    }
+    commit(cluster)?;
+    let largest = |step: &Step| step.sent.iter().map(|message| message.entries).max().unwrap_or(0);
+    cluster.steps.iter().find(|step| 2 < largest(step)).map_or(Ok(()), |step| {
+        Err(step.shows(&format!(
+            "a message has {} entries, but the limit is 2: bugs that need small batches stay hidden",
+            largest(step)
+        )))
+    })
+}
+
+pub(super) fn no_op_entry(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    let leader = elect(cluster)?;
+    let appends = |steps: &[Step]| steps.iter().any(|step| step.appended().next().is_some());
+    let has_appended = appends(&cluster.steps) || cluster.run_until(|_, new| appends(new))?;
+    let elected = cluster.steps.iter().find(|step| step.state().role == Role::Leader);
+    elected.unwrap_or(cluster.last(leader)).expect(
+        has_appended || 0 < cluster.state(leader).commit.0,
+        "that a new leader appends an entry: else those of earlier terms stay uncommitted while no client writes",
+    )
+}
+
+pub(super) fn idle(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    let is_idle = cluster.run_for(cluster.election_timeouts(2), |cluster, _| cluster.is_idle())?;
+    let last = cluster.steps.iter().rfind(|step| step.is("message")).unwrap_or(cluster.last(1));
+    last.expect(
+        is_idle,
+        "that the nodes stop answering each other after a commit: a long run violates `liveness`",
+    )
+}
+
+/// Multiplies the timeouts by `PERCENT`, unless the system has its own, and measures them.
+pub(super) fn timeouts<const PERCENT: u64>(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    let mut advice = "Correct the `timeouts` of `hello`";
+    if cluster.declaration().design.timeouts.is_none() {
+        advice = "Obey the `settings`, which are in microseconds, or declare fixed `timeouts` in `hello`";
+        for (name, micros) in TIMEOUTS.into_iter().zip(cluster.timeouts()) {
+            cluster.start["settings"][name] = (micros * PERCENT / 100).into();
+        }
+    }
+    let [heartbeat, min, max] = cluster.timeouts();
+    cluster.start_nodes()?;
+    let leader = elect(cluster)?;
+    for _ in 0..3 {
+        let since = cluster.now;
+        let sends = |step: &Step| since < step.now && step.node == leader && !step.sent.is_empty();
+        if !cluster.run_for(TOLERANCE * heartbeat, |_, new| new.iter().any(sends))? {
+            let [silent, told] = [TOLERANCE * heartbeat, heartbeat].map(Span::micros);
+            let text =
+                format!("the leader is silent for {silent}, but `heartbeat_interval` is {told}. {advice}");
+            return Err(cluster.last(leader).shows(&text));
+        }
+    }
+    let since = cluster.now;
+    let step = lose_leader(cluster, leader)?;
+    if (min.saturating_sub(heartbeat) / TOLERANCE..=max * TOLERANCE).contains(&(step.now - since)) {
+        return Ok(());
+    }
+    let [waited, min, max] = [step.now - since, min, max].map(Span::micros);
+    Err(step.shows(&format!(
+        "a follower campaigns after {waited} without a leader, but the election timeout is {min} to {max}. {advice}"
+    )))
+}
+
+/// Isolates the leader, and returns the step in which a follower campaigns.
+fn lose_leader<'a>(cluster: &'a mut Cluster<'_>, leader: u64) -> Result<&'a Step, String> {
+    let since = cluster.now;
+    cluster.isolated = vec![leader];
+    let campaigns = |step: &Step| since < step.now && step.node != leader && step.vote_request().is_some();
+    cluster.run_until(|_, new| new.iter().any(campaigns))?;
+    let step = cluster.steps.iter().find(|step| campaigns(step));
+    step.ok_or_else(|| {
+        cluster.last(cluster.follower()).shows("expected that a follower campaigns without a leader")
+    })
+}
+
+/// Starts the nodes with a setting, which is off unless the system declares the feature. Returns its value, and the leader.
+fn elect_with(cluster: &mut Cluster<'_>, setting: &str, is_on: bool) -> Result<(bool, u64), String> {
+    let is_on = is_on || cluster.start["settings"][setting] == true;
+    cluster.start["settings"][setting] = is_on.into();
+    cluster.start_nodes()?;
+    elect(cluster)?;
+    cluster.run_for(2 * cluster.timeouts()[0], |_, _| false)?;
+    Ok((is_on, elect(cluster)?))
+}
+
+/// Compares a setting with what the node `does` in this step.
+fn obeys(step: &Step, setting: &str, is_on: bool, acts_as_if_on: bool, does: &str) -> Result<(), String> {
+    let advice = match (is_on, acts_as_if_on) {
+        (true, false) => "on. Obey the setting, or do not declare it in `hello`".to_owned(),
+        (false, true) => {
+            format!(r#"off. If it cannot be switched off, declare "always_on":["{setting}"] in `hello`"#)
+        }
+        _ => return Ok(()),
+    };
+    Err(step.shows(&format!("{does}, although `{setting}` is {advice}")))
+}
+
+pub(super) fn pre_vote<const ON: bool>(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    let (is_on, leader) =
+        elect_with(cluster, "pre_vote", ON && cluster.system.hello.has(ProcessFeature::PreVote))?;
+    let step = lose_leader(cluster, leader)?;
+    let asks = step.vote_request().is_some_and(|request| request.kind == MessageKind::PreVote);
+    let does = if asks { "a node sends a PreVote" } else { "a node campaigns without a PreVote" };
+    obeys(step, "pre_vote", is_on, asks, does)
+}
+
+pub(super) fn check_quorum<const ON: bool>(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    let is_declared = cluster.system.hello.has(ProcessFeature::CheckQuorum);
+    let (is_on, leader) = elect_with(cluster, "check_quorum", ON && is_declared)?;
+    cluster.isolated = cluster.nodes().collect();
+    let time = cluster.election_timeouts(2 * TOLERANCE);
+    let steps_down = cluster.run_for(time, |cluster, _| cluster.leader().is_none())?;
+    let does = if steps_down { "an isolated leader steps down" } else { "an isolated leader stays leader" };
+    obeys(cluster.last(leader), "check_quorum", is_on, steps_down, does)
+}
+
+/// Lets the leader reach a commit quorum, and then one node less.
+pub(super) fn commit_quorum(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    let voters = *cluster.nodes().end();
+    let quorum = cluster.declaration().design.quorums.size(Quorum::Commit, voters as usize) as u64;
+    let leader = elect(cluster)?;
+    for reached in [quorum, quorum - 1].into_iter().filter(|reached| 0 < *reached) {
+        cluster.isolated =
+            cluster.nodes().filter(|node| *node != leader).skip(reached as usize - 1).collect();
+        let before = cluster.state(leader).commit.0;
+        let asked = cluster.send_example(leader, "propose", &new_proposal(cluster))?;
+        let commits = cluster
+            .run_for(cluster.election_timeouts(2), |cluster, _| before < cluster.state(leader).commit.0)?;
+        let has_appended = cluster.steps[asked..].iter().any(|step| step.appended().next().is_some());
+        if has_appended && commits != (reached == quorum) {
+            let does = if commits { "commits" } else { "does not commit" };
+            return Err(cluster.last(leader).shows(&format!(
+                "the leader {does} an entry that {reached} of {voters} voters have, but the commit quorum is {quorum}. \
+                 If that is its design, declare its `quorums` in `hello`"
+            )));
+        }
+        if cluster.leader() != Some(leader) {
+            break;
+        }
+    }
+    Ok(())
+}

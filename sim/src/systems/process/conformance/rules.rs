@@ -1,0 +1,182 @@
+//! The rules for all outputs of a Raft. A run would report a broken one as a bug of the Raft, far from its cause.
+//!
+//! Each rule reads the steps of one check or of one simulated run, and returns its first finding.
+
+use super::CheckResult::{self, Failed, Warning};
+use super::step::Step;
+use crate::systems::process::ProcessSystem;
+use crate::systems::process::hello::ProcessFeature;
+use crate::systems::process::output::Record;
+use crate::systems::process::shared_fields::Number;
+use seaworthy_core::role::Role;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(super) type Rule = fn(&ProcessSystem, &[Step]) -> Option<CheckResult>;
+
+pub(super) const RULES: [(&str, Rule); 6] = [
+    ("campaign at boot", campaign_at_boot),
+    ("deadline", deadline),
+    ("vote", vote),
+    ("records", records),
+    ("data", data),
+    ("late proposals", late_proposals),
+];
+
+/// The steps of each node from one `start` to the next.
+fn incarnations(steps: &[Step]) -> impl Iterator<Item = Vec<&Step>> {
+    steps.iter().enumerate().filter(|(_, step)| step.is("start")).map(|(position, start)| {
+        let later = steps[position + 1..].iter().filter(|step| step.node == start.node);
+        [start].into_iter().chain(later.take_while(|step| !step.is("start"))).collect()
+    })
+}
+
+fn campaign_at_boot(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
+    /// Microseconds that are no election timeout of any system.
+    const AT_ONCE: u64 = 1_000;
+    if system.description.declaration.design.campaigns_at_boot {
+        return None;
+    }
+    let step = incarnations(steps).find_map(|own| {
+        let end = own[0].now + AT_ONCE;
+        let is_unprompted = |step: &&Step| step.now <= end && !step.is("campaign") && !step.is("message");
+        own.into_iter().take_while(is_unprompted).find(|step| step.vote_request().is_some())
+    })?;
+    Some(Warning(step.shows(
+        r#"a node campaigns as soon as it starts, which some scenarios do not expect. Declare "campaigns_at_boot":true in `hello`"#,
+    )))
+}
+
+/// A voter needs a timer, unless it leads or waits for its disk. A leader needs none if its followers pull.
+fn deadline(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
+    const ADVICE: &str = "Repeat it in every output: leaving it out cancels the timer";
+    // From then on, a node may have no vote.
+    let end = steps.iter().position(|step| step.is("change_membership")).unwrap_or(steps.len());
+    incarnations(&steps[..end]).find_map(|own| {
+        let (mut written, mut durable, mut has_timer) = (0, 0, false);
+        for step in own {
+            written += step.records().count() as u64;
+            durable = step.input["count"].as_u64().unwrap_or(durable);
+            let waits = durable < written && system.hello.has(ProcessFeature::Persisted)
+                || step.sent.iter().any(|message| message.to == message.from);
+            let state = step.state();
+            if has_timer && state.deadline.is_none() && state.role != Role::Leader && !waits {
+                return Some(Failed(
+                    step.shows(&format!("a voter has no `deadline`, so it cannot campaign. {ADVICE}")),
+                ));
+            }
+            has_timer |= state.deadline.is_some();
+        }
+        None
+    })
+}
+
+fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
+    const REPLACED: &str = r#"a node drops or replaces its vote once the term has a leader. If that is its design, declare "leader_replaces_vote":true in `hello`"#;
+    const OMITTED: &str =
+        "a node has voted in this term, but its output has no `vote`. Report it in every output or in none";
+    let node = |vote: Option<Number>| vote.map(|vote| vote.0).filter(|vote| *vote != 0);
+    let outputs = || steps.iter().flat_map(|step| step.outputs.iter().map(|output| (step.node, output)));
+    let reports_votes = outputs().any(|(_, output)| node(output.vote).is_some());
+    let leaders = outputs().filter(|(_, output)| output.role == Role::Leader);
+    let leaders = BTreeMap::from_iter(leaders.map(|(leader, output)| (output.term.0, leader)));
+    let may_replace = system.description.declaration.design.leader_replaces_vote;
+    incarnations(steps).find_map(|own| {
+        let mut stored = (own[0].input["term"].as_u64()?, own[0].input["vote"].as_u64());
+        for (step, output) in own.iter().flat_map(|step| step.outputs.iter().map(move |output| (step, output))) {
+            let leader = leaders.get(&output.term.0).copied();
+            for record in &output.writes {
+                let Record::Term { term, vote, .. } = record else { continue };
+                let (before, vote) = (stored.1.filter(|_| stored.0 == term.0), node(*vote));
+                let is_replaced = before.is_some() && vote != before && (vote.is_none() || vote == leader);
+                if is_replaced && vote.is_none() && term.0 == output.term.0 && node(output.vote) == before {
+                    return Some(Failed(step.shows("a `term` record without `vote` erases the stored vote. Repeat it")));
+                } else if is_replaced && leader.is_some() && !may_replace {
+                    return Some(Warning(step.shows(REPLACED)));
+                }
+                stored = (term.0, vote);
+            }
+            let has_voted = stored.0 == output.term.0 && stored.1.is_some();
+            if reports_votes && has_voted && node(output.vote).is_none() && !(may_replace && leader.is_some()) {
+                let hint = r#". If it drops its vote for a known leader, declare "leader_replaces_vote":true in `hello`"#;
+                return Some(Failed(step.shows(&format!("{OMITTED}{}", node(output.leader).map_or("", |_| hint)))));
+            }
+        }
+        None
+    })
+}
+
+fn records(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
+    incarnations(steps).find_map(|own| {
+        let start = &own[0].input;
+        let mut end = start["base"]["index"].as_u64()? + start["log"].as_array()?.len() as u64 + 1;
+        for (step, record) in own.iter().flat_map(|step| step.records().map(move |record| (step, record))) {
+            match record {
+                Record::Append { index, .. } if !(1..=end).contains(&index.0) => {
+                    return Some(Failed(step.shows(&format!(
+                        "an `append` record has the `index` {}, but entries count from 1, and the next one is {end}",
+                        index.0
+                    ))));
+                }
+                Record::Append { index, entries } => end = index.0 + entries.len() as u64,
+                Record::Snapshot { membership: None, .. } if system.hello.has(ProcessFeature::MembershipChanges) => {
+                    return Some(Warning(step.shows(
+                        "a `snapshot` record has no `membership`, so a restart undoes the changes that it covers",
+                    )));
+                }
+                Record::Snapshot { index, .. } => end = end.max(index.0 + 1),
+                Record::Term { .. } | Record::Other { .. } => {}
+            }
+        }
+        None
+    })
+}
+
+fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
+    let (mut given, mut written) = (BTreeSet::from([json!("").to_string()]), BTreeMap::new());
+    let mut warning = None;
+    for step in steps {
+        let log = step.input["log"].as_array().into_iter().flatten();
+        given.extend(log.chain([&step.input]).map(|holder| holder["data"].to_string()));
+        let has_proposal = step.appended().any(|(_, entry)| json!(entry.data) == step.input["data"]);
+        for (id, entry) in step.appended().filter(|(_, entry)| entry.membership.is_none()) {
+            let data = json!(entry.data).to_string();
+            let first = written.entry(id).or_insert_with(|| data.clone());
+            let is_unknown = !given.contains(&data);
+            if *first != data && step.state().role != Role::Leader
+                || is_unknown && step.is("propose") && !has_proposal
+            {
+                return Some(Failed(
+                    step.shows(&format!("the `data` of entry {id} has changed. Pass it on unchanged")),
+                ));
+            } else if is_unknown && warning.is_none() {
+                warning = Some(Warning(step.shows(&format!(
+                    r#"entry {id} has `data` that was not proposed, and is applied as a request. A no-op entry has """#
+                ))));
+            }
+        }
+    }
+    warning
+}
+
+fn late_proposals(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
+    if system.description.declaration.design.late_proposals {
+        return None;
+    }
+    let (mut dropped, mut written) = (Vec::<&Step>::new(), BTreeSet::new());
+    for step in steps.iter().filter(|step| step.is("propose") || step.state().role == Role::Leader) {
+        let mut proposed = step.is("propose").then_some(step);
+        for (_, entry) in step.appended().filter(|(id, _)| written.insert(*id)) {
+            let has_data = |step: &Step| step.input["data"] == json!(entry.data);
+            if proposed.take_if(|step| has_data(step)).is_none()
+                && let Some(asked) = dropped.iter().find(|asked| has_data(asked))
+            {
+                return Some(Failed(step.shows(&asked.shows(
+                    r#"a proposal is appended in a later output. Append it at once, or declare "late_proposals":true in `hello`"#,
+                ))));
+            }
+        }
+        dropped.extend(proposed);
+    }
+    None
+}
