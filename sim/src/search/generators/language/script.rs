@@ -111,7 +111,8 @@ impl<'a> Script<'a> {
     /// Makes the first leader campaign.
     pub(crate) fn start(&mut self) {
         if self.system.declaration.design.campaigns_at_boot && !self.draw.one_in(4) {
-            // Otherwise any node may win, and the moves would miss the leader.
+            // Otherwise any node may win, and the moves would miss the leader. Its requests may wait for a sync.
+            self.schedule.wait(SYNC);
             self.schedule.add_rule(rule_for_all(Span(self.schedule.now.0 + SYNC.0), Verdict::Drop));
         }
         // No node votes before the lease grant of its start has ended.
