@@ -26,6 +26,7 @@ pub struct Design {
     pub(crate) blocking_sync: bool,
     pub(crate) late_proposals: bool,
     pub(crate) leader_replaces_vote: bool,
+    pub(crate) removal_is_final: bool,
     pub(crate) timeouts: Option<Timeouts>,
     /// Numbers of voters; empty for any.
     pub(crate) cluster_sizes: Vec<u64>,
@@ -81,6 +82,11 @@ impl Design {
     /// Once its term has a leader, a node may drop its vote, or take that leader as its vote.
     pub fn leader_replaces_vote(self) -> Self {
         Self { leader_replaces_vote: true, ..self }
+    }
+
+    /// A node stops for good when it learns of its removal, or its id must not be used again. No operator adds it back.
+    pub fn removal_is_final(self) -> Self {
+        Self { removal_is_final: true, ..self }
     }
 
     /// The system has these timeouts, whatever a scenario sets. Random and bundled scenarios are scaled to them.

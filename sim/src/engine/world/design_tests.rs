@@ -101,6 +101,21 @@ fn a_system_is_held_to_the_quorums_that_it_declares() {
 }
 
 #[test]
+fn no_operator_adds_a_node_whose_removal_is_final() {
+    for at_node in ["", r#", "node": "leader""#] {
+        let fields = format!(
+            r#""duration": "5s", "cluster": {{"spares": 1}}, "liveness": {{"recovery_check": true}},
+            "expect": [{{"at": "5s", "that": {{"voters": [1, 2, 4]}}}}], "timeline": [
+            {{"at": "1s", "do": {{"change_membership": {{"add": [4], "remove": [3]}}}}}},
+            {{"at": "3s", "do": {{"change_membership": {{"learn": [3]{at_node}}}}}}},
+            {{"at": "4s", "do": {{"change_membership": {{"add": [3]{at_node}}}}}}}]"#
+        );
+        assert_eq!(run(Design::new(), &fields).verdict, Verdict::Expectation);
+        assert_eq!(run(Design::new().removal_is_final(), &fields).verdict, Verdict::Ok);
+    }
+}
+
+#[test]
 fn a_removed_server_is_excused_if_it_cannot_know_of_its_removal() {
     let unaware = scenario(
         r#""duration": "2s", "cluster": {"pre_vote": false, "check_quorum": false}, "timeline": [

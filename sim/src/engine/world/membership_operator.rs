@@ -18,6 +18,7 @@ use crate::scenario::scalar::Target;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::{NodeId, Token};
+use std::collections::BTreeSet;
 
 #[cfg(test)]
 mod tests;
@@ -32,6 +33,8 @@ pub(super) struct Operators {
     count: u64,
     /// The number of instructions so far, which gives each its token.
     instructions: u64,
+    /// The nodes whose removal was requested, if that is final.
+    removed: BTreeSet<NodeId>,
 }
 
 /// A membership that an operator wants to reach.
@@ -195,12 +198,15 @@ impl<R: Replica> World<'_, R> {
         let voters = &next.voters.incoming;
         let usable = |node: &&NodeId| !self.hosts[position(**node)].is_unusable();
         let quorum = self.declaration.design.quorums.size(Quorum::Both, voters.voters().len());
-        quorum <= voters.voters().iter().filter(usable).count() && self.declaration.supports_membership(&next)
+        quorum <= voters.voters().iter().filter(usable).count() && self.is_supported(membership, changes)
     }
 
     /// Whether the system works with the members that result from changes, unless the node must refuse them.
     pub(super) fn is_supported(&self, membership: &Membership, changes: &[Change]) -> bool {
-        membership.change(changes).ok().is_none_or(|next| self.declaration.supports_membership(&next))
+        membership.change(changes).ok().is_none_or(|next| {
+            let returns = |node: &NodeId| next.contains(*node) && !membership.contains(*node);
+            self.declaration.supports_membership(&next) && !self.operators.removed.iter().any(returns)
+        })
     }
 
     fn instruct_leader(&mut self, kind: FaultKind, instruction: Option<Instruction>) {
@@ -218,6 +224,14 @@ impl<R: Replica> World<'_, R> {
     /// Sends an instruction to a node, which receives it at once.
     fn instruct(&mut self, node: NodeId, instruction: Instruction) {
         self.disturb();
+        if let Instruction::ChangeMembership(changes) = &instruction
+            && self.declaration.design.removal_is_final
+        {
+            self.operators.removed.extend(changes.iter().filter_map(|change| match change {
+                Change::Remove(node) => Some(*node),
+                Change::AddVoter(_) | Change::AddLearner(_) => None,
+            }));
+        }
         self.operators.instructions += 1;
         // Tokens of clients count from 0. Operators ignore the reply and check the cluster instead.
         let token = Token(u64::MAX - self.operators.instructions);

@@ -70,6 +70,7 @@ pub(crate) fn any_design(seed: u64, quorums: bool) -> Design {
         let [heartbeat, min, max] = millis.map(Duration::from_millis);
         design = design.timeouts(heartbeat, min, max);
     }
+    design.removal_is_final = draw.one_in(2);
     if quorums && draw.one_in(2) { design.quorums(3, 3, 1).quorums(4, 3, 2).quorums(5, 3, 4) } else { design }
 }
 

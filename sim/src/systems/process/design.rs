@@ -14,6 +14,7 @@ pub(super) struct DesignJson {
     blocking_sync: Option<bool>,
     late_proposals: Option<bool>,
     leader_replaces_vote: Option<bool>,
+    removal_is_final: Option<bool>,
     timeouts: Option<TimeoutsJson>,
     cluster_sizes: Option<Vec<u64>>,
 }
@@ -42,6 +43,7 @@ impl From<DesignJson> for Design {
             blocking_sync: json.blocking_sync.unwrap_or(false),
             late_proposals: json.late_proposals.unwrap_or(false),
             leader_replaces_vote: json.leader_replaces_vote.unwrap_or(false),
+            removal_is_final: json.removal_is_final.unwrap_or(false),
             ..Self::new()
         };
         for QuorumsJson { voters, election, commit } in json.quorums.into_iter().flatten() {

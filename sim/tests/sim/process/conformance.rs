@@ -130,3 +130,14 @@ fn a_declared_feature_must_work() {
     check(&claims_too_much, 1, &["ok       propose", "5 checks failed"]);
     check(&(claims_too_much + " persisted"), 1, &[r#""type":"persisted""#]);
 }
+
+#[test]
+fn a_node_that_cannot_return_needs_its_declaration() {
+    let hello = r#""features":["membership_changes"]"#;
+    check(
+        &design(hello, "Final"),
+        0,
+        &["ok       change_membership", "warning  removed node", "removal_is_final"],
+    );
+    check(&design(&format!(r#"{hello}, "removal_is_final":true"#), "Final"), 0, &["ok       removed node"]);
+}

@@ -99,6 +99,20 @@ class Searching(raft.Node):
         return output
 
 
+class Final(raft.Node):
+    """Only records changes of the membership, and ignores all messages once its removal is committed."""
+
+    def step(self, event: Json) -> Json:
+        if any(self.id not in entry["membership"]["voters"] for entry in self.log[: self.commit + 1] if "membership" in entry):
+            return dict(super().step(dict(event, type="nothing")), deadline=None)
+        output = super().step(event)
+        for change in event.get("changes", []):
+            voters = [node for node in (1, 2, 3) if node != change["node"] or change["becomes"] == "voter"]
+            output["membership"] = dict(voters=voters)
+            self.save_entries(len(self.log), [dict(term=self.term, data="", membership=output["membership"])])
+        return output
+
+
 class Strict(raft.Node):
     """Needs five voters, a disk that it has written itself, and no input while it syncs."""
 

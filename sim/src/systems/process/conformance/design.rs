@@ -2,7 +2,7 @@
 //! here is only a warning, which names the declaration.
 
 use super::cluster::{Cluster, TIMEOUTS};
-use super::inputs::{commit, elect, new_proposal};
+use super::inputs::{ask, change_membership, commit, elect, new_proposal};
 use super::step::Step;
 use crate::base::fault::FaultKind;
 use crate::base::quorums::Quorum;
@@ -10,6 +10,7 @@ use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::systems::process::hello::ProcessFeature;
 use seaworthy_core::role::Role;
+use serde_json::json;
 
 /// A measured time may differ from its setting by this factor, because libraries count ticks, or add up several timers.
 const TOLERANCE: u64 = 3;
@@ -164,4 +165,28 @@ pub(super) fn commit_quorum(cluster: &mut Cluster<'_>) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// Removes a node, and adds it again, as the operators of random scenarios do.
+pub(super) fn removed_node(cluster: &mut Cluster<'_>) -> Result<(), String> {
+    const EXPECTED: &str =
+        r#"that a removed node can be added again, unless `hello` declares "removal_is_final":true"#;
+    if cluster.declaration().design.removal_is_final {
+        return Ok(());
+    }
+    let node = cluster.follower();
+    change_membership(cluster)?;
+    cluster.run_for(cluster.timeouts()[0], |_, _| false)?;
+    let becomes = if cluster.system.hello.has(ProcessFeature::Learners) { "learner" } else { "voter" };
+    let request =
+        |_: &Cluster<'_>, leader| (leader, json!({"changes": [{"node": node, "becomes": becomes}]}));
+    let shows_it = |asked: &Step, step: &Step| {
+        let mut shown =
+            step.outputs.iter().map(|output| json!(output.membership)[format!("{becomes}s")].take());
+        step.node == asked.node
+            && shown.any(|nodes| nodes.as_array().is_some_and(|nodes| nodes.contains(&node.into())))
+    };
+    let works =
+        ask(cluster, "change_membership", request, EXPECTED, shows_it).is_ok() && commit(cluster).is_ok();
+    cluster.last(node).expect(works, EXPECTED)
 }

@@ -95,7 +95,7 @@ pub(super) fn message(cluster: &mut Cluster<'_>) -> Result<(), String> {
 
 /// Sends a request until a later step `answers` it, and returns the position of that step. `request` gives the receiver and the
 /// fields for the current leader.
-fn ask(
+pub(super) fn ask(
     cluster: &mut Cluster<'_>,
     kind: &str,
     request: impl Fn(&Cluster<'_>, u64) -> (u64, Value),

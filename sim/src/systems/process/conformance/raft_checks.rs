@@ -65,6 +65,9 @@ const CHECKS: &[Check] = &[
     Check::of_setting("check_quorum", design::check_quorum::<false>),
     Check::of_setting("check_quorum", design::check_quorum::<true>),
     Check::new("quorums", Stage::Committed, design::commit_quorum).with(Size::Even).warning(),
+    Check::of_feature("removed node", ProcessFeature::MembershipChanges, design::removed_node)
+        .with(Size::Reducible)
+        .warning(),
     Check::new("no-op entry", Stage::Elected, design::no_op_entry).warning(),
     Check::new("idle cluster", Stage::Committed, design::idle).warning(),
 ];
