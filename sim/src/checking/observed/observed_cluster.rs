@@ -11,6 +11,7 @@ use super::view_summary::ViewSummary;
 use crate::base::design::Design;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::property::Unchecked;
+use crate::base::quorums::Quorum;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
@@ -103,6 +104,25 @@ impl ObservedCluster {
     /// Whether the node has waited for its disk within the step to `view`, and needs no other node to commit.
     pub(crate) fn decides_alone(&self, view: &View) -> bool {
         self.design.blocking_sync && self.design.quorums.commits_alone(view.node, &view.membership.voters)
+    }
+
+    /// Whether the step to `view` first appends a configuration, and then commits older entries by its quorum alone. The leader
+    /// must have been free to make that change before the step, so that the commit cannot be what allows it.
+    pub(crate) fn commits_by_new_configuration(&self, view: &View) -> bool {
+        let node = self.node(view.node);
+        let (index, latest) = node.configurations.latest();
+        if node.appended_from.is_none_or(|first| index < first) || *view.membership != *latest {
+            return false;
+        }
+        let committed = node.last_view.commit;
+        let was_free = node.configurations.previous().is_some_and(|(before, _)| before <= committed)
+            && node.log.get(committed).map(|link| link.term) == self.leading_term(view);
+        let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
+        let holds = |voter| self.node(voter).has_held(view.commit, hash);
+        let has_quorum = |membership: &Membership| {
+            self.design.quorums.is_reached(Quorum::Commit, &membership.voters, holds)
+        };
+        was_free && has_quorum(latest) && !has_quorum(&node.membership)
     }
 
     /// Whether the design lets a node change its vote in `term` to this one. That cannot elect a second leader.
@@ -356,12 +376,13 @@ impl ObservedCluster {
         observed.restored_from = None;
     }
 
-    /// The step to `view` committed new entries, by the configuration from before the step.
+    /// The step to `view` committed new entries, as a rule by the configuration from before the step.
     fn commit(&mut self, view: &View) {
         let term = self.leading_term(view).expect("only a leader commits new entries");
         let node = &self.nodes[position(view.node)];
         let first = self.committed_log.end().next();
-        let membership = if self.decides_alone(view) { &view.membership } else { &node.membership };
+        let is_new = self.decides_alone(view) || self.commits_by_new_configuration(view);
+        let membership = if is_new { &view.membership } else { &node.membership };
         self.committed_log.extend(&node.log, view.commit, (view.node, term), membership);
         let appended = node.configurations.since(first);
         let committed = appended.partition_point(|(index, _)| *index <= view.commit);

@@ -38,8 +38,8 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
 }
 
 /// Checks in the same step that a quorum of disks holds the new entries. The configuration from before the step counts,
-/// because the next one may be appended in the same step. Crashed nodes count with their disks, and nodes that lost
-/// their disk with its former contents, which they may have acknowledged before.
+/// because the next one may be appended after the commit; and that one, if it may have been appended before. Crashed nodes
+/// count with their disks, and nodes that lost their disk with its former contents, which they may have acknowledged.
 pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) -> Result<(), Violation> {
     let me = NodeAtTerm(view.node, term);
     let node = observed.node(view.node);
@@ -47,7 +47,10 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     let entry = node.log.id(view.commit).expect("a commit index lies within the log");
     let voters = &node.membership.voters;
     let holds = |voter| observed.node(voter).has_held(view.commit, link.hash);
-    if observed.design.quorums.is_reached(Quorum::Commit, voters, holds) || observed.decides_alone(view) {
+    if observed.design.quorums.is_reached(Quorum::Commit, voters, holds)
+        || observed.decides_alone(view)
+        || observed.commits_by_new_configuration(view)
+    {
         return Ok(());
     }
     let (holders, all) = (list_voters(observed, voters, holds), Voters(voters));

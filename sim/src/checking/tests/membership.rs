@@ -181,6 +181,34 @@ fn a_leader_that_removed_itself_steps_down_when_that_is_committed() {
 }
 
 #[test]
+fn a_configuration_counts_in_the_step_that_appends_it_if_the_change_was_allowed_before() {
+    let changes_and_commits = |has_own_commit: bool, is_changing: bool, next: Membership| {
+        let mut cluster = ScriptedCluster::new(4);
+        cluster.elect(1, &[2, 3]);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.catch_up(1, 3);
+        cluster.commit(1, has_own_commit.into());
+        if is_changing {
+            cluster.reconfigure(1, &joint([1, 2, 3], [1, 2, 3, 4]));
+        } else {
+            cluster.propose(1);
+        }
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.node(1).commit = 2;
+        cluster.reconfigure(1, &next);
+        cluster.crash(1, 0);
+        cluster.boot(1);
+        cluster.found().map(|found| found.property)
+    };
+    assert_eq!(changes_and_commits(true, false, voters([1, 2, 3])), None);
+    assert_eq!(changes_and_commits(true, false, voters([1, 3, 4])), Some(CommitJustified));
+    assert_eq!(changes_and_commits(false, false, voters([1, 2, 3])), Some(CommitJustified));
+    assert_eq!(changes_and_commits(true, true, voters([1, 2, 3])), Some(CommitJustified));
+}
+
+#[test]
 fn learners_do_not_count_towards_a_commit() {
     let mut cluster = settled(2);
     cluster.take_snapshot(1);
