@@ -90,13 +90,19 @@ impl Declaration {
             [Quorum::Election, Quorum::Commit].map(|quorum| design.quorums.size(quorum, size as usize) as u64)
                 == [size / 2 + 1; 2]
         };
+        // Nodes that all campaign at once may elect any of them, at once, or several in a row.
+        let needs_calm_start = has(|action| matches!(action, Action::Campaign(_)))
+            || scenario.expect.iter().any(|expectation| match expectation.that {
+                Predicate::ElectionsAtMost(_) | Predicate::TermAtMost(_) => true,
+                Predicate::LeaderExists(false) => {
+                    expectation.at.is_some_and(|at| at < cluster.election_timeout_min)
+                }
+                _ => false,
+            });
         let conflicts = [
             ("quorums", !sizes.clone().all(has_majorities)),
             ("always_on", design.overrides_features_of(cluster)),
-            (
-                "campaigns_at_boot",
-                design.campaigns_at_boot && has(|action| matches!(action, Action::Campaign(_))),
-            ),
+            ("campaigns_at_boot", design.campaigns_at_boot && needs_calm_start),
             ("timeouts", design.timeouts.is_some_and(|own| !elects_as_soon(own, cluster.timeouts()))),
         ];
         conflicts.into_iter().find(|(_, conflicts)| *conflicts).map(|(name, _)| name)

@@ -101,6 +101,26 @@ fn a_system_is_held_to_the_quorums_that_it_declares() {
 }
 
 #[test]
+fn a_claim_about_the_first_election_does_not_hold_with_a_campaign_at_boot() {
+    for (at, that, conflicts) in [
+        ("1s", r#""elections_at_most": 1"#, true),
+        ("1s", r#""term_at_most": 1"#, true),
+        ("10ms", r#""leader_exists": false"#, true),
+        ("1s", r#""leader_exists": false"#, false),
+    ] {
+        let claim =
+            scenario(&format!(r#""duration": "2s", "expect": [{{"at": "{at}", "that": {{{that}}}}}]"#));
+        let conflict = |design| system(design).declaration.conflict_with(&claim);
+        assert_eq!(
+            conflict(Design::new().campaigns_at_boot()),
+            conflicts.then_some("campaigns_at_boot"),
+            "{that}"
+        );
+        assert_eq!(conflict(Design::new()), None);
+    }
+}
+
+#[test]
 fn no_operator_adds_a_node_whose_removal_is_final() {
     for at_node in ["", r#", "node": "leader""#] {
         let fields = format!(
