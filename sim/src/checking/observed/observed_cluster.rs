@@ -331,6 +331,12 @@ impl ObservedCluster {
         if self.node(view.node).appended_from.is_some() {
             self.environment.on_append(view.node);
         }
+        if view.role == Role::Candidate
+            && !self.committed_log.configurations.latest().1.contains(view.node)
+            && !self.node(view.node).knows_of_its_removal()
+        {
+            self.environment.removed_campaigned_at = at;
+        }
         let new_leader = self.becomes_leader(view);
         if new_leader {
             self.record_leader(view.term, view.node);

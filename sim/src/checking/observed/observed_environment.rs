@@ -16,6 +16,8 @@ pub(crate) struct ObservedEnvironment {
     pub(crate) unchanged_since: Time,
     /// When a node appended a configuration for the last time.
     pub(crate) reconfigured_at: Time,
+    /// When a server last campaigned that cannot know of its committed removal.
+    pub(crate) removed_campaigned_at: Time,
     /// The nodes that have written to a disk that does not work, since `unchanged_since`.
     stalled: Nodes,
     /// When the last of them did so for the first time. The fault of a disk has no effect before that.

@@ -32,14 +32,11 @@ pub(crate) fn on_step(
         return Ok(());
     }
     let Some(since) = observed.environment.latest.undisturbed_since else { return Ok(()) };
-    let calm_for = at - since.max(observed.environment.reconfigured_at);
-    let (_, members) = observed.committed_log.configurations.latest();
-    let removed_node_campaigns = observed.nodes().any(|node| {
-        node.up && !members.contains(node.id) && term < node.last_view.term && !node.knows_of_its_removal()
-    });
+    let calm_for =
+        at - since.max(observed.environment.reconfigured_at).max(observed.environment.removed_campaigned_at);
     // It steps down when its removal is committed, which slow disks can delay for any time.
     let leader_is_removed = !former.membership.voters.contains(leader);
-    if calm_for <= settling || removed_node_campaigns || leader_is_removed {
+    if calm_for <= settling || leader_is_removed {
         return Ok(());
     }
     let (me, former) = (NodeAtTerm(view.node, view.term), NodeAtTerm(leader, term));

@@ -241,8 +241,10 @@ impl<R: Replica> World<'_, R> {
     /// Shuts down removed servers if they could disturb the others: without PreVote and CheckQuorum a server that does
     /// not know of its removal never stops campaigning (thesis §4.2.3).
     fn decommission(&mut self, nodes: &[NodeId]) -> Result<(), Stop> {
-        let cluster = &self.scenario.cluster;
-        if cluster.pre_vote && cluster.check_quorum {
+        let (cluster, system) = (&self.scenario.cluster, &self.declaration.capabilities);
+        let ignores_settings =
+            system.shows_raft_state() && !system.has(Feature::PreVote) && !system.has(Feature::CheckQuorum);
+        if cluster.pre_vote && cluster.check_quorum && !ignores_settings {
             return Ok(());
         }
         nodes.iter().try_for_each(|node| self.shut_down(*node))
