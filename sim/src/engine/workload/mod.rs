@@ -24,7 +24,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::scenario::Scenario;
-use crate::scenario::model::Workload;
+use crate::scenario::model::{Cluster, Workload};
 pub(crate) use client::ScriptedOperation;
 use client::{Client, ClientKind};
 use seaworthy_core::Application;
@@ -153,7 +153,13 @@ impl<A: Application> Clients<A> {
     }
 
     /// The same clients, which send their requests as a system wants them.
-    pub(crate) fn for_system(mut self, declaration: &Declaration) -> Self {
+    pub(crate) fn for_system(mut self, declaration: &Declaration, scenario: &Scenario) -> Self {
+        // The default timeouts of clients go with those of a default cluster.
+        if let Some(own) = declaration.design.timeouts.filter(|_| scenario.workload.is_none()) {
+            for timeout in [&mut self.shared.attempt_timeout, &mut self.shared.operation_timeout] {
+                *timeout = timeout.scaled(Cluster::default().election_timeout_min, own.election_min);
+            }
+        }
         self.shared.nodes.retain(|node| declaration.roles.of(*node).has_clients);
         self.shared.has_sessions = declaration.has_sessions();
         self.shared.at_most_once = declaration.requests == Requests::AtMostOnce;

@@ -75,8 +75,11 @@ fn a_feature_that_is_always_on_overrides_the_scenario() {
 #[test]
 fn fixed_timeouts_override_the_scenario_and_get_their_time() {
     let [heartbeat, min, max] = [2, 10, 20].map(Duration::from_secs);
-    let report = run(Design::new().timeouts(heartbeat, min, max), r#""duration": "1s""#);
-    assert_eq!(report.verdict, Verdict::Ok);
+    let report = run(
+        Design::new().timeouts(heartbeat, min, max),
+        r#""duration": "1s", "timeline": [{"at": "0s", "do": {"invoke": {"client": 1, "command": "SET a 1"}}}]"#,
+    );
+    assert_eq!((report.verdict, report.operations.ok), (Verdict::Ok, 1));
     assert!(Span::seconds(10) < report.virtual_time);
 }
 

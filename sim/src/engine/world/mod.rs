@@ -239,7 +239,8 @@ impl<'a, R: Replica> World<'a, R> {
             queue: Queue::default(),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
             network: Network::new(scenario),
-            clients: Clients::new(scenario, (specification.commands)(scenario)).for_system(&declaration),
+            clients: Clients::new(scenario, (specification.commands)(scenario))
+                .for_system(&declaration, scenario),
             nemeses: Nemeses::new(scenario),
             operators: Operators::default(),
             recovery_check: RecoveryCheck::new(
