@@ -23,6 +23,8 @@ pub struct Network {
     loss: Ppm,
     duplicate: Ppm,
     fifo: bool,
+    /// How far duplicates may put an ordered link behind, unless its latency alone explains more.
+    duplicate_lag_max: Span,
     /// Whether the delay of a rule, too, holds up the later messages of its link.
     holds_in_order: bool,
     capacity: u32,
@@ -98,6 +100,7 @@ impl Network {
             loss: *loss,
             duplicate: *duplicate,
             fifo: *fifo,
+            duplicate_lag_max: Span(scenario.cluster.election_timeout_min.0 / 4),
             holds_in_order: false,
             capacity: capacity.unwrap_or(u32::MAX),
             clogs: vec![Vec::new(); nodes],
@@ -130,6 +133,7 @@ impl Network {
         let stream = Stream::Link(message.from, message.to);
         let (latency, loss, duplicate) = (self.latency, self.loss, self.duplicate);
         let (fifo, holds_in_order, capacity) = (self.fifo, self.holds_in_order, self.capacity);
+        let duplicate_lag_max = self.duplicate_lag_max;
         let verdict = self.rules.decide(now, message);
         let link = self.link(message.from, message.to);
 
@@ -168,7 +172,14 @@ impl Network {
             }
             None => {
                 let arrival = link.arrive(now + delay, fifo);
-                let second_arrival = further.map(|further| link.arrive(arrival + further, fifo));
+                let second_arrival = further.map(|further| {
+                    // On an ordered link these delays add up, so that a busy one would fall behind without limit.
+                    let lag_max = duplicate_lag_max.max(Span(sampler.longest().0.saturating_mul(2)));
+                    link.arrive(
+                        if fifo && lag_max < arrival - now { arrival } else { arrival + further },
+                        fifo,
+                    )
+                });
                 Route { arrival: Ok(arrival), second_arrival, decided_by_rule }
             }
         };

@@ -180,3 +180,14 @@ fn a_link_keeps_its_own_settings_until_faults_end() {
     assert_eq!(arrival(&mut network, 2), Ok(Time(9_000_000)));
     assert_eq!(arrival(&mut network, 3), Ok(Time(1_000_000)));
 }
+
+#[test]
+fn duplicates_do_not_put_an_ordered_link_ever_further_behind() {
+    let (_, mut network) =
+        network(r#", "network": {"latency": {"constant": "10ms"}, "fifo": true, "duplicate": 1.0}"#);
+    let random = &mut Randomness::seeded(1);
+    for now in (0..1_000).map(|millis| Time::ZERO + Span::millis(millis)) {
+        let route = network.route(now, &message(1, 2), random);
+        assert!(route.second_arrival.unwrap() - now < Span::millis(50));
+    }
+}
