@@ -1,5 +1,6 @@
 //! The adapters pass random and bundled scenarios, and each known defect of their libraries is found.
 
+mod no_raft;
 mod omni_paxos;
 mod open_raft;
 mod raft_rs;

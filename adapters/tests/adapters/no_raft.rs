@@ -1,0 +1,19 @@
+//! noraft 0.7, with every property on.
+
+use seaworthy_adapters::NoRaft;
+use seaworthy_sim::Sweep;
+
+#[test]
+fn random_scenarios_hold() {
+    Sweep::<NoRaft>::random().seeds(0..5).assert_holds();
+}
+
+#[test]
+fn bundled_scenarios_hold() {
+    Sweep::<NoRaft>::all_bundled().seeds(0..2).assert_holds();
+}
+
+#[test]
+fn known_defects_are_found() {
+    Sweep::<NoRaft>::file("scenarios/noraft").assert_holds();
+}
