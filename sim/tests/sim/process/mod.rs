@@ -3,6 +3,7 @@
 #![cfg(unix)]
 
 mod batches;
+mod declarations;
 mod facts_and_properties;
 mod conformance;
 mod other_systems;

@@ -1,0 +1,61 @@
+//! Runs keep to the design that a process declares in `hello`.
+
+use super::{Seaworthy, broken};
+
+/// The command of a Raft with these further fields of `hello`, which runs this Python statement after each step.
+fn declaring(fields: &str, statement: &str) -> String {
+    format!("HELLO='{{{fields}}}' {}", broken(statement))
+}
+
+#[test]
+fn a_wrong_declaration_is_refused_with_its_cause() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    for (fields, cause) in [
+        (r#""quorums":[{"voters":4,"election":2,"commit":2}]"#, "must overlap every commit quorum"),
+        (r#""quorums":[{"voters":3,"election":4,"commit":1}]"#, "sizes from 1 to that number"),
+        (r#""always_on":["learners"]"#, "only `pre_vote` and `check_quorum`"),
+        (r#""cluster_sizes":[3,16]"#, "from 1 to 15"),
+        (r#""cluster_sizes":[2],"min_voters":3"#, "must be at least 3"),
+        (r#""cluster_sizes":[2,4]"#, "does not support 3 voters"),
+        (r#""timeouts":{"heartbeat_interval":5,"election_timeout_min":9,"election_timeout_max":9}"#, "1 ms"),
+        (r#""unchecked":["monotonicity.votes"]"#, r#"did you mean "monotonicity.vote"?"#),
+        (r#""unchecked":["order.indices"]"#, "cannot be switched off"),
+    ] {
+        seaworthy.expect(&declaring(fields, ""), "run calm.json", 2, &[cause]);
+    }
+}
+
+#[test]
+fn a_vote_may_be_left_out_of_all_outputs_but_not_of_some() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let sweep = "sweep leader-changes --seeds 10 --max-failures 1";
+    seaworthy.expect(&broken("del output['vote']"), sweep, 0, &[]);
+    let forgets = "event['type'] == 'start' and output.pop('vote')";
+    seaworthy.expect(&broken(forgets), sweep, 1, &["[monotonicity.vote]", "`leader_replaces_vote`"]);
+    seaworthy.expect(&declaring(r#""unchecked":["monotonicity.vote"]"#, forgets), sweep, 0, &[]);
+}
+
+#[test]
+fn late_proposals_are_answered_if_they_are_declared_and_named_otherwise() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    // Each timeout of a leader appends the proposals since the last one, in reverse order.
+    let lingers = "q = vars(node).setdefault('q', []); node.propose = q.append
+while q and node.role == 'leader' and event['type'] == 'timeout': type(node).propose(node, q.pop())";
+    let run = "run any-system/no-faults --seed 1";
+    seaworthy.expect(&broken(lingers), run, 1, &["process_protocol", "declare `late_proposals`"]);
+    let declared = declaring(r#""late_proposals":true"#, lingers);
+    seaworthy.expect(&declared, run, 0, &[]);
+    seaworthy.expect(&declared, "sweep leader-changes --seeds 10", 0, &[]);
+}
+
+#[test]
+fn bundled_scenarios_that_need_another_design_are_counted() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let system = declaring(r#""campaigns_at_boot":true"#, "");
+    seaworthy.expect(
+        &system,
+        "sweep clocks --seeds 1",
+        0,
+        &["skipped 1 bundled scenario: 1 for campaigns_at_boot"],
+    );
+}
