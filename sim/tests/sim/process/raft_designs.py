@@ -40,7 +40,8 @@ class Slow(raft.Node):
     """Has its own timeouts."""
 
     def __init__(self, start: Json) -> None:
-        start["settings"].update(heartbeat_interval=10**6, election_timeout_min=4 * 10**6, election_timeout_max=8 * 10**6)
+        start["settings"].update(heartbeat_interval=10**6)
+        start["settings"].update(election_timeout_min=4 * 10**6, election_timeout_max=8 * 10**6)
         super().__init__(start)
 
 
@@ -103,7 +104,8 @@ class Final(raft.Node):
     """Only records changes of the membership, and ignores all messages once its removal is committed."""
 
     def step(self, event: Json) -> Json:
-        if any(self.id not in entry["membership"]["voters"] for entry in self.log[: self.commit + 1] if "membership" in entry):
+        committed = self.log[: self.commit + 1]
+        if any(self.id not in entry["membership"]["voters"] for entry in committed if "membership" in entry):
             return dict(super().step(dict(event, type="nothing")), deadline=None)
         output = super().step(event)
         for change in event.get("changes", []):
