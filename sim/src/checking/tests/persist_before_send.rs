@@ -105,3 +105,16 @@ fn an_acknowledgement_may_be_sent_after_a_newer_leader_replaced_its_entries() {
     cluster.send_ack(2, 5, 1);
     cluster.assert_no_violation();
 }
+
+#[test]
+fn a_request_for_votes_may_name_an_entry_that_the_leader_of_its_term_has_replaced() {
+    let mut cluster = ScriptedCluster::starting_from(&[(1, &[1]), (1, &[]), (1, &[])]);
+    let last = cluster.last(1);
+    cluster.elect(3, &[2]);
+    cluster.campaign(1);
+    cluster.replicate(3, 1, 1);
+    cluster.sync(1);
+    assert_ne!(cluster.last(1), last);
+    cluster.release(1, 2, 2, crate::base::observation::Promise::Campaign { last });
+    cluster.assert_no_violation();
+}
