@@ -40,7 +40,7 @@ impl Checkers {
         self.if_checked(monotonicity::on_step(observed, view))?;
         index_order::on_step(observed, view)?;
         if observed.becomes_leader(view) {
-            self.availability.on_election(view.node);
+            self.availability.on_election(observed, view.node);
             self.if_checked(election_safety::on_election(observed, view))?;
             self.if_checked(leader_quorum::on_election(observed, view))?;
             self.if_checked(leader_completeness::on_election(observed, view))?;

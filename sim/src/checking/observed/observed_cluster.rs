@@ -337,6 +337,9 @@ impl ObservedCluster {
         {
             self.environment.removed_campaigned_at = at;
         }
+        if view.role == Role::Leader {
+            self.environment.led_at = at;
+        }
         let new_leader = self.becomes_leader(view);
         if new_leader {
             self.record_leader(view.term, view.node);

@@ -16,6 +16,8 @@ pub(crate) struct ObservedEnvironment {
     pub(crate) unchanged_since: Time,
     /// When a node appended a configuration for the last time.
     pub(crate) reconfigured_at: Time,
+    /// The time of the latest step of a leader.
+    pub(crate) led_at: Time,
     /// When a server last campaigned that cannot know of its committed removal.
     pub(crate) removed_campaigned_at: Time,
     /// The nodes that have written to a disk that does not work, since `unchanged_since`.

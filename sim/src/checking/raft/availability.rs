@@ -94,7 +94,14 @@ impl Availability {
     }
 
     /// A node has become leader.
-    pub(crate) fn on_election(&mut self, leader: NodeId) {
+    pub(crate) fn on_election(&mut self, observed: &ObservedCluster, leader: NodeId) {
+        let environment = &observed.environment;
+        let leaderless =
+            environment.now - environment.led_at.max(environment.unchanged_since).min(environment.now);
+        // An election that has itself taken too long is no excuse.
+        if self.patience.is_none_or(|patience| patience.election < leaderless) {
+            return;
+        }
         for progress in [&mut self.reads, &mut self.writes] {
             progress.elections += 1;
             if progress.elections <= NEW_LEADERS {

@@ -163,3 +163,13 @@ fn the_election_after_a_hanging_disk_has_its_time_from_the_first_write() {
     ask(&mut cluster, 1_200, &[1], READ);
     cluster.assert_violation(Availability, "no node has answered a read");
 }
+
+#[test]
+fn a_leader_that_is_elected_too_late_is_no_excuse() {
+    let mut cluster = disturbed(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+    cluster.adopt(1, 1, Some(1));
+    ask(&mut cluster, 1_101, &[1, 2, 3, 4, 5], READ);
+    cluster.elect(3, &[2, 4]);
+    ask(&mut cluster, 1_111, &[1], READ);
+    cluster.assert_violation(Availability, "no node has answered a read");
+}
