@@ -184,6 +184,8 @@ async fn open_resources(
         Founder { application, identity, directory: 0, address: address.clone(), others, tls: tls.clone() };
     // Create the data directory last: after any error above the user can repeat the first start.
     tokio::select! {
+        // With an existing directory, a wrong option is reported even if the server is asked to stop at once.
+        biased;
         created = create_data_directory(serve, founder, founding_listener, founding_disk) => created?,
         () = &mut stop_request => return Ok(None),
     }
