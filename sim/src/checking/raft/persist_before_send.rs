@@ -26,7 +26,8 @@ pub(crate) fn on_campaign(
     // A snapshot from the leader of this term can become durable in the same sync as the vote.
     let is_compacted = last.index < node.disk_log.base() && last.term <= node.disk_log.last().term;
     // So can entries of that leader which replace the named one. The request cannot win the term any more.
-    let is_replaced = node.log.id(last.index) != Some(last)
+    let is_replaced = last.term < term
+        && node.log.id(last.index) != Some(last)
         && observed.leaders.of(term).is_some_and(|leader| leader != from);
     let is_durable = node.disk_log.id(last.index) == Some(last);
     if node.disk_hard_state.term > term || is_durable || is_compacted || is_replaced {
