@@ -144,6 +144,15 @@ impl<B: Bugs> Node<B> {
     ) {
         self.campaign_sooner_if_ahead_of(now, last);
         if !self.may_vote_for(now, from, last, transfer) {
+            // A voter that this candidate does not know gets none of its requests. So each campaign of that voter comes in a
+            // term that this node has begun already, unless this node waits for it.
+            if matches!(self.state, State::Candidate { .. })
+                && !self.config.pre_vote
+                && !self.may_be_voter(from)
+                && self.is_up_to_date(last)
+            {
+                self.election_timer.reset(now, &self.config);
+            }
             self.send(from, WriteSeq::ZERO, Body::VoteReply { granted: false }, effects);
             return;
         }

@@ -64,6 +64,14 @@ fn a_sweep_ends_with_a_table_and_a_verdict() {
 }
 
 #[test]
+fn a_candidate_does_not_outrun_a_voter_that_it_does_not_know() {
+    for seed in [14_989_830, 15_001_982] {
+        let result = TestDirectory::new().run(&format!("run reconfigurations --seed {seed}"));
+        assert_eq!(result.code, 0, "{}", result.stdout);
+    }
+}
+
+#[test]
 fn a_server_that_knows_of_its_removal_needs_no_excuse_and_gets_none() {
     let directory = TestDirectory::new();
     let result = directory.run("run reconfigurations --seed 10218906 --trace");
