@@ -1,0 +1,63 @@
+"""Sweeps in tests, for pytest and unittest."""
+
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+from collections.abc import Sequence
+
+StrPath = str | os.PathLike[str]
+
+
+def sweep(
+    system: StrPath | Sequence[StrPath],
+    *scenarios: StrPath,
+    seeds: int | None = None,
+    swarm_seeds: int | None = None,
+    options: Sequence[str] = (),
+) -> None:
+    """Runs `seaworthy sweep`, and raises AssertionError with the first report and the command that replays it.
+
+    `system` is a Python file that calls `serve`, or a command as a list of words. `scenarios` are files, folders or
+    names, each run with `seeds` seeds (default 20). Without any, the bundled ones run with `seeds` seeds (default 1),
+    and about 100 random ones for each of `swarm_seeds` (default 2). `options` are further flags of the sweep.
+
+    A sweep without a verdict, for example because nothing was run, raises RuntimeError.
+    """
+    __tracebackhide__ = True
+    words = [sys.executable, system] if isinstance(system, (str, os.PathLike)) else system
+    given = {option.partition("=")[0] for option in options}
+    flags = {"--max-failures": 1}
+    if "--for" not in given:
+        flags["--seeds"] = 20 if scenarios else 1
+        if not scenarios and "--no-swarm" not in given:
+            flags["--swarm-seeds"] = 2
+    flags |= {flag: value for flag, value in [("--seeds", seeds), ("--swarm-seeds", swarm_seeds)] if value is not None}
+    program = _program()
+    command = [program, "--system", shlex.join(map(os.fspath, words)), "sweep", *map(os.fspath, scenarios), *options]
+    command += [f"{flag}={value}" for flag, value in flags.items() if flag not in given]
+    environment = os.environ | {"SEAWORTHY_COMMAND": shlex.quote(program)}
+    result = subprocess.run(
+        command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False
+    )
+    report = f"{result.stderr}\n{result.stdout}".strip()
+    # A violation, or two runs of one seed that differ.
+    if result.returncode in (1, 5):
+        raise AssertionError(report)
+    if result.returncode != 0:
+        raise RuntimeError(f"{shlex.join(command)} has ended with exit code {result.returncode}:\n{report}")
+
+
+def _program() -> str:
+    """The variable SEAWORTHY, or else the program that is installed beside this Python, or else that on the path."""
+    if named := os.environ.get("SEAWORTHY"):
+        if not shutil.which(named):
+            raise FileNotFoundError(f"the variable SEAWORTHY names {named}, which is no program")
+        return named
+    beside, on_path = shutil.which("seaworthy", path=os.path.dirname(sys.executable)), shutil.which("seaworthy")
+    if beside and beside != on_path:
+        return beside
+    if not on_path:
+        raise FileNotFoundError("the program seaworthy is not on the path: install it, or set the variable SEAWORTHY")
+    return "seaworthy"
