@@ -1,0 +1,18 @@
+"""The protocol in the simulator. A failure shows its report, and the commands that replay, shrink and keep it."""
+
+from pathlib import Path
+
+import pytest
+from seaworthy_sim.testing import sweep
+
+HERE = Path(__file__).parent
+
+
+def test_survives_faults():
+    sweep(HERE / "node.py")
+
+
+def test_kept_failures_are_fixed():
+    if not (HERE / "scenarios/regressions").is_dir():
+        pytest.skip("`seaworthy keep` has not written a scenario yet")
+    sweep(HERE / "node.py", HERE / "scenarios/regressions")
