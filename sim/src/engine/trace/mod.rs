@@ -32,7 +32,7 @@ pub(crate) use written_log::{Write, WrittenLog, entries_text};
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
-use crate::interface::replica::MessageKind;
+use crate::interface::replica::{MessageKind, MessageName};
 use fingerprint_hasher::FingerprintHasher;
 use own_words::{Place, Values};
 use seaworthy_core::encoding::Encoding;
@@ -149,14 +149,7 @@ impl Trace {
     }
 
     /// Adds the content of a message to the line of its arrival, if Raft does not have its kind.
-    #[inline]
-    pub(crate) fn add_content(&mut self, content: &impl Debug) {
-        if self.lines.is_some() {
-            self.add_recorded_content(content);
-        }
-    }
-
-    fn add_recorded_content(&mut self, content: &dyn Debug) {
+    pub(crate) fn add_content(&mut self, content: &dyn Debug) {
         if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
             && let Some(Record::Delivered { message }) = line.record
             && let MessageKind::Other(name) = message.kind
@@ -165,6 +158,24 @@ impl Trace {
             let content = self.values.shorten(Place::Message(message.from, message.to, name), &whole);
             line.text +=
                 &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
+        }
+    }
+
+    /// Adds the text of an opaque message to the line of its arrival, which has its kind already.
+    pub(crate) fn add_message_text(&mut self, text: &str) {
+        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
+            && let Some(Record::Delivered { message }) = line.record
+            && !text.trim().is_empty()
+        {
+            let name = MessageName::new(message.kind);
+            let text = self.values.shorten(Place::Message(message.from, message.to, name), text);
+            match message.kind {
+                MessageKind::Other(_) if MessageName::new(&text) == name => {
+                    line.text += &text[name.as_str().len()..]
+                }
+                MessageKind::Other(_) => line.text += &format!(" {text}"),
+                _ => line.text += &format!(": {text}"),
+            }
         }
     }
 

@@ -99,6 +99,17 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
+    /// Describes the message that has arrived in the last line of the trace.
+    #[cold]
+    pub(super) fn describe_delivery(&mut self, message: &R::Message) {
+        if let Some(text) = R::opaque_message_text(message) {
+            self.observers.trace.add_message_text(&text);
+        } else {
+            self.observers.trace.add_content(message);
+            self.observers.note_detail(|| Detail::content(message));
+        }
+    }
+
     /// Describes the writes of a step and the state after it, before a checker can end the run.
     #[cold]
     pub(super) fn describe_step(&mut self, node: usize) {

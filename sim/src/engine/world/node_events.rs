@@ -6,7 +6,7 @@ use crate::base::property::rule;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
-use crate::engine::trace::{Detail, Record};
+use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Input, InputOf, Replica, Work};
 use seaworthy_core::Application;
@@ -65,8 +65,9 @@ impl<R: Replica> World<'_, R> {
                     self.scenario_use.note_delivered(facts.kind);
                 }
                 self.observers.note(Record::Delivered { message: facts });
-                self.observers.trace.add_content(&message);
-                self.observers.note_detail(|| Detail::content(&message));
+                if self.options.record {
+                    self.describe_delivery(&message);
+                }
                 self.step_replica(node, Input::Message(message))
             }
             Event::Request { node: at, client, token, request, mode } => {

@@ -209,6 +209,12 @@ pub trait Replica: Sized + 'static {
         MessageFacts::named(from, to, format_args!("{message:?}"))
     }
 
+    /// For a system in another process: the text that is shown instead of the `Debug` form of a message.
+    #[doc(hidden)]
+    fn opaque_message_text(_message: &Self::Message) -> Option<String> {
+        None
+    }
+
     /// Describes a write, for checkers. An append puts its entries into `log`.
     fn describe_write<'a>(_write: &'a Self::Write, _log: &mut LogFacts) -> WriteFacts<'a> {
         WriteFacts::Other

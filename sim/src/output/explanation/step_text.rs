@@ -52,8 +52,9 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         text += &format!(" ⇨ {verb}{}", effects.join("; "));
     }
     let message = match step.input {
-        // The line of the trace has the content of other kinds already.
-        Input::Message { message: MessageFacts { kind: MessageKind::Other(_), .. }, .. } => None,
+        // The line of the trace has the content of other kinds and of opaque messages already.
+        Input::Message { message: MessageFacts { kind: MessageKind::Other(_), .. }, .. }
+        | Input::Message { content: "", .. } => None,
         Input::Message { content, .. } if selection.quoted.contains(&position) => Some(content.to_owned()),
         _ => None,
     };

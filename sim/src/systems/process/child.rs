@@ -2,7 +2,7 @@
 
 use super::hello::Hello;
 use super::input::{HELLO, RESET};
-use super::line::{invalid, parse, quote};
+use super::line::{invalid, parse, quote, quote_line};
 use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
 use crate::base::property::{Property, Violation};
 use serde_json::{Map, Value};
@@ -86,7 +86,7 @@ impl Child {
                 NoLine::TooLong => format!("printed a line of more than {} MiB", LINE_BYTES_MAX >> 20),
                 NoLine::Io(error) => format!("cannot be read: {error}"),
             };
-            let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote("input", line)));
+            let inputs = String::from_iter(String::from_utf8_lossy(inputs).lines().map(|line| quote_line("input", line)));
             Violation::new(property, format!("the process {what}{inputs}"))
         })
     }

@@ -4,7 +4,7 @@ use super::batch::exchange_batch;
 use super::child::Child;
 use super::connection::Placement;
 use super::input::{RESET, append_to_batch};
-use super::line::quote;
+use super::line::{quote, quote_line};
 use super::{Exchange, ProcessSystem};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
@@ -191,6 +191,7 @@ fn describe(cause: &str, transcript: &[Exchange], position: usize, second: &str)
     let common = first.bytes().zip(second.bytes()).take_while(|(one, other)| one == other).count();
     let start = first.floor_char_boundary(common.saturating_sub(CONTEXT_BYTES));
     let excerpt = |line: &str| format!("{}{}", if start == 0 { "" } else { "…" }, &line[start..]);
-    let lines = [quote("input", input), quote("first", &excerpt(first)), quote("second", &excerpt(second))];
+    let lines =
+        [quote_line("input", input), quote("first", &excerpt(first)), quote("second", &excerpt(second))];
     format!("at line {} of the transcript, {cause}{}", position + 1, lines.concat())
 }

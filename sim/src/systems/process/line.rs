@@ -1,5 +1,6 @@
 //! Reads a line that a process has printed, and makes the violation for one that is not valid.
 
+use super::opaque::without_payloads;
 use crate::base::property::{Property, Violation};
 use crate::base::short_text::printable;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -7,6 +8,9 @@ use serde_json::Value;
 
 /// The most characters of a line that a report quotes.
 pub(super) const QUOTED_MAX: usize = 300;
+
+/// The most lines of a stack that a report shows at each of its ends. Languages differ in the end at which the cause is.
+const STACK_END_LINES: usize = 30;
 
 /// Reads a line. The error names the field.
 pub(super) fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
@@ -27,19 +31,44 @@ pub(super) fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
 pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violation {
     match serde_json::from_str::<Value>(line).unwrap_or_default()["error"].as_str() {
         Some(error) => {
-            let error = printable(error, QUOTED_MAX);
+            let error = message_and_stack(error);
             Violation::new(
                 Property::NoPanic,
-                format!("the process reported an error: {error}{}", quote("input", input)),
+                format!("the process reported an error: {error}{}", quote_line("input", input)),
             )
         }
         None => invalid(mistake, input, line),
     }
 }
 
+/// The message of an error, and below it the lines of its stack, with their relative indentation.
+fn message_and_stack(error: &str) -> String {
+    let lines = error.lines().map(|line| printable(&line.replace('\t', "  "), QUOTED_MAX));
+    let mut stack = Vec::from_iter(lines.filter(|line| !line.is_empty()));
+    let indentation = |line: &String| line.len() - line.trim_start_matches(' ').len();
+    let position = match stack.first().map(String::as_str) {
+        None => return String::new(),
+        // Python puts the message after the frames.
+        Some("Traceback (most recent call last):") => {
+            let last_frame = stack.iter().rposition(|line| line.starts_with("  File ")).unwrap_or(0);
+            (last_frame..stack.len()).find(|position| indentation(&stack[*position]) == 0).unwrap_or(0)
+        }
+        Some(_) => 0,
+    };
+    let message = stack.remove(position);
+    let common = stack.iter().map(indentation).min().unwrap_or(0);
+    if 2 * STACK_END_LINES + 1 < stack.len() {
+        let middle = STACK_END_LINES..stack.len() - STACK_END_LINES;
+        let note = format!("{:common$}… {} more lines", "", middle.len());
+        stack.splice(middle, [note]);
+    }
+    stack.iter().fold(message, |text, line| text + "\n    " + &line[common..])
+}
+
 /// The violation for a `line` that is no valid answer to `input`.
 pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
-    let (mistake, input, line) = (printable(mistake, 1_000), quote("input", input), quote("output", line));
+    let (mistake, input, line) =
+        (printable(mistake, 1_000), quote_line("input", input), quote_line("output", line));
     Violation::new(
         Property::ProcessProtocol,
         format!("the output of the process is not valid: {mistake}{input}{line}"),
@@ -49,6 +78,11 @@ pub(super) fn invalid(mistake: &str, input: &str, line: &str) -> Violation {
 /// A further line for the detail of a violation.
 pub(super) fn quote(label: &str, line: &str) -> String {
     format!("\n  {:8}{}", format!("{label}:"), printable(line, QUOTED_MAX))
+}
+
+/// The same for an input or an output.
+pub(super) fn quote_line(label: &str, line: &str) -> String {
+    quote(label, &without_payloads(line))
 }
 
 /// Two further lines with an input and its output. They are cut late, because any field may be the one that was judged.

@@ -1,6 +1,7 @@
 //! A message between nodes: its JSON, which is delivered unchanged, and the fields that checkers read.
 
 use super::line::parse;
+use super::opaque::opaque_text;
 use super::shared_fields::{NodeCount, Number, or_default};
 use crate::base::observation::Promise;
 use crate::base::short_text::printable;
@@ -25,7 +26,8 @@ pub(super) struct Message {
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&printable(self.json.get(), super::line::QUOTED_MAX))
+        let opaque = opaque_text(self.json.get()).map(|text| format!("{} {text}", self.facts.kind));
+        f.write_str(&printable(opaque.as_deref().unwrap_or(self.json.get()), super::line::QUOTED_MAX))
     }
 }
 

@@ -13,6 +13,7 @@
 //! Nothing that the process prints is trusted. Whatever it does wrong ends the run as a violation, and the next run gets a
 //! new process. Real time decides one thing only: when a silent process counts as hanging.
 
+mod opaque;
 mod line;
 mod json_commands;
 mod promises;

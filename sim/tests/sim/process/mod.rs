@@ -6,6 +6,7 @@ mod batches;
 mod declarations;
 mod facts_and_properties;
 mod conformance;
+mod opaque_messages_and_stacks;
 mod other_systems;
 mod same_commands;
 

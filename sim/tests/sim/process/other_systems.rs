@@ -15,7 +15,7 @@ const CRASH: &str = r#"{ "name": "crash", "claim": "No write is lost.", "duratio
 const CONVERGENT: &str = r#""guarantee": "convergence", "session_guarantees": ["read_your_writes"],
     "commands": [{"type": "write", "key": "$key", "value": "$small"}, {"type": "read", "key": "$key"}]"#;
 
-fn server(hello: &str, statement: &str) -> String {
+pub(super) fn server(hello: &str, statement: &str) -> String {
     format!("'{}' -S '{FOLDER}/tests/sim/process/one_server.py' '{{{hello}}}' \"{statement}\"", *PYTHON)
 }
 

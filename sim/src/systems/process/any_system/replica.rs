@@ -11,6 +11,7 @@ use crate::systems::process::connection::Connection;
 use crate::systems::process::hello::{Hello, ProcessFeature};
 use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
 use crate::systems::process::json_commands::{Answer, Command, Commands, Versions};
+use crate::systems::process::opaque::opaque_text;
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::promises::Promises;
 use crate::systems::process::shared_fields::NodeCount;
@@ -166,6 +167,10 @@ impl Replica for AnyReplica {
 
     fn state_text(&self) -> Option<String> {
         self.annotator.state_text.clone().or_else(|| self.value.as_ref().map(Value::to_string))
+    }
+
+    fn opaque_message_text(message: &Message) -> Option<String> {
+        opaque_text(message.json.get())
     }
 
     fn write_text(Record { key, value, text }: &Record) -> Option<String> {

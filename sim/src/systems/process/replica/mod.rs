@@ -15,6 +15,7 @@ use crate::interface::replica::kv_service::{Consensus, KvService};
 use crate::interface::replica::{
     Boot, Effects, InitialState, Input, InputOf, MessageFacts, Replica, WriteFacts,
 };
+use crate::systems::process::opaque::opaque_text;
 use crate::systems::process::own_properties::Unmet;
 use seaworthy_core::config::Config;
 use seaworthy_core::kv::Store;
@@ -144,6 +145,10 @@ impl Replica for ProcessReplica {
 
     fn state_text(&self) -> Option<String> {
         self.node.annotator.state_text.clone()
+    }
+
+    fn opaque_message_text(message: &Message) -> Option<String> {
+        opaque_text(message.json.get())
     }
 
     fn write_text(write: &ProcessWrite) -> Option<String> {

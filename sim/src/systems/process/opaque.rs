@@ -1,0 +1,51 @@
+//! Messages with the strings `payload` and `text`. People read the text, and only the receiver reads the payload.
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+#[derive(Deserialize)]
+struct OpaqueMessage<'a> {
+    #[serde(borrow)]
+    payload: &'a RawValue,
+    text: String,
+}
+
+/// The messages of an input or of an output.
+#[derive(Deserialize)]
+struct Messages<'a> {
+    #[serde(borrow)]
+    message: Option<&'a RawValue>,
+    #[serde(borrow)]
+    sends: Option<Vec<&'a RawValue>>,
+}
+
+impl<'a> OpaqueMessage<'a> {
+    fn parse(json: &'a str) -> Option<Self> {
+        serde_json::from_str::<Self>(json).ok().filter(|message| message.payload.get().starts_with('"'))
+    }
+}
+
+/// The text of a message; `None` if it is not opaque.
+pub(super) fn opaque_text(message: &str) -> Option<String> {
+    OpaqueMessage::parse(message).map(|message| message.text)
+}
+
+/// An input or an output, with `…` for the payload of each opaque message.
+pub(super) fn without_payloads(line: &str) -> String {
+    let parts: Vec<Messages<'_>> =
+        serde_json::from_str(line).unwrap_or_else(|_| Vec::from_iter(serde_json::from_str(line).ok()));
+    let messages = parts.iter().flat_map(|part| part.sends.as_deref().unwrap_or(part.message.as_slice()));
+    let (mut shown, mut end) = (String::new(), 0);
+    for message in messages.filter_map(|message| OpaqueMessage::parse(message.get())) {
+        let payload = message.payload.get();
+        let start = offset_in(line, payload);
+        shown.extend([&line[end..start], "\"…\""]);
+        end = start + payload.len();
+    }
+    shown + &line[end..]
+}
+
+/// Where a slice of `text` begins.
+fn offset_in(text: &str, part: &str) -> usize {
+    text.as_bytes().element_offset(&part.as_bytes()[0]).expect("it is a slice of the text")
+}
