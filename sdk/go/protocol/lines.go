@@ -1,6 +1,6 @@
 package protocol
 
-import "encoding/hex"
+import "seaworthy/go/seaworthy"
 
 // System is the answer to "hello": what the Raft can do.
 type System struct {
@@ -109,17 +109,10 @@ type Message struct {
 }
 
 // EntryID identifies a log entry.
-type EntryID struct {
-	Index uint64 `json:"index"`
-	Term  uint64 `json:"term"`
-}
+type EntryID = seaworthy.EntryID
 
 // Entry is a log entry. If it changes the configuration, Membership is the whole new one.
-type Entry struct {
-	Term       uint64      `json:"term"`
-	Data       Hex         `json:"data"`
-	Membership *Membership `json:"membership,omitempty"`
-}
+type Entry = seaworthy.Entry
 
 // Snapshot is the state of the application after an entry.
 type Snapshot struct {
@@ -127,20 +120,11 @@ type Snapshot struct {
 	Data Hex `json:"data"`
 }
 
-// Membership is a configuration. Only a joint one has the last three fields.
-type Membership struct {
-	Voters       []uint64 `json:"voters"`
-	Learners     []uint64 `json:"learners,omitempty"`
-	Outgoing     []uint64 `json:"outgoing,omitempty"`
-	LearnersNext []uint64 `json:"learners_next,omitempty"`
-	AutoLeave    bool     `json:"auto_leave,omitempty"`
-}
+// Membership is a configuration.
+type Membership = seaworthy.Membership
 
 // Change asks that a node becomes "voter", "learner" or "removed".
-type Change struct {
-	Node    uint64 `json:"node"`
-	Becomes string `json:"becomes"`
-}
+type Change = seaworthy.Change
 
 // Follower is a leader's knowledge of another member's log.
 type Follower struct {
@@ -156,15 +140,4 @@ type Read struct {
 }
 
 // Hex is bytes that JSON shows as hexadecimal digits.
-type Hex []byte
-
-// MarshalText implements encoding.TextMarshaler.
-func (h Hex) MarshalText() ([]byte, error) {
-	return hex.AppendEncode(nil, h), nil
-}
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (h *Hex) UnmarshalText(text []byte) (err error) {
-	*h, err = hex.AppendDecode(nil, text)
-	return err
-}
+type Hex = seaworthy.Hex

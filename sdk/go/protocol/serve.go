@@ -1,10 +1,13 @@
-// Package protocol speaks Seaworthy's process protocol (docs/process-protocol.md). It depends on no Raft library.
+// Package protocol is the lower interface of the SDK for a Raft: a node gets each line of the process protocol as a
+// value, and makes its outputs itself. That suits the adapter of a library that has its own timers and queues its
+// inputs. For timers, marks, facts and systems other than Raft, see the package seaworthy.
 package protocol
 
 import (
-	"bufio"
 	"fmt"
-	"math"
+
+	"seaworthy/go/internal/server"
+	"seaworthy/go/seaworthy"
 )
 
 // Node is one member of the cluster, from a start until its crash or the end of the run.
@@ -16,68 +19,30 @@ type Node interface {
 	Stop()
 }
 
-// Serve answers the lines on stdin until it closes. It calls newNode for each "start".
+// ServeSystem answers the lines on stdin until it closes. It calls newNode for each "start".
+// What the program prints goes to the trace, and a panic is reported with its stack.
+func ServeSystem(system seaworthy.System, newNode func(start *Input) Node) error {
+	return serve(system, newNode, server.DescribeWithStack)
+}
+
+// Serve is like [ServeSystem], but has fewer declarations, and reports a panic without its stack.
 func Serve(system System, newNode func(start *Input) Node) error {
 	system.Protocol = 1
-	s := server{system: system, newNode: newNode, nodes: map[nodeKey]Node{}}
-	lines := bufio.NewScanner(stdin)
-	lines.Buffer(make([]byte, 64<<10), math.MaxInt)
+	return serve(system, newNode, func(cause any) string { return fmt.Sprint(cause) })
+}
+
+func serve(hello any, newNode func(*Input) Node, describe func(any) string) error {
 	var decoder reader
-	var unwritten []byte
-	for lines.Scan() {
-		var in Input
-		if err := decoder.decode(lines.Bytes(), &in); err != nil {
-			return fmt.Errorf("decoding an input: %w", err)
-		}
-		unwritten = append(s.appendAnswer(unwritten, &in), '\n')
-		if in.Run != 0 {
-			continue
-		}
-		if err := stdout.writeAll(unwritten); err != nil {
-			return fmt.Errorf("writing an output: %w", err)
-		}
-		unwritten = unwritten[:0]
-	}
-	return lines.Err()
-}
-
-type server struct {
-	system  System
-	newNode func(*Input) Node
-	nodes   map[nodeKey]Node
-}
-
-type nodeKey struct{ run, node uint64 }
-
-func (s *server) appendAnswer(b []byte, in *Input) (withAnswer []byte) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			withAnswer = appendJSON(b, map[string]string{"error": fmt.Sprint(cause)})
-		}
-	}()
-	key := nodeKey{in.Run, in.Node}
-	switch in.Type {
-	case "hello":
-		return appendJSON(b, s.system)
-	case "flush":
-		return append(b, `{"flushed":true}`...)
-	case "reset":
-		for key := range s.nodes {
-			if key.run == in.Run {
-				s.stop(key)
-			}
-		}
-		return append(b, "{}"...)
-	case "start":
-		s.stop(key)
-		s.nodes[key] = s.newNode(in)
-	}
-	return appendOutputs(b, s.nodes[key].Step(in))
-}
-
-func (s *server) stop(key nodeKey) {
-	if node, ok := s.nodes[key]; ok {
-		delete(s.nodes, key)
-		node.Stop()
-	}
+	return server.Serve(server.System[*Input, Node]{
+		Hello: hello,
+		Decode: func(line []byte) (*Input, server.Header, error) {
+			in := new(Input) // A node may keep it.
+			err := decoder.decode(line, in)
+			return in, server.Header{Type: in.Type, Run: in.Run, Node: in.Node}, err
+		},
+		Start:    newNode,
+		Step:     func(node Node, in *Input, b []byte) []byte { return appendOutputs(b, node.Step(in)) },
+		Stop:     Node.Stop,
+		Describe: describe,
+	})
 }

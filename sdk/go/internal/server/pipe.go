@@ -1,4 +1,4 @@
-package protocol
+package server
 
 import (
 	"io"
@@ -10,7 +10,22 @@ import (
 // blocks. No other goroutine has work between two steps.
 type pipe uintptr
 
-const stdin, stdout pipe = 0, 1
+const stdin pipe = 0
+
+// takeStdout returns the pipe to the simulator. Until giveBack, all other code prints to stderr, also code in C.
+func takeStdout() (pipe, error) {
+	descriptor, err := syscall.Dup(syscall.Stdout)
+	if err != nil {
+		return 0, err
+	}
+	syscall.CloseOnExec(descriptor)
+	return pipe(descriptor), redirectStdout(syscall.Stderr)
+}
+
+func (p pipe) giveBack() {
+	_ = redirectStdout(int(p))
+	_ = syscall.Close(int(p))
+}
 
 // Read implements io.Reader.
 func (p pipe) Read(buffer []byte) (int, error) {

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package server
+
+import "syscall"
+
+func redirectStdout(to int) error {
+	return syscall.Dup2(to, syscall.Stdout)
+}
