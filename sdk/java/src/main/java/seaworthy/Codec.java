@@ -1,0 +1,136 @@
+package seaworthy;
+
+import com.google.gson.FieldNamingPolicy;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.ToNumberPolicy;
+import com.google.gson.TypeAdapter;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Converts between objects, trees of JSON and text. */
+final class Codec {
+    private static final Gson GSON = new GsonBuilder()
+            .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
+            .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
+            .enableComplexMapKeySerialization()
+            .serializeNulls()
+            .registerTypeAdapter(Json.class, adapter((Json json) -> json.tree, json -> json))
+            .registerTypeAdapter(
+                    Data.class,
+                    adapter((Data data) -> toTree(data.toString()), json -> new Data(json.asString()))
+                            .nullSafe())
+            .registerTypeAdapter(
+                    Duration.class,
+                    adapter((Duration time) -> toTree(micros(time)), json -> duration(json.asLong()))
+                            .nullSafe())
+            .create();
+    private static final TypeAdapter<JsonElement> TREES = GSON.getAdapter(JsonElement.class);
+
+    private Codec() {}
+
+    static JsonElement toTree(Object value) {
+        if (value == null) {
+            return JsonNull.INSTANCE;
+        } else if (value instanceof String text) {
+            return new JsonPrimitive(text);
+        } else if (value instanceof Long || value instanceof Integer) {
+            return new JsonPrimitive((Number) value);
+        } else if (value instanceof Boolean flag) {
+            return new JsonPrimitive(flag);
+        } else if (value instanceof Json json) {
+            return json.tree;
+        }
+        // The views of the JDK's collections can be anonymous classes, which Gson turns into null.
+        Class<?> type =
+                value instanceof Collection ? Collection.class : value instanceof Map ? Map.class : value.getClass();
+        JsonElement tree = GSON.toJsonTree(value, type);
+        if (tree.isJsonNull() && (type.isAnonymousClass() || type.isLocalClass())) {
+            throw new IllegalArgumentException("an anonymous or local class cannot become JSON: use a record");
+        }
+        return tree;
+    }
+
+    static <T> T fromTree(JsonElement tree, Class<T> type) {
+        return GSON.fromJson(tree, type);
+    }
+
+    /** An object from names and values in turns. */
+    static JsonObject object(Object... fields) {
+        JsonObject object = new JsonObject();
+        for (int i = 0; i < fields.length; i += 2) {
+            object.add((String) fields[i], toTree(fields[i + 1]));
+        }
+        return object;
+    }
+
+    static String print(JsonElement tree) {
+        TextWriter text = new TextWriter();
+        try {
+            TREES.write(new JsonWriter(text), tree);
+        } catch (IOException error) {
+            throw new UncheckedIOException(error);
+        }
+        return text.builder.toString();
+    }
+
+    static long micros(Duration duration) {
+        return TimeUnit.MICROSECONDS.convert(duration);
+    }
+
+    static Duration duration(long micros) {
+        return Duration.ofSeconds(micros / 1_000_000, micros % 1_000_000 * 1000);
+    }
+
+    private static <T> TypeAdapter<T> adapter(Function<T, JsonElement> encode, Function<Json, T> decode) {
+        return new TypeAdapter<>() {
+            @Override
+            public void write(JsonWriter writer, T value) throws IOException {
+                TREES.write(writer, value == null ? JsonNull.INSTANCE : encode.apply(value));
+            }
+
+            @Override
+            public T read(JsonReader reader) throws IOException {
+                return decode.apply(new Json(TREES.read(reader)));
+            }
+        };
+    }
+
+    /** Unlike a StringWriter, it takes no lock for each character. */
+    private static final class TextWriter extends Writer {
+        private final StringBuilder builder = new StringBuilder(256);
+
+        @Override
+        public void write(int character) {
+            builder.append((char) character);
+        }
+
+        @Override
+        public void write(char[] characters, int offset, int length) {
+            builder.append(characters, offset, length);
+        }
+
+        @Override
+        public void write(String text, int offset, int length) {
+            builder.append(text.substring(offset, offset + length));
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+}
