@@ -9,6 +9,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.ToNumberPolicy;
 import com.google.gson.TypeAdapter;
+import com.google.gson.TypeAdapterFactory;
+import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Converts between objects, trees of JSON and text. */
 final class Codec {
@@ -27,6 +30,7 @@ final class Codec {
             .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
             .enableComplexMapKeySerialization()
             .serializeNulls()
+            .registerTypeAdapterFactory(new UnnamedClasses())
             .registerTypeAdapter(Json.class, adapter((Json json) -> json.tree, json -> json))
             .registerTypeAdapter(
                     Data.class,
@@ -53,14 +57,7 @@ final class Codec {
         } else if (value instanceof Json json) {
             return json.tree;
         }
-        // The views of the JDK's collections can be anonymous classes, which Gson turns into null.
-        Class<?> type =
-                value instanceof Collection ? Collection.class : value instanceof Map ? Map.class : value.getClass();
-        JsonElement tree = GSON.toJsonTree(value, type);
-        if (tree.isJsonNull() && (type.isAnonymousClass() || type.isLocalClass())) {
-            throw new IllegalArgumentException("an anonymous or local class cannot become JSON: use a record");
-        }
-        return tree;
+        return GSON.toJsonTree(value);
     }
 
     static <T> T fromTree(JsonElement tree, Class<T> type) {
@@ -106,6 +103,20 @@ final class Codec {
                 return decode.apply(new Json(TREES.read(reader)));
             }
         };
+    }
+
+    /** Refuses the objects that Gson would turn into null. */
+    private static final class UnnamedClasses implements TypeAdapterFactory {
+        @Override
+        public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> token) {
+            Class<?> type = token.getRawType();
+            if ((type.isAnonymousClass() || type.isLocalClass())
+                    && Stream.of(Record.class, Enum.class, Collection.class, Map.class)
+                            .noneMatch(known -> known.isAssignableFrom(type))) {
+                throw new IllegalArgumentException("an anonymous or local class cannot become JSON: use a record");
+            }
+            return null;
+        }
     }
 
     /** Unlike a StringWriter, it takes no lock for each character. */

@@ -1,0 +1,76 @@
+package seaworthy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import scripted.AgreeingNode;
+
+class SweepTest {
+    @Test
+    void aCorrectSystemPasses() {
+        assertDoesNotThrow(sweep().scenarios("swarm").seeds(2).options("--jobs=1")::run);
+    }
+
+    @Test
+    void aViolationFailsWithACommandThatReplaysIt() throws Exception {
+        Sweep sweep =
+                Sweep.of(AgreeingNode.class, "each its own").scenarios("swarm").options("--jobs=1");
+        String report = assertThrows(AssertionError.class, sweep::run).getMessage();
+        var replay = Pattern.compile("Replay: +\\S+ (.*)").matcher(report);
+        assertTrue(report.contains("the winner") && replay.find(), report);
+        Process process =
+                new ProcessBuilder("sh", "-c", "\"$0\" " + replay.group(1), Sweep.program(System.getenv())).start();
+        assertTrue(new String(process.getInputStream().readAllBytes(), UTF_8).contains("the winner"));
+    }
+
+    @Test
+    void noVerdictIsAFailure() {
+        var error = assertThrows(IllegalStateException.class, sweep().options("--no-such-flag")::run);
+        assertTrue(error.getMessage().contains("exit code 2"), error.getMessage());
+    }
+
+    @Test
+    void optionsReplaceTheDefaults() {
+        assertEquals("--max-failures=1 --seeds=1 --swarm-seeds=2", words(sweep()));
+        assertEquals("a --max-failures=1 --seeds=20", words(sweep().scenarios("a")));
+        assertEquals(
+                "--max-failures=1 --seeds=3 --swarm-seeds=4",
+                words(sweep().seeds(3).swarmSeeds(4)));
+        assertEquals("--for 1m --max-failures=5", words(sweep().options("--for", "1m", "--max-failures=5")));
+        assertEquals("--no-swarm --max-failures=1 --seeds=1", words(sweep().options("--no-swarm")));
+    }
+
+    @Test
+    void theVariableComesBeforeThePath(@TempDir Path folder) throws IOException {
+        String path = folder.toString();
+        assertThrows(IllegalStateException.class, () -> Sweep.program(Map.of("PATH", path)));
+        Files.createSymbolicLink(folder.resolve("seaworthy"), Files.createFile(folder.resolve("other")));
+        assertTrue(folder.resolve("other").toFile().setExecutable(true));
+        assertEquals("seaworthy", Sweep.program(Map.of("PATH", path)));
+        assertEquals("other", Sweep.program(Map.of("PATH", path, "SEAWORTHY", "other")));
+        assertThrows(IllegalStateException.class, () -> Sweep.program(Map.of("PATH", path, "SEAWORTHY", "missing")));
+    }
+
+    @Test
+    void aClassWithoutMainIsRefused() {
+        assertThrows(IllegalArgumentException.class, () -> Sweep.of(String.class));
+    }
+
+    private static Sweep sweep() {
+        return Sweep.of(AgreeingNode.class);
+    }
+
+    private static String words(Sweep sweep) {
+        return String.join(" ", sweep.arguments());
+    }
+}

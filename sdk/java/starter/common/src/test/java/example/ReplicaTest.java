@@ -1,0 +1,22 @@
+package example;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import seaworthy.Sweep;
+
+/** The protocol in the simulator. A failure shows its report, and the commands that replay, shrink and keep it. */
+class ReplicaTest {
+    @Test
+    void survivesFaults() {
+        Sweep.of(Replica.class).run();
+    }
+
+    @Test
+    void keptFailuresAreFixed() {
+        assumeTrue(Files.isDirectory(Path.of("scenarios/regressions")), "`seaworthy keep` has not written a scenario");
+        Sweep.of(Replica.class).scenarios("scenarios/regressions").run();
+    }
+}
