@@ -32,5 +32,5 @@ install_go_and_modules() {
 }
 
 check_format() {
-    "$(go env GOROOT)/bin/gofmt" -d . ../go | { ! grep .; }
+    "$(go env GOROOT)/bin/gofmt" -d . | { ! grep .; }
 }

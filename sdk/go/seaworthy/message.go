@@ -17,7 +17,20 @@ type Message struct {
 
 // Decode stores the fields that the sender has passed, as [Value.Decode] does.
 func (m Message) Decode(target any) {
-	m.fields.Decode(target)
+	fields := m.fields
+	// encoding/json ignores case, so the fields of SendPayload would be stored in the sender's own Text or Payload.
+	if m.payload != nil {
+		own := object(nil).split(fields)
+		w := objectWriter("{")
+		for _, field := range own {
+			key := string(field.key)
+			if !(key == "text" && own.value("Text") != nil || key == "payload" && own.value("Payload") != nil) {
+				w = w.json(key, field.value)
+			}
+		}
+		fields = w.end()
+	}
+	fields.Decode(target)
 }
 
 // Payload returns the bytes that the sender has passed to [BaseNode.SendPayload].

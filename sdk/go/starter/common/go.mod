@@ -1,0 +1,7 @@
+module example.com/my-protocol
+
+go 1.25
+
+require seaworthy/go v0.0.0
+
+replace seaworthy/go => ./seaworthy-sdk
