@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 
 	"seaworthy/go/protocol"
+	"seaworthy/go/seaworthy"
 )
 
 // Mistakes in the use of the library that a scenario can inject. Most of them leave out a workaround.
@@ -30,7 +31,7 @@ const (
 	ignoresStaleCandidate = "ignores_stale_candidate"
 )
 
-var system = protocol.System{
+var system = seaworthy.System{
 	Name: "etcd",
 	Features: []string{
 		"pre_vote", "check_quorum", "persisted", "reads", "follower_reads", "snapshots", "learners",
@@ -44,7 +45,6 @@ var system = protocol.System{
 	// Slow disks depose a leader by design: heartbeats and their answers wait for the writes before them. With
 	// asynchronous writes, holdsBack does so on purpose.
 	Unchecked: []string{"leader_stability"},
-	Batches:   true,
 }
 
 var asyncWrites = flag.Bool("async", false, "use the library's AsyncStorageWrites")
@@ -57,7 +57,7 @@ func main() {
 	// For speed only: there is one goroutine, and its heap is small.
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(400)
-	if err := protocol.Serve(system, newNode); err != nil {
+	if err := protocol.ServeSystem(system, newNode); err != nil {
 		log.Fatal(err)
 	}
 }

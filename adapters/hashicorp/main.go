@@ -8,9 +8,10 @@ import (
 	"runtime/debug"
 
 	"seaworthy/go/protocol"
+	"seaworthy/go/seaworthy"
 )
 
-var system = protocol.System{
+var system = seaworthy.System{
 	Name:     "hashicorp",
 	Features: []string{"pre_vote", "persisted", "reads", "snapshots", "learners", "membership_changes", "transfers"},
 	Bugs:     bugs,
@@ -20,14 +21,13 @@ var system = protocol.System{
 	Unchecked: []string{"leader_stability"},
 	// The library calls its peers over TCP. Calls can overtake each other, because they use several connections.
 	Assumes: []string{"no_duplicates"},
-	Batches: true,
 }
 
 func main() {
 	// A second thread or a garbage collection would change the order in which goroutines run.
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(-1)
-	if err := protocol.Serve(system, newNode); err != nil {
+	if err := protocol.ServeSystem(system, newNode); err != nil {
 		log.Fatal(err)
 	}
 }
