@@ -1,0 +1,68 @@
+// The test helper, in a project whose path needs quotes. The variable SEAWORTHY names the program.
+
+const assert = require("node:assert/strict");
+const { spawnSync } = require("node:child_process");
+const fs = require("node:fs");
+const { tmpdir } = require("node:os");
+const { after, afterEach, test } = require("node:test");
+const { pathToFileURL } = require("node:url");
+const { sweep } = require("seaworthy-sim/testing");
+
+const { SEAWORTHY, PATH } = process.env;
+const folder = fs.mkdtempSync(`${tmpdir()}/it's a project `);
+process.chdir(folder);
+after(() => fs.rmSync(folder, { recursive: true }));
+afterEach(() => Object.assign(process.env, { SEAWORTHY, PATH }));
+
+fs.writeFileSync("idle.json", JSON.stringify({ name: "idle", claim: "Nothing fails.", duration: "1s" }));
+const idle = { scenarios: ["idle.json"], seeds: 1, options: ["--jobs=1"] };
+
+function nodeThatStates(value) {
+  const source = `const { Node, serve } = require(${JSON.stringify(require.resolve("seaworthy-sim"))});
+    serve(class extends Node { observe() { this.fact("a", ${value}); } }, { name: "test", clients: false });`;
+  fs.writeFileSync("it's a node.js", source);
+  return pathToFileURL("it's a node.js");
+}
+
+test("a correct node passes", () => assert.doesNotThrow(() => sweep(nodeThatStates("Math.random() < 1"), idle)));
+
+test("a violation fails with the report, whose command replays it", () => {
+  assert.throws(
+    () => sweep(nodeThatStates("this.id"), idle),
+    (error) => {
+      const replay = spawnSync(error.message.match(/^Replay: +(.*)/m)[1], { shell: true, encoding: "utf8" });
+      assert.ok(replay.stdout.includes(error.message.match(/^VIOLATION \w+/m)[0]), replay.stderr);
+      return error instanceof assert.AssertionError;
+    },
+  );
+});
+
+test("a node that is not deterministic fails", () => {
+  assert.throws(() => sweep(nodeThatStates("process.pid"), idle), { name: "AssertionError", message: /determinis/ });
+});
+
+test("a sweep without a verdict is an error", () => {
+  assert.throws(() => sweep(nodeThatStates("1"), { scenarios: ["missing.json"] }), /exit code 2:\n.*missing/);
+  assert.throws(() => sweep("missing.js"), /there is no file missing.js/);
+  assert.throws(() => sweep(["node"], { swarm_seeds: 1 }), TypeError);
+  process.env.SEAWORTHY = folder;
+  assert.throws(() => sweep(["node"]), /SEAWORTHY names .* no program/);
+  Object.assign(process.env, { SEAWORTHY: "", PATH: folder });
+  assert.throws(() => sweep(["node"]), /not on the path/);
+});
+
+test("options replace the defaults, and a program that only npm has on the path is named by its file", () => {
+  fs.mkdirSync("node_modules/.bin", { recursive: true });
+  fs.writeFileSync("node_modules/.bin/seaworthy", '#!/bin/sh\necho "$SEAWORTHY_COMMAND $*" >call', { mode: 0o755 });
+  Object.assign(process.env, { SEAWORTHY: "", PATH: `${folder}/node_modules/.bin` });
+  for (const [options, words] of [
+    [undefined, "--max-failures=1 --seeds=1 --swarm-seeds=2"],
+    [{ scenarios: ["a"] }, "a --max-failures=1 --seeds=20"],
+    [{ seeds: 3, swarmSeeds: 0 }, "--max-failures=1 --seeds=3 --swarm-seeds=0"],
+    [{ options: ["--for", "1s", "--max-failures=2"] }, "--for 1s --max-failures=2"],
+    [{ options: ["--no-swarm"] }, "--no-swarm --max-failures=1 --seeds=1"],
+  ]) {
+    sweep(["my", "a b"], options);
+    assert.equal(fs.readFileSync("call", "utf8"), `node_modules/.bin/seaworthy --system my 'a b' sweep ${words}\n`);
+  }
+});

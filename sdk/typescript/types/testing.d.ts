@@ -1,0 +1,21 @@
+/** A path, or a `URL` of a file. */
+export type Path = string | { readonly href: string };
+
+export interface SweepOptions {
+  /** Files, folders or names. Without any, the bundled scenarios and random ones run. */
+  scenarios?: readonly Path[];
+  /** Seeds per scenario. The default is 20 with `scenarios`, and else 1. */
+  seeds?: number;
+  /** Each gives about 100 random scenarios. The default without `scenarios` is 2. */
+  swarmSeeds?: number;
+  /** Further flags of the sweep, such as `["--for", "1m"]`. */
+  options?: readonly string[];
+}
+
+/**
+ * Runs `seaworthy sweep`, and throws an `AssertionError` with the first report and the command that replays it.
+ * A sweep without a verdict, for example because nothing was run, throws an `Error`.
+ *
+ * @param system A JavaScript file that calls `serve`, or a command as an array of words.
+ */
+export function sweep(system: Path | readonly Path[], options?: SweepOptions): void;
