@@ -3,7 +3,7 @@ name: Release
 on:
   push:
     tags: ["v*"]
-  # On a branch, this only builds the archives.
+  # On a branch, this only builds the archives and packages.
   workflow_dispatch:
 
 permissions:
@@ -23,7 +23,7 @@ jobs:
           - { runner: macos-15-intel, target: x86_64-apple-darwin }
           - { runner: macos-15, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
+    timeout-minutes: 90
     env:
       TARGET: ${{ matrix.target }}
       CARGO_PROFILE_RELEASE_DEBUG: "false"
@@ -39,10 +39,33 @@ jobs:
       - name: Check that the tag is the version
         if: github.ref_type == 'tag'
         run: test "$("target/$TARGET/release/seaworthy" --version)" = "seaworthy ${GITHUB_REF_NAME#v}"
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: packaging/build --target "$TARGET" --out target/archives
+      - run: packaging/test target/archives
+      - name: Use the wheel with musl, and with glibc 2.28
+        if: runner.os == 'Linux'
+        run: |
+          for image in python:3.10-alpine python:3.10-slim-buster; do
+            docker run --rm --volume "$PWD/target/archives:/archives:ro" "$image" sh -ec '
+              pip install --no-index /archives/*.whl
+              python -c "import seaworthy_sim.testing"
+              seaworthy sweep swarm --seeds 10'
+          done
+      - name: Keep one copy of the npm package that all platforms share
+        if: matrix.target != 'x86_64-unknown-linux-musl'
+        run: rm target/archives/seaworthy-sim-[0-9]*.tgz
       - uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.target }}
-          path: target/archives/*.tar.gz
+          path: |
+            target/archives/*.tar.gz
+            target/archives/*.whl
+            target/archives/*.tgz
           if-no-files-found: error
 
   advisories:
@@ -68,5 +91,5 @@ jobs:
         run: |
           awk -v version="${GITHUB_REF_NAME#v}" '/^## / { found = $2 == version; next } found' CHANGELOG.md >notes.md
           test -s notes.md || { echo "CHANGELOG.md has no section for $GITHUB_REF_NAME"; exit 1; }
-          (cd archives && sha256sum -- *.tar.gz >SHA256SUMS)
+          (cd archives && sha256sum -- *.tar.gz *.whl *.tgz >SHA256SUMS)
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md archives/*
