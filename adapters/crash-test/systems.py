@@ -39,6 +39,8 @@ class System:
     columns: tuple = tuple(COLUMNS)
     # Its program in target/nodes with arguments, if that is not its name.
     program: str | None = None
+    # A new process costs about a CPU-second, as a JVM does, so `--check` starts few.
+    starts_slowly: bool = False
 
     def script(self, name, may_fail=False):
         """Runs one of its scripts, if it has it. Returns whether the tools for it are installed."""
