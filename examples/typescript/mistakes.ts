@@ -1,7 +1,7 @@
 // raft.ts with ten classic mistakes, which docs/ten-mistakes.md explains. Each class replaces one rule.
 // Find them with: seaworthy --system 'node dist/mistakes.js' bugs
-import { serve, type Body, type Entry, type Message, type RequestVote } from "./protocol";
-import { Node } from "./raft";
+import { serve, type Entry, type RaftStart } from "seaworthy-sim";
+import { Node, type Body, type Message, type RequestVote } from "./raft";
 
 const mistakes: Record<string, typeof Node> = {
   votes_twice: class extends Node {
@@ -16,8 +16,8 @@ const mistakes: Record<string, typeof Node> = {
     }
   },
   counts_old_votes: class extends Node {
-    override receive(from: number, message: Message) {
-      super.receive(from, message);
+    override onMessage(from: number, message: Message) {
+      super.onMessage(from, message);
       if (message.type === "VoteReply" && this.role === "candidate") this.onVoteReply(from, message.granted);
     }
   },
@@ -43,7 +43,7 @@ const mistakes: Record<string, typeof Node> = {
   },
   acknowledges_early: class extends Node {
     override send(to: number, body: Body) {
-      this.sends.push({ to, term: this.term, early: body.type === "AppendReply", ...body });
+      super.send(to, body, { early: body.type === "AppendReply" });
     }
   },
   commits_unmatched_entries: class extends Node {
@@ -58,7 +58,9 @@ const mistakes: Record<string, typeof Node> = {
   },
 };
 
-serve({ name: "raft.ts with mistakes", bugs: Object.keys(mistakes) }, (start) => {
+function newNode(start: RaftStart) {
   if (start.bugs.length > 1) throw new Error("inject one mistake at a time");
   return new (mistakes[start.bugs[0]] ?? Node)(start);
-});
+}
+
+serve(newNode, { name: "raft.ts with mistakes", bugs: Object.keys(mistakes) });

@@ -1,48 +1,38 @@
 // Raft as in Figure 2 of the paper. Test it with: seaworthy --system 'node dist/raft.js' sweep
-import { serve } from "./protocol";
-import type { AppendEntries, AppendReply, Body, Entry, Input, Message, Output, RequestVote, Settings, Start, Write } from "./protocol";
+import { RaftNode, serve, type Entry, type RaftStart } from "seaworthy-sim";
 
-export class Node {
-  // These three survive a crash.
-  term: number;
-  vote: number | null;
+export type RequestVote = { type: "RequestVote"; last_index: number; last_term: number };
+type VoteReply = { type: "VoteReply"; granted: boolean };
+type AppendEntries = { type: "AppendEntries"; prev_index: number; prev_term: number; entries: Entry[]; commit: number };
+type AppendReply = { type: "AppendReply"; success: boolean; match_index: number };
+export type Body = RequestVote | VoteReply | AppendEntries | AppendReply;
+/** `send` adds the term of the sender. */
+export type Message<B = Body> = B & { term: number };
+
+/** RaftNode has `role`, `term`, `vote`, `leader` and `commit`. Only term, vote and log survive a crash. */
+export class Node extends RaftNode<Body> {
+  readonly peers: number[];
+  seed: number;
   log: Entry[];
-
-  role: Output["role"] = "follower";
-  leader: number | null = null;
-  commit = 0;
   votes = new Set<number>();
   nextIndex: number[] = [];
   matchIndex: number[] = [];
 
-  readonly id: number;
-  readonly peers: number[];
-  readonly settings: Settings;
-  random: number;
-  now = 0;
-  deadline = 0;
-  writes: Write[] = [];
-  sends: Message[] = [];
-
-  constructor(start: Start) {
-    [this.id, this.settings, this.random] = [start.node, start.settings, start.seed];
+  constructor(start: RaftStart) {
+    super(start);
+    this.seed = start.seed;
     this.peers = start.membership.voters.filter((node) => node !== this.id);
     // A placeholder at index 0 lets the log count from 1.
-    [this.term, this.vote, this.log] = [start.term, start.vote, [{ term: 0, data: "" }, ...start.log]];
+    this.log = [{ term: 0, data: "" }, ...start.log];
+    this.restartElectionTimer();
   }
 
-  step(input: Input): Output {
-    [this.now, this.writes, this.sends] = [input.now, [], []];
-    if (input.type === "start") this.restartElectionTimer();
-    else if (input.type === "message") this.receive(input.from, input.message);
-    else if (input.type === "propose") this.propose(input.data);
-    else if (input.type === "timeout" && this.role === "leader") this.replicateToAll();
-    else this.campaign();
-    const { role, term, vote, leader, commit, deadline, writes, sends } = this;
-    return { role, term, vote, leader, commit, deadline, writes, sends };
+  override onTimeout() {
+    if (this.role === "leader") this.replicateToAll();
+    else this.onCampaign();
   }
 
-  receive(from: number, message: Message) {
+  override onMessage(from: number, message: Message) {
     if (message.term > this.term) {
       if (this.role === "leader") this.restartElectionTimer();
       [this.role, this.leader] = ["follower", null];
@@ -59,12 +49,12 @@ export class Node {
 
   restartElectionTimer() {
     const { election_timeout_min: shortest, election_timeout_max: longest } = this.settings;
-    // Math.random() has no seed, so that a run could not be repeated.
-    this.random = (Math.imul(this.random, 1664525) + 1013904223) >>> 0;
-    this.deadline = this.now + shortest + Math.floor((this.random / 2 ** 32) * (longest - shortest));
+    // The recorded runs of the crash test depend on these numbers. Your node can use this.random.int(shortest, longest).
+    this.seed = (Math.imul(this.seed, 1664525) + 1013904223) >>> 0;
+    this.deadline = this.now + shortest + Math.floor((this.seed / 2 ** 32) * (longest - shortest));
   }
 
-  campaign() {
+  override onCampaign() {
     [this.role, this.leader, this.votes] = ["candidate", null, new Set([this.id])];
     this.saveTerm(this.term + 1, this.id);
     this.restartElectionTimer();
@@ -95,7 +85,7 @@ export class Node {
     [this.role, this.leader] = ["leader", this.id];
     for (const peer of this.peers) [this.nextIndex[peer], this.matchIndex[peer]] = [this.lastIndex + 1, 0];
     // Entries of earlier terms are committed only together with one of this term (Raft §8).
-    this.propose("");
+    this.onPropose("");
   }
 
   majority() {
@@ -104,7 +94,7 @@ export class Node {
 
   // Replication at the leader (Raft §5.3)
 
-  propose(data: string) {
+  override onPropose(data: string) {
     this.saveEntries(this.lastIndex + 1, [{ term: this.term, data }]);
     this.replicateToAll();
   }
@@ -168,24 +158,20 @@ export class Node {
     this.commit = Math.max(this.commit, Math.min(leaderCommit, matched));
   }
 
-  // Disk and network. A message leaves only when all writes before it are durable.
+  // The disk. A message leaves only when all writes before it are durable.
 
   get lastIndex() { return this.log.length - 1; }
   get lastTerm() { return this.log[this.lastIndex].term; }
 
   saveTerm(term: number, vote: number | null) {
     [this.term, this.vote] = [term, vote];
-    this.writes.push({ type: "term", term, vote });
+    this.writeTerm(term, vote);
   }
 
   saveEntries(index: number, entries: Entry[]) {
     this.log.splice(index, Infinity, ...entries);
-    this.writes.push({ type: "append", index, entries });
-  }
-
-  send(to: number, body: Body) {
-    this.sends.push({ to, term: this.term, ...body });
+    this.writeEntries(index, entries);
   }
 }
 
-if (require.main === module) serve({ name: "raft.ts" }, (start) => new Node(start));
+if (require.main === module) serve(Node, { name: "raft.ts" });
