@@ -1,11 +1,9 @@
-// Command hashicorp runs hashicorp/raft, unmodified, as a system under test of Seaworthy. It needs the changes to the Go
-// runtime in _runtime.
+// Command hashicorp runs hashicorp/raft, unmodified, as a system under test of Seaworthy. It needs the deterministic
+// runtime of the Go SDK.
 package main
 
 import (
 	"log"
-	"runtime"
-	"runtime/debug"
 
 	"seaworthy/go/protocol"
 	"seaworthy/go/seaworthy"
@@ -24,22 +22,8 @@ var system = seaworthy.System{
 }
 
 func main() {
-	// A second thread or a garbage collection would change the order in which goroutines run.
-	runtime.GOMAXPROCS(1)
-	debug.SetGCPercent(-1)
 	if err := protocol.ServeSystem(system, newNode); err != nil {
 		log.Fatal(err)
-	}
-}
-
-const stepsPerCollection = 2000
-
-var steps int
-
-// collectGarbageIfDue is called between steps, when all other goroutines are blocked.
-func collectGarbageIfDue() {
-	if steps++; steps%stepsPerCollection == 0 {
-		runtime.GC()
 	}
 }
 

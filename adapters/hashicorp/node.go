@@ -2,13 +2,13 @@ package main
 
 import (
 	"math"
-	"runtime"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"seaworthy/go/deterministic"
 	"seaworthy/go/protocol"
 )
 
@@ -18,7 +18,7 @@ type node struct {
 	config raft.Config
 	bugs   []string
 
-	bubble *runtime.Bubble
+	bubble *deterministic.Bubble
 	now    time.Duration // The clock of the bubble.
 	ahead  time.Duration // How far "campaign" has moved that clock ahead of the node's.
 
@@ -45,7 +45,7 @@ func newNode(start *protocol.Input) protocol.Node {
 	timeout := max(duration(start.Settings.ElectionTimeoutMin), 5*time.Millisecond)
 	return &node{
 		bugs:   start.Bugs,
-		bubble: runtime.NewBubble(start.Seed),
+		bubble: deterministic.NewBubble(start.Seed, deterministic.Options{}),
 		config: raft.Config{
 			ProtocolVersion:    raft.ProtocolVersionMax,
 			PreVoteDisabled:    !start.Settings.PreVote,
@@ -67,12 +67,11 @@ func newNode(start *protocol.Input) protocol.Node {
 // Step implements protocol.Node.
 func (n *node) Step(in *protocol.Input) []protocol.Output {
 	n.outputs = n.outputs[:0]
-	collectGarbageIfDue()
 	if in.Type == "campaign" {
 		n.ahead += 2 * n.config.ElectionTimeout
 	}
 	n.now = duration(in.Now) + n.ahead
-	if next, ok := n.bubble.NextTimer(); ok && next <= int64(n.now) {
+	if next, ok := n.bubble.NextTimer(); ok && next <= n.now {
 		n.run(func() {})
 	}
 	if in.Type != "timeout" || len(n.outputs) == 0 {
@@ -83,11 +82,12 @@ func (n *node) Step(in *protocol.Input) []protocol.Output {
 
 // Stop implements protocol.Node.
 func (n *node) Stop() {
-	n.bubble.Run(int64(n.now), func() {
+	n.bubble.Run(n.now, func() {
 		n.raft.Shutdown()
 		close(n.transport.closed)
 		n.storage.onPersisted(math.MaxInt)
 	})
+	n.bubble.Close()
 }
 
 var roleNames = [...]string{
@@ -97,7 +97,7 @@ var roleNames = [...]string{
 // run starts f as a goroutine, and shows the state in which all goroutines are blocked.
 func (n *node) run(f func()) {
 	wasBlocked := n.storage != nil && n.storage.isBlocked()
-	n.bubble.Run(int64(n.now), func() { go f() })
+	n.bubble.Run(n.now, f)
 	out := n.output
 	n.output = protocol.Output{}
 	out.Role, out.Leader = n.role(), n.leader()
@@ -116,7 +116,7 @@ func (n *node) run(f func()) {
 		}
 	}
 	if next, ok := n.bubble.NextTimer(); ok {
-		out.Deadline = protocol.Micros((time.Duration(next) - n.ahead + time.Microsecond - 1).Microseconds())
+		out.Deadline = protocol.Micros((next - n.ahead + time.Microsecond - 1).Microseconds())
 	}
 	// Checkers judge a commit by the configuration that they saw last, and a smaller one can commit entries at once.
 	if out.Role == "leader" && out.Membership != nil && n.shownCommit < out.Commit {

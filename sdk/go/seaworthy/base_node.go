@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"seaworthy/go/internal/server"
 )
 
 // BaseNode is what [Node] and [RaftNode] have in common.
@@ -15,6 +17,7 @@ type BaseNode struct {
 
 	handler       Handler
 	observer      Observer
+	scheduler     server.Scheduler
 	term          *uint64 // Only in a Raft.
 	now, deadline uint64
 	timers        timerQueue
@@ -121,6 +124,7 @@ func (n *BaseNode) start(in *input) {
 func (n *BaseNode) setHandler(handler Handler) {
 	n.handler = handler
 	n.observer, _ = handler.(Observer)
+	n.scheduler, _ = handler.(server.Scheduler)
 }
 
 func (n *BaseNode) beginStep(in *input) {
@@ -140,7 +144,7 @@ func (n *BaseNode) dispatch(in *input) {
 	case "message":
 		n.handler.OnMessage(n.readMessage(in))
 	case "timeout":
-		if n.timers.callDue(n.now); n.deadline <= n.now {
+		if n.timers.callDue(n.now, n.scheduler); n.deadline <= n.now {
 			n.ClearDeadline()
 			handlerAs[TimeoutHandler](n.handler, "OnTimeout()").OnTimeout()
 		}
@@ -160,7 +164,11 @@ func (n *BaseNode) observe() {
 // beginOutput appends the fields that both kinds of node have.
 func (n *BaseNode) beginOutput(b []byte) objectWriter {
 	w := n.output.moveTo(append(b, '{'))
-	if deadline := min(n.deadline, n.timers.deadline()); deadline < microsMax {
+	deadline := min(n.deadline, n.timers.deadline())
+	if n.scheduler != nil {
+		deadline = min(deadline, toMicros(n.scheduler.Deadline()))
+	}
+	if deadline < microsMax {
 		return w.number("deadline", deadline)
 	}
 	return append(w.key("deadline"), "null"...)

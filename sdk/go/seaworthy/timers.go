@@ -4,6 +4,8 @@ import (
 	"container/heap"
 	"math"
 	"time"
+
+	"seaworthy/go/internal/server"
 )
 
 // Times in the protocol are whole microseconds.
@@ -35,6 +37,12 @@ func (t *Timer) Cancel() {
 	}
 }
 
+func (t *Timer) callUnlessCancelled() {
+	if t.callback != nil {
+		t.callback()
+	}
+}
+
 // timerQueue has timers in the order of their times, and at equal times in the order in which they were set.
 type timerQueue struct {
 	timers []*Timer
@@ -59,13 +67,17 @@ func (q *timerQueue) deadline() uint64 {
 	return never
 }
 
-func (q *timerQueue) callDue(now uint64) {
+func (q *timerQueue) callDue(now uint64, scheduler server.Scheduler) {
 	for q.deadline() <= now {
 		timer := heap.Pop(q).(*Timer)
 		if timer.repeats {
 			q.add(now, timer)
 		}
-		timer.callback()
+		if scheduler == nil {
+			timer.callback()
+		} else {
+			scheduler.Schedule(timer.callUnlessCancelled)
+		}
 	}
 }
 

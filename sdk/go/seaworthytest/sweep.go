@@ -53,7 +53,7 @@ func sweep(options Options) error {
 	if err := preventCaching(root); err != nil {
 		return err
 	}
-	system, err := options.system(root)
+	system, err := options.system(program, root)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func sweep(options Options) error {
 }
 
 // system returns the command of the system. That is `go run`, because a built program would be outdated after a fix.
-func (o Options) system(root string) ([]string, error) {
+func (o Options) system(program, root string) ([]string, error) {
 	if len(o.Command) > 0 {
 		if o.Package != "" {
 			return nil, errors.New("set either Package or Command")
@@ -81,11 +81,22 @@ func (o Options) system(root string) ([]string, error) {
 	target := fromRoot(root, cmp.Or(o.Package, "."))
 	// This fills the build cache, so that compiling does not count as a node that hangs.
 	build := exec.Command("go", "run", "-exec", "true", target)
+	run := []string{"go", "run", target}
+	if needsDeterministicRuntime(root, target) {
+		build, run = exec.Command(program, "go", "build", "-o", os.DevNull, target), append([]string{program}, run...)
+	}
 	build.Dir = root
 	if text, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("cannot build the package %s (%w):\n%s", target, err, text)
 	}
-	return []string{"go", "run", target}, nil
+	return run, nil
+}
+
+func needsDeterministicRuntime(root, target string) bool {
+	list := exec.Command("go", "list", "-deps", target)
+	list.Dir = root
+	packages, _ := list.Output() // The build reports an error.
+	return slices.Contains(strings.Fields(string(packages)), "seaworthy/go/deterministic")
 }
 
 func (o Options) arguments(root string) []string {

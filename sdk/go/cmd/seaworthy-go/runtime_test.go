@@ -1,0 +1,58 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// What the report of each wrong probe must say.
+var probeReports = map[string]string{
+	"lock-race":       `an update is lost\s+at wrong.go:\d+ in main.lockRace`,
+	"channel-race":    `the second is first.*main.channelRace`,
+	"lock-order":      `deadlock: .*holds the mutex locked at wrong.go:\d+ in main.lockOrder`,
+	"send-under-lock": `"no deadlock".*chan send, holds the mutex.*sync.Mutex.Lock\] at wrong.go`,
+	"no-unlock":       `"no deadlock".*the goroutine that locked it at wrong.go:\d+ in \S+ has ended`,
+	"no-receiver":     `"no deadlock".*goroutines \[chan send\] at wrong.go`,
+	"spin":            `busy loop: .*at wrong.go:\d+ in main.spin`,
+	"ping-pong":       `busy loop: .*main.pingPong.func1`,
+	"recursion":       `stack overflow\s+at wrong.go:\d+ in main.recursion`,
+	"panic":           `index out of range \[1\] with length 1\s+at wrong.go`,
+	"unlock":          `unlock of unlocked mutex\s+at wrong.go`,
+	"fatal":           `os.Exit\(1\): .*giving up\s+at wrong.go`,
+	"file":            `cannot use state.txt: .*at wrong.go`,
+	"folder":          `cannot use the file system: .*at wrong.go`,
+	"socket":          `cannot use a real socket: .*at wrong.go`,
+}
+
+func TestRuntime(t *testing.T) {
+	folder, scenario := t.TempDir(), absolute(t, "testdata/crashes.json")
+	tool(t, "testdata/probes", "build", "-o", filepath.Join(folder, "probes")).expect(0, "^$")
+	simulate := func(t *testing.T, probe string, arguments ...string) result {
+		return start(t, folder, os.Getenv("SEAWORTHY"), append([]string{"--system", "./probes " + probe}, arguments...)...)
+	}
+	for _, probe := range []string{"repeats", "variables"} {
+		t.Run(probe, func(t *testing.T) {
+			simulate(t, probe, "sweep", scenario, "--seeds", "8", "--verify-determinism").expect(0, "ok: 8 runs, 8 distinct")
+		})
+	}
+	t.Run("a crash ends goroutines", func(t *testing.T) {
+		simulate(t, "crash", "sweep", scenario, "--seeds", "60").expect(0, "ok: 60 runs")
+	})
+	t.Run("correct probes come to their end", func(t *testing.T) {
+		simulate(t, "repeats", "run", scenario, "--trace").expect(0, "sum")
+		simulate(t, "variables", "run", scenario, "--trace").expect(0, "all variables are its own")
+		simulate(t, "work", "run", scenario, "--trace").expect(0, "the work is done")
+	})
+	for probe, report := range probeReports {
+		t.Run(probe, func(t *testing.T) { simulate(t, probe, "run", scenario).expect(1, report) })
+	}
+	t.Run("shrink keeps only the stall that matters", func(t *testing.T) {
+		failure := simulate(t, "lock-race", "sweep", scenario, "--max-failures", "1").expect(1).savedFailure()
+		shrunk := simulate(t, "lock-race", "shrink", failure).expect(0, `"fault_points": \[\{ "name": "stall"[^}]*\}\]`)
+		if strings.Contains(shrunk.output, `"probability"`) {
+			t.Errorf("the stalls are still random:\n%s", shrunk.output)
+		}
+	})
+}

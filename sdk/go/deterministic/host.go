@@ -1,0 +1,118 @@
+package deterministic
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+)
+
+// host has the methods that the changed runtime calls from the goroutines of a bubble.
+type host struct {
+	group    group
+	options  Options
+	inits    []func() // Until the first Run.
+	now      time.Duration
+	hasEnded bool
+
+	failure        string
+	showsAllStacks bool
+
+	stdio          [3]*os.File // During Run, those of the process.
+	stdin          io.Reader
+	stdout, stderr io.Writer
+	printed        bytes.Buffer
+	lastPrint      []byte // Of this Run. It explains the exit in log.Fatal.
+
+	pollInterval time.Duration
+	work
+	locks
+	interleaver *interleaver // nil without Serve.
+}
+
+// BeforeLock gets the address of the call, and that of the mutex.
+func (h *host) BeforeLock(pc, mutex uintptr) {
+	h.Point(pc)
+	h.locks.await(mutex, h.group.Current(), pc)
+}
+
+// AfterLock is called when the goroutine has the mutex.
+func (h *host) AfterLock(_, _ uintptr) {
+	h.locks.acquire(h.group.Current())
+}
+
+// AfterUnlock is called when the mutex is free.
+func (h *host) AfterUnlock(pc, mutex uintptr) {
+	h.locks.release(mutex, h.group.Current())
+	h.Point(pc)
+}
+
+// Point is a place where other goroutines may go first. Points in libraries would not repeat: their caches take locks
+// only in the first run of a process.
+func (h *host) Point(pc uintptr) {
+	if !isOwnCode(pc) {
+		return
+	}
+	h.countWork()
+	if h.interleaver != nil {
+		h.interleaver.atPoint(h, pc)
+	}
+}
+
+// Fail is called for a panic that nothing recovers, and for other things that would end the process.
+func (h *host) Fail(kind string, cause any) {
+	h.failure = fmt.Sprint(kind, ": ", cause)
+	h.group.Halt()
+}
+
+// Exit replaces os.Exit.
+func (h *host) Exit(code int) {
+	h.Fail(fmt.Sprintf("os.Exit(%d)", code), cmp.Or(strings.TrimSpace(string(h.lastPrint)), "the node ends itself"))
+}
+
+const stdinName, stdoutName = "/dev/stdin", "/dev/stdout"
+
+// Read replaces the reading of any file.
+func (h *host) Read(file string, buffer []byte) (int, error) {
+	if file == stdinName && h.stdin != nil {
+		return h.stdin.Read(buffer)
+	}
+	h.AccessFile(file)
+	return 0, io.EOF
+}
+
+// Write replaces the writing of any file.
+func (h *host) Write(file string, text []byte) (int, error) {
+	h.lastPrint = append(h.lastPrint[:0], text...)
+	switch h.AccessFile(file); file {
+	case stdoutName:
+		return h.stdout.Write(text)
+	case os.DevNull:
+		return len(text), nil
+	}
+	return h.stderr.Write(text)
+}
+
+// AccessFile returns if the call is to succeed without an effect. The name is empty if it is unknown.
+func (h *host) AccessFile(name string) {
+	if !h.options.FilesArePrints && name != os.DevNull && !strings.HasPrefix(name, "/dev/std") {
+		h.Fail("a node cannot use "+cmp.Or(name, "the file system"),
+			"a real file would be shared by all nodes and runs, and no crash could lose a write; use the disk of the SDK")
+	}
+}
+
+func (h *host) swapStdio() {
+	os.Stdin, os.Stdout, os.Stderr, h.stdio = h.stdio[0], h.stdio[1], h.stdio[2], [3]*os.File{os.Stdin, os.Stdout, os.Stderr}
+}
+
+// Redirect connects os.Stdin and os.Stdout of the calling node. Both may block. Without it, stdin is empty, and stdout
+// goes to the trace like stderr.
+func Redirect(stdin io.Reader, stdout io.Writer) {
+	if running == nil {
+		panic("Redirect outside of a node")
+	}
+	running.stdin, running.stdout = stdin, stdout
+}

@@ -1,0 +1,122 @@
+package deterministic
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+// Reports have neither addresses nor ids of goroutines, which differ between processes.
+
+const framesMax, stacksMax = 10, 12
+
+func frameAt(pc uintptr) runtime.Frame {
+	frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
+	return frame
+}
+
+var ownCode = map[uintptr]bool{}
+
+func isOwnCode(pc uintptr) bool {
+	isOwn, isKnown := ownCode[pc]
+	if !isKnown {
+		isOwn = slices.Contains(ownFolders(), path.Dir(frameAt(pc).File))
+		ownCode[pc] = isOwn
+	}
+	return isOwn
+}
+
+func placeOf(pc uintptr) string { return describeFrame(frameAt(pc)) }
+
+func describeFrame(frame runtime.Frame) string {
+	return fmt.Sprintf("%s:%d in %s", path.Base(frame.File), frame.Line, path.Base(frame.Function))
+}
+
+var standardFolder = path.Dir(path.Dir(frameAt(reflect.ValueOf(runtime.GC).Pointer()+1).File)) + "/"
+
+func isShown(frame runtime.Frame) bool {
+	return frame.File != "" && !strings.HasPrefix(frame.File, standardFolder) &&
+		!strings.HasPrefix(frame.Function, "seaworthy/go/")
+}
+
+// describeStack has a line for each call outside of the standard library and the SDK, and one for the go statement.
+func describeStack(stack []uintptr) (text string) {
+	frames := runtime.CallersFrames(stack[:len(stack)-1])
+	for count, more := 0, true; more && count < framesMax; {
+		var frame runtime.Frame
+		if frame, more = frames.Next(); isShown(frame) {
+			text += "\n  at " + describeFrame(frame)
+			count++
+		}
+	}
+	if start := frameAt(stack[len(stack)-1]); isShown(start) {
+		text += "\n  started at " + describeFrame(start)
+	}
+	return text
+}
+
+type goroutine struct {
+	id           uint64
+	state, stack string
+}
+
+func (h *host) goroutines() (all []goroutine) {
+	h.group.Goroutines(func(id uint64, waitsFor string, stack []uintptr) {
+		state := cmp.Or(strings.TrimSuffix(waitsFor, " (durable)"), "ready")
+		for _, use := range h.held {
+			if use.goroutine == id && isShown(frameAt(use.pc)) {
+				state += ", holds the mutex locked at " + placeOf(use.pc)
+			}
+		}
+		all = append(all, goroutine{id, state, describeStack(stack)})
+	})
+	slices.SortFunc(all, func(a, b goroutine) int { return cmp.Compare(a.id, b.id) })
+	return all
+}
+
+// describeGoroutines shows equal goroutines once, and those that hold a mutex or wait for one first.
+func (h *host) describeGoroutines(all []goroutine) string {
+	var stacks []string
+	counts := map[string]int{}
+	rank := func(g goroutine) int {
+		return slices.Index([]bool{h.isHolder(g.id), indexOfGoroutine(h.awaited, g.id) >= 0, true}, true)
+	}
+	slices.SortStableFunc(all, func(a, b goroutine) int { return rank(a) - rank(b) })
+	for _, g := range all {
+		stack := " [" + g.state + "]" + g.stack
+		if counts[stack]++; counts[stack] == 1 && g.stack != "" {
+			stacks = append(stacks, stack)
+		}
+	}
+	var text strings.Builder
+	for i, stack := range stacks {
+		switch {
+		case i == stacksMax:
+			return fmt.Sprintf("%s\nand %d other stacks", &text, len(stacks)-i)
+		case counts[stack] == 1:
+			text.WriteString("\na goroutine" + stack)
+		default:
+			fmt.Fprintf(&text, "\n%d goroutines%s", counts[stack], stack)
+		}
+	}
+	return text.String()
+}
+
+func (h *host) describeFailure(culprit uint64, cause string) string {
+	all := h.goroutines()
+	i := slices.IndexFunc(all, func(g goroutine) bool { return g.id == culprit })
+	text := cmp.Or(cause, h.failure) + all[i].stack
+	if h.showsAllStacks {
+		text += h.describeGoroutines(slices.Delete(all, i, i+1))
+	}
+	if h.interleaver != nil {
+		for _, note := range h.interleaver.step.notes {
+			text += "\nbefore, in this step: " + note
+		}
+	}
+	return text
+}

@@ -1,0 +1,97 @@
+package runtime
+
+import _ "unsafe" // For go:linkname.
+
+// A BubbleHost is called by the goroutines of a bubble. The type host of the package deterministic describes it.
+type BubbleHost interface {
+	BeforeLock(pc, mutex uintptr)
+	AfterLock(pc, mutex uintptr)
+	AfterUnlock(pc, mutex uintptr)
+	Point(pc uintptr)
+	Loop(isCounted bool)
+	Fail(kind string, cause any)
+	Exit(code int)
+	Read(file string, buffer []byte) (int, error)
+	Write(file string, text []byte) (int, error)
+	AccessFile(name string)
+}
+
+// CurrentBubbleHost returns nil unless the caller is a goroutine of a bubble that may block.
+func CurrentBubbleHost() BubbleHost {
+	if gp := getg(); runningBubble != nil && gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0 {
+		return runningBubble.host
+	}
+	return nil
+}
+
+func bubblePoint(pc uintptr) {
+	if host := CurrentBubbleHost(); host != nil {
+		host.Point(pc)
+	}
+}
+
+var bubbleOpenLoops, bubbleCountedLoops uint
+
+// BubbleOpenLoop is called in each iteration of `for {` and `for condition {`.
+func BubbleOpenLoop() {
+	if bubbleOpenLoops++; bubbleOpenLoops%64 == 0 {
+		bubbleLoop(false)
+	}
+}
+
+// BubbleCountedLoop is called in each iteration of a loop with a condition and a post statement.
+func BubbleCountedLoop() {
+	if bubbleCountedLoops++; bubbleCountedLoops%64 == 0 {
+		bubbleLoop(true)
+	}
+}
+
+func bubbleLoop(isCounted bool) {
+	if host := CurrentBubbleHost(); host != nil {
+		host.Loop(isCounted)
+	}
+}
+
+const bubbleSharedChannel = "a goroutine waits for a channel that was made outside of its node, so all nodes share it"
+
+func bubbleCheckWait(reason waitReason) {
+	isShared := reason == waitReasonChanReceive || reason == waitReasonChanSend || reason == waitReasonSelect
+	if b := runningBubble; b != nil && isShared {
+		b.haltedBy, b.haltCause = getg(), bubbleSharedChannel
+	}
+}
+
+// bubbleCheckStack is called by newstack, which must have no write barrier.
+//
+//go:yeswritebarrierrec
+func bubbleCheckStack(gp *g, size uintptr) {
+	if b := runningBubble; b != nil && 64<<20 < size {
+		b.haltedBy, b.haltCause = gp, "stack overflow"
+		goyield_m(gp)
+	}
+}
+
+// The state for the initialization of libraries, which must be the same in each process.
+var randomOutsideOfBubbles uint64
+
+// bubbleRand returns the next random number of the running bubble, by SplitMix64.
+//
+//go:linkname bubbleRand
+func bubbleRand() uint64 {
+	state := &randomOutsideOfBubbles
+	if runningBubble != nil {
+		state = &runningBubble.random
+	}
+	*state += 0x9e3779b97f4a7c15
+	x := *state
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
+
+// BubbleRandomBytes replaces the random numbers of the operating system.
+func BubbleRandomBytes(buffer []byte) {
+	for i := range buffer {
+		buffer[i] = byte(bubbleRand())
+	}
+}

@@ -1,0 +1,119 @@
+package overlay
+
+// The minor versions of Go 1 for which the patches are tested.
+const oldestGo, newestGo = 25, 27
+
+// A patch changes a file of the standard library, and keeps the numbers of its lines.
+type patch struct {
+	// Paths below GOROOT/src, separated by spaces. The first file that has the text is changed.
+	files string
+	// Either each old is replaced by new, or new is put at the start of the function whose declaration begins with old.
+	old, new   string
+	isFunction bool
+}
+
+func replace(files, old, new string) patch { return patch{files, old, new, false} }
+
+func prepend(files, function, code string) patch {
+	return patch{files, "\nfunc " + function + "(", code, true}
+}
+
+// inBubble runs the code with the variable host. In a patch, "bubbles" is the package runtime.
+func inBubble(code string) string {
+	return "if host := bubbles.CurrentBubbleHost(); host != nil { " + code + " }"
+}
+
+const (
+	skipInBubble = "if runningBubble != nil { return }"
+	channelPoint = "bubblePoint(sys.GetCallerPC())"
+	realRandom   = "linkname runtime_rand runtime.rand\n"
+	seededRandom = "linkname runtime_rand runtime.bubbleRand\n"
+)
+
+var patches = []patch{
+	// A bubble schedules its goroutines itself, and nothing interrupts them.
+	prepend("runtime/proc.go", "runqput", "if gp.bubble != nil { bubbleEnqueue(gp); return }"),
+	prepend("runtime/proc.go", "findRunnable", "if runningBubble != nil { return runningBubble.next(), false, false }"),
+	prepend("runtime/proc.go", "goschedImpl", "if gp.bubble != nil { goyield_m(gp) }"),
+	prepend("runtime/proc.go", "retake", "if runningBubble != nil { return 0 }"),
+	replace("runtime/proc.go", "const forcePreemptNS = ", "const forcePreemptNS = 1<<62 + "),
+	prepend("runtime/proc.go", "wakep", skipInBubble),
+	prepend("runtime/proc.go", "LockOSThread", skipInBubble),
+	prepend("runtime/mgc.go", "GC", skipInBubble),
+	prepend("runtime/mgc.go", "gcStart", skipInBubble),
+	prepend("runtime/debug.go", "GOMAXPROCS", "if runningBubble != nil { return 1 }"),
+	prepend("runtime/mgcpacer.go", "setGCPercent", skipInBubble),
+	prepend("runtime/synctest.go", "(bubble *synctestBubble) changegstatus", "if true { return }"),
+	prepend("runtime/synctest.go", "(bubble *synctestBubble) incActive", "if true { return }"),
+	prepend("runtime/synctest.go", "(bubble *synctestBubble) decActive", "if true { return }"),
+	prepend("runtime/sema.go", "(t *semTable) rootFor", "if runningBubble != nil { return &runningBubble.semaphores }"),
+	prepend("runtime/sema.go", "internal_sync_nanotime", "if runningBubble != nil { return runningBubble.group.now }"),
+	prepend("runtime/proc.go", "doInit1", "if t.state == 0 && memstats.enablegc && bubbleInitPackage(t) { return }"),
+
+	// The choice of a select, the order of timers with the same time, and all random numbers come from the seed.
+	replace("runtime/select.go", "cheaprandn(uint32(norder + 1))", "bubbleRand() % uint64(norder+1)"),
+	replace("runtime/time.go", "t.rand = cheaprand()", "t.rand = uint32(bubbleRand())"),
+	replace("math/rand/rand.go", realRandom, seededRandom),
+	replace("math/rand/v2/rand.go", realRandom, seededRandom),
+	replace("hash/maphash/maphash_runtime.go hash/maphash/maphash.go", realRandom, seededRandom),
+	replace("os/tempfile.go", realRandom, seededRandom),
+	prepend("crypto/internal/sysrand/rand.go", "Read", "if true { bubbles.BubbleRandomBytes(b); return }"),
+	// Maps have a fixed order. It cannot come from the seed: caches make maps only in the first run of a process.
+	replace("runtime/alg.go internal/runtime/maps/runtime_alg.go", "bootstrapRand()", "0x9e3779b97f4a7c15 * uint64(i+1)"),
+	prepend("runtime/rand.go", "rand", "if true { return 0 }"),
+
+	// Scheduling points. _std/sync has the methods that are renamed here.
+	replace("sync/mutex.go", "Mutex) Lock()", "Mutex) lock()"),
+	replace("sync/mutex.go", "Mutex) Unlock()", "Mutex) unlock()"),
+	replace("sync/rwmutex.go", "RWMutex) Lock()", "RWMutex) lock()"),
+	replace("sync/rwmutex.go", "RWMutex) Unlock()", "RWMutex) unlock()"),
+	replace("sync/rwmutex.go", "RWMutex) RLock()", "RWMutex) rLock()"),
+	replace("sync/rwmutex.go", "RWMutex) RUnlock()", "RWMutex) rUnlock()"),
+	replace("sync/rwmutex.go", "rw.w.Lock()", "rw.w.lock()"),
+	replace("sync/rwmutex.go", "rw.w.Unlock()", "rw.w.unlock()"),
+	// The host would miss this Unlock, during which the goroutine must not block.
+	replace("sync/pool.go", "allPoolsMu.Lock()", "allPoolsMu.lock()"),
+	replace("sync/cond.go", "Cond) Wait()", "Cond) waitUnlocked()"),
+	replace("sync/cond.go", "\n\tc.L.Lock()", "\n"),
+	prepend("runtime/chan.go", "chansend1", channelPoint),
+	prepend("runtime/chan.go", "chanrecv1", channelPoint),
+	prepend("runtime/chan.go", "chanrecv2", channelPoint),
+	prepend("runtime/chan.go", "closechan", channelPoint),
+	prepend("runtime/chan.go", "selectnbsend", channelPoint),
+	prepend("runtime/chan.go", "selectnbrecv", channelPoint),
+	prepend("runtime/select.go", "selectgo", channelPoint),
+
+	// A failure ends the bubble, and not the process.
+	replace("runtime/panic.go", "\tpreprintpanics(&p)",
+		inBubble(`runningPanicDefers.Add(-1); host.Fail("panic", e)`)+"; preprintpanics(&p)"),
+	prepend("runtime/panic.go", "sync_fatal", inBubble(`host.Fail("fatal error", s)`)),
+	prepend("runtime/panic.go", "internal_sync_fatal", inBubble(`host.Fail("fatal error", s)`)),
+	replace("runtime/stack.go", "if newsize > maxstacksize ", "if bubbleCheckStack(gp, newsize); newsize > maxstacksize "),
+	prepend("runtime/proc.go", "gopark", "bubbleCheckWait(reason)"),
+	prepend("os/proc.go", "Exit", inBubble("host.Exit(code)")),
+
+	// The operating system. Nearly each call with a path goes through ignoringEINTR.
+	prepend("os/file_posix.go", "(f *File) read", inBubble("return host.Read(f.name, b)")),
+	prepend("os/file_posix.go", "(f *File) write", inBubble("return host.Write(f.name, b)")),
+	prepend("os/file_unix.go", "openFileNolog", inBubble("host.AccessFile(name); return BubbleFile(name), nil")),
+	prepend("os/file_posix.go", "ignoringEINTR", inBubble(`host.AccessFile(""); return nil`)),
+	prepend("os/exec_posix.go", "startProcess", inBubble(`host.Fail("a node cannot start a real process", name)`)),
+	prepend("os/pipe2_unix.go", "Pipe", inBubble(`host.Fail("a node cannot use a real pipe", "use io.Pipe")`)),
+	prepend("os/signal/signal.go", "Notify", inBubble("return")),
+	prepend("net/sock_posix.go", "socket", refuseNetwork),
+	prepend("net/ipsock.go", "(r *Resolver) internetAddrList", refuseNetwork),
+	prepend("net/conf.go", "systemConf", refuseNetwork),
+}
+
+var refuseNetwork = inBubble(`host.Fail("a node cannot use a real socket",` +
+	`"the simulator could neither repeat nor disturb it; send messages through the SDK")`)
+
+// standardVariables selects the variables of the standard library that each node has for itself.
+var standardVariables = map[string]func(name string) bool{
+	"flag":      func(name string) bool { return name == "CommandLine" || name == "Usage" },
+	"log":       func(name string) bool { return name == "std" },
+	"log/slog":  func(name string) bool { return name == "defaultLogger" || name == "logLoggerLevel" },
+	"math/rand": func(name string) bool { return name == "globalRandGenerator" },
+	// It numbers the types in the order of their first use. What libraries have registered stays shared.
+	"encoding/gob": func(name string) bool { return name != "nameToConcreteType" && name != "concreteTypeToName" },
+}
