@@ -180,7 +180,7 @@ impl<S: Simulated> Sweep<S> {
         self
     }
 
-    /// Runs all seeds.
+    /// Runs all seeds. The scenarios and generators take turns.
     ///
     /// # Panics
     /// If a property does not hold, an expectation is missed, a run is undecided, a scenario is not valid, or there are no

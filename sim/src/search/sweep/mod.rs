@@ -1,6 +1,6 @@
 //! Many runs on several threads, with one consumer that receives the outcomes in the order of their seeds.
 //!
-//! A run is a function of (scenario, seed), and the consumer is called in the order of batches and seeds, whichever
+//! A run is a function of (scenario, seed), and the consumer is called in a fixed order of batches and seeds, whichever
 //! thread was faster. So the results of a sweep do not depend on the number of threads.
 
 mod parallel;
@@ -158,12 +158,15 @@ fn sweep_by(
 ) {
     let attempt = |index| {
         let (batch, seed) = locate(index);
-        run_selected(&sources[batch], seed, options.second_run, runner)
+        (batch, seed, run_selected(&sources[batch], seed, options.second_run, runner))
     };
-    run_parallel_ordered(runs, options.jobs, options.interrupt, &attempt, &mut |index, outcome| {
-        let (batch, seed) = locate(index);
-        consume(batch, seed, outcome)
-    });
+    run_parallel_ordered(
+        runs,
+        options.jobs,
+        options.interrupt,
+        &attempt,
+        &mut |_, (batch, seed, outcome)| consume(batch, seed, outcome),
+    );
 }
 
 /// Runs one seed with `runner`, and compares the report with that of `second_run`.

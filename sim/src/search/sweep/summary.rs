@@ -45,7 +45,7 @@ pub struct Summary {
     /// What the runs covered; `None` unless it was requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub coverage: Option<Coverage>,
-    /// The counts of each scenario, in the order in which they were run.
+    /// The counts of each scenario, in the order of the batches.
     pub scenarios: Vec<ScenarioFigures>,
     /// The failures, in the order of batches and seeds.
     pub failures: Vec<Failure>,
@@ -211,28 +211,34 @@ impl Summary {
     /// Counts one outcome of the batch at `position`. Returns the failure, if it is one: the caller saves the run, and
     /// then adds the failure to [`Summary::failures`].
     pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
+        self.count_run(position, seed, outcome);
+        let figures = &self.scenarios[position];
+        Failure::of(&figures.scenario, &figures.argument, seed, outcome)
+    }
+
+    pub(crate) fn count_run(&mut self, position: usize, seed: u64, outcome: &Outcome) {
         let figures = &mut self.scenarios[position];
         let tally = Tally::of(outcome);
         figures.tally.add(&tally);
-        let failure = Failure::of(&figures.scenario, &figures.argument, seed, outcome);
         self.tally.add(&tally);
         let report = if let Outcome::Finished(report) = outcome { Some(report) } else { None };
-        if let Some(cutoff) = report.and_then(|report| report.cutoff)
-            && self.undecided.len() < UNDECIDED_KEPT
-        {
+        if let Some(cutoff) = report.and_then(|report| report.cutoff) {
             let (scenario, argument) = (figures.scenario.clone(), figures.argument.clone());
-            self.undecided.push(UndecidedRun { scenario, argument, seed, cutoff });
+            // The list is in the order of the batches, also if they take turns.
+            let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
+            let place = self.undecided.len().min(so_far as usize - 1);
+            self.undecided.insert(place, UndecidedRun { scenario, argument, seed, cutoff });
+            self.undecided.truncate(UNDECIDED_KEPT);
         }
         if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
         }
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
-        figures.fingerprints.push(fingerprint);
+        self.scenarios[position].fingerprints.push(fingerprint);
         self.hash(fingerprint);
         if let Some(report) = report {
             self.count_reached(position, report);
         }
-        failure
     }
 
     /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.

@@ -21,21 +21,32 @@ pub(super) struct Turns {
 
 impl Turns {
     pub(super) fn of(sources: &[Selection]) -> Self {
-        let fixed = sources.iter().filter(|source| matches!(source, Selection::Fixed { .. })).count();
-        let seeds = fixed.div_ceil(FIXED_PER_SEED).max(1) as u64;
-        let turns = Vec::from_iter(sources.iter().map(|source| match source {
-            Selection::Fixed { .. } => 0..1,
-            Selection::Random(random) => {
-                let first = if random.share() <= LONG_RUNS_MAX { FIRST_LONG_TURN } else { 0 };
-                first..first + seeds * random.share()
+        let (mut fixed, mut generators) = (Vec::new(), Vec::new());
+        for (position, source) in sources.iter().enumerate() {
+            match source {
+                Selection::Fixed { .. } => fixed.push(position),
+                Selection::Random(random) => {
+                    let first = if random.share() <= LONG_RUNS_MAX { FIRST_LONG_TURN } else { 0 };
+                    generators.push((position, first..first + random.share()));
+                }
             }
-        }));
-        let mut round = Vec::new();
-        for turn in 0..turns.iter().map(|own| own.end).max().unwrap_or(0) {
-            let sources = turns.iter().enumerate().filter(|(_, own)| own.contains(&turn));
-            round.extend(sources.map(|(position, own)| (position, turn - own.start)));
         }
-        Self { shares: turns.iter().map(|own| own.end - own.start).collect(), round }
+        let mut seed = Vec::new();
+        for turn in 0..generators.iter().map(|(_, own)| own.end).max().unwrap_or(0) {
+            seed.extend(
+                generators.iter().filter(|(_, own)| own.contains(&turn)).map(|(position, _)| *position),
+            );
+        }
+        let random = seed.repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
+        let mut turns = Self { shares: vec![0; sources.len()], round: Vec::new() };
+        // The two kinds alternate, so that many fixed scenarios do not delay the generators.
+        for place in 0..fixed.len().max(random.len()) {
+            for &source in fixed.get(place).into_iter().chain(random.get(place)) {
+                turns.round.push((source, turns.shares[source]));
+                turns.shares[source] += 1;
+            }
+        }
+        turns
     }
 
     /// Rounds of one run, for a single source.
@@ -49,12 +60,17 @@ impl Turns {
 
     /// For the run `index`, counted from the round `first`: the position of its source, and its number among the runs of that.
     pub(super) fn locate(&self, first: u64, index: u64) -> (usize, u64) {
-        let (source, place) = self.round[(index % self.runs_per_round()) as usize];
-        let round = first + index / self.runs_per_round();
+        self.in_round(
+            first + index / self.runs_per_round(),
+            self.round[(index % self.runs_per_round()) as usize],
+        )
+    }
+
+    fn in_round(&self, round: u64, (source, place): (usize, u64)) -> (usize, u64) {
         (source, round.saturating_mul(self.shares[source]).saturating_add(place))
     }
 
-    /// The same from the first round, if each source ends after its number of runs in `lengths`.
+    /// As [`Self::locate`] from the first round, if each source ends after its number of runs in `lengths`.
     pub(super) fn locate_within(&self, lengths: &[u64], index: u64) -> (usize, u64) {
         let done = |rounds: u64| {
             let each = self
@@ -70,8 +86,9 @@ impl Turns {
             let middle = u64::midpoint(round, later);
             if done(middle) <= index { round = middle } else { later = middle }
         }
-        (0..self.runs_per_round())
-            .map(|place| self.locate(round, place))
+        self.round
+            .iter()
+            .map(|run| self.in_round(round, *run))
             .filter(|(source, number)| *number < lengths[*source])
             .nth((index - done(round)) as usize)
             .expect("only numbers below the total are handed out")

@@ -165,3 +165,23 @@ fn the_coverage_of_a_sweep_is_that_of_a_full_recording() {
     let sweep = json(&directory.run("sweep calm.json --seeds 1 --coverage --format json").stdout);
     assert_eq!(sweep["coverage"], serde_json::to_value(full).unwrap());
 }
+
+#[test]
+fn sources_take_turns_from_the_first_run_and_the_fingerprint_is_that_of_one_after_another() {
+    let directory = TestDirectory::new();
+    let lines = |options: &str| {
+        let result =
+            directory.run(&format!("sweep elections --seeds 2 --swarm-seeds 1 --format jsonl {options}"));
+        Vec::from_iter(result.stdout.lines().map(json))
+    };
+    let fingerprints = |lines: &[Value]| Vec::from_iter(lines.iter().map(|line| line["fingerprint"].clone()));
+    let plain = lines("--jobs 1");
+    assert_eq!(plain[120]["fingerprint"], "4528487fa6b9602e");
+    assert_eq!(fingerprints(&lines("--jobs 3 --for 1h")), fingerprints(&plain));
+    let first_of =
+        |name| plain.iter().position(|run| run["scenario"].as_str().unwrap().starts_with(name)).unwrap();
+    for generator in ["staged", "leader-changes", "message-orders", "transitions", "reconfigurations"] {
+        assert!(first_of(generator) < 14, "{generator}");
+    }
+    assert!(14 < first_of("swarm"));
+}

@@ -300,7 +300,7 @@ pub(crate) struct SweepArguments {
     /// Seeds of the swarm, each with about 100 other random scenarios [default: 1000, or none if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(crate) swarm_seeds: Option<Range<u64>>,
-    /// Run seed after seed for this real time, such as 10min, or until --seeds ends; the scenarios take turns
+    /// Run seed after seed for this real time, such as 10min, or until --seeds ends
     #[arg(long = "for", value_name = "T")]
     pub(crate) time_limit: Option<Span>,
     /// Run part K of N, to split the sweep among N machines

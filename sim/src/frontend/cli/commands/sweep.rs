@@ -13,7 +13,7 @@ use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, ExaminedRun, FailuresByCause, Mix, Options, Outcome, Plan, PlannedBatch, Runner, ScenarioFigures,
-    Source, Summary, bundled_sources, find_sources, runs, sweep as run_all, sweep_in_turns,
+    Source, Summary, bundled_sources, find_sources, runs, sweep_in_turns,
 };
 use std::io;
 use std::ops::{ControlFlow, Range};
@@ -99,8 +99,7 @@ fn run_batches<'a>(
     };
     let runner: Runner<'_> =
         if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
-    let run = if arguments.time_limit.is_some() { sweep_in_turns } else { run_all };
-    run(batches, options, runner, &mut |position, seed, outcome| {
+    sweep_in_turns(batches, options, runner, &mut |position, seed, outcome| {
         running.log(position, seed, outcome).unwrap_or_else(|error| {
             written = Err(error);
             ControlFlow::Break(())
