@@ -3,13 +3,20 @@
 use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
 use crate::output::artifact::{RESULT, shell_quoted};
-use crate::scenario::{Bundled, SystemDescription, bundled};
+use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
 
 /// Whether a system supports a bundled scenario, and must pass it.
 pub(super) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
-    system.parse(entry.path, entry.text).is_ok_and(|(scenario, _)| system.must_pass(&scenario))
+    parse_if_it_holds(entry, system).is_some()
+}
+
+pub(super) fn parse_if_it_holds(
+    entry: &Bundled,
+    system: &SystemDescription,
+) -> Option<(Scenario, Diagnostics)> {
+    system.parse(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
 }
 
 /// The names of the random and the bundled scenarios that are wanted.

@@ -179,26 +179,20 @@ impl Source {
     pub fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
         match self {
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
-            Self::Generated { .. } => Cow::Owned(self.selection().scenario(seed).into_owned()),
+            Self::Generated { argument, generate, system } => {
+                Cow::Owned(random_selection(argument, *generate, system.as_deref()).scenario(seed))
+            }
         }
     }
 
-    /// The form in which searches use it. `Generated` has no fields for the generator and the injected bugs, so they are read
-    /// from its argument.
+    /// The form in which searches use it.
     pub(super) fn selection(&self) -> Selection {
         match self {
             Self::Fixed { argument, scenario, .. } => {
                 Selection::Fixed { argument: argument.clone(), scenario: scenario.clone() }
             }
             Self::Generated { argument, generate, system } => {
-                let mut names = argument.split(INJECT);
-                Selection::Random(RandomSelection {
-                    argument,
-                    generator: names.next().and_then(Generator::named),
-                    generate: *generate,
-                    system: system.clone(),
-                    injected: names.collect(),
-                })
+                Selection::Random(random_selection(argument, *generate, system.clone()))
             }
         }
     }
@@ -211,6 +205,17 @@ impl Source {
             }
         }
     }
+}
+
+/// [`Source::Generated`] has no fields for the generator and the injected bugs, so they are read from its argument.
+fn random_selection<S>(
+    argument: &'static str,
+    generate: fn(u64) -> Scenario,
+    system: Option<S>,
+) -> RandomSelection<S> {
+    let mut names = argument.split(INJECT);
+    let generator = names.next().and_then(Generator::named);
+    RandomSelection { argument, generator, generate, system, injected: names.collect() }
 }
 
 #[cfg(test)]

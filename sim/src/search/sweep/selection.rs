@@ -4,6 +4,7 @@ use crate::scenario::{Scenario, SystemDescription};
 use crate::search::generators::Generator;
 use crate::search::generators::language::claim::claim;
 use std::borrow::Cow;
+use std::ops::Deref;
 
 /// How many scenarios of a user's function are tried for one seed.
 const ATTEMPTS: u64 = 1_000;
@@ -15,8 +16,9 @@ pub(crate) enum Selection {
     Random(RandomSelection),
 }
 
+/// It owns or borrows the description of its system.
 #[derive(Clone, Debug)]
-pub(crate) struct RandomSelection {
+pub(crate) struct RandomSelection<S = Box<SystemDescription>> {
     /// The argument that selects it again, with the injected bugs. It is only printed.
     pub(super) argument: &'static str,
     /// The generator of that name, if the table has one.
@@ -24,7 +26,7 @@ pub(crate) struct RandomSelection {
     /// The scenarios for a Raft with all features: those of the generator, or a user's own.
     pub(super) generate: fn(u64) -> Scenario,
     /// `None` for a Raft with all features.
-    pub(super) system: Option<Box<SystemDescription>>,
+    pub(super) system: Option<S>,
     pub(super) injected: Vec<&'static str>,
 }
 
@@ -57,16 +59,18 @@ impl Selection {
     pub(crate) fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
         match self {
             Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
-            Self::Random(random) => {
-                let mut scenario = random.draw(seed);
-                random.injected.iter().for_each(|bug| inject(&mut scenario, bug));
-                Cow::Owned(scenario)
-            }
+            Self::Random(random) => Cow::Owned(random.scenario(seed)),
         }
     }
 }
 
-impl RandomSelection {
+impl<S: Deref<Target = SystemDescription>> RandomSelection<S> {
+    pub(super) fn scenario(&self, seed: u64) -> Scenario {
+        let mut scenario = self.draw(seed);
+        self.injected.iter().for_each(|bug| inject(&mut scenario, bug));
+        scenario
+    }
+
     /// Its runs per seed of the mix; 1 if it is no part of that.
     pub(super) fn share(&self) -> u64 {
         let Some(Generator { shares, .. }) = self.generator else { return 1 };

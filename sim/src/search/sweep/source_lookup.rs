@@ -2,11 +2,11 @@
 
 use super::scenario_folder::{ScenarioFolder, SkippedPath};
 use super::scenario_names::{
-    bare, folder, holds_for, name_in_path, names_in_topic, names_where, nearest, stem, topic_of,
+    bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
 };
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::scenario::model::Expectation;
-use crate::scenario::{Bundled, Diagnostics, SystemDescription, bundled};
+use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
 
@@ -121,18 +121,18 @@ impl Source {
     /// The bundled scenario that `argument` names, with or without `scenarios/` before it and `.json` after it.
     pub fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         match bundled_with_name(bare(argument)).as_slice() {
-            [(name, entry)] => {
-                let file = Some(format!("scenarios/{}", entry.path));
-                let mut parsed = system.parse(entry.path, entry.text)?;
-                system.declaration.design.scale(&mut parsed.0);
-                Ok(Self::parsed(name, file, parsed))
-            }
+            [(_, entry)] => Ok(Self::of_bundled(entry, system.parse(entry.path, entry.text)?, system)),
             [] => Err(not_found(argument, system)),
             several => {
                 let candidates = several.iter().map(|(name, _)| (*name).to_owned()).collect();
                 Err(SourceError::Ambiguous { argument: argument.to_owned(), candidates })
             }
         }
+    }
+
+    fn of_bundled(entry: &Bundled, mut parsed: (Scenario, Diagnostics), system: &SystemDescription) -> Self {
+        system.declaration.design.scale(&mut parsed.0);
+        Self::parsed(bare(entry.path), Some(format!("scenarios/{}", entry.path)), parsed)
     }
 
     /// As [`Source::find`], but only among the generators.
@@ -214,12 +214,8 @@ pub(crate) fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(),
 /// # Errors
 /// If one is not valid.
 pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
-    let sources = bundled()
-        .iter()
-        .filter(|entry| holds_for(entry, system))
-        .map(|entry| Source::bundled(entry.path, system))
-        .collect::<Result<Vec<_>, _>>()?;
-    Ok(with_controls(sources))
+    let source = |entry| Some(Source::of_bundled(entry, parse_if_it_holds(entry, system)?, system));
+    Ok(with_controls(bundled().iter().filter_map(source).collect()))
 }
 
 /// What a sweep of `argument` runs: the scenarios of [`Source::find_all`], and those that test the checkers also without

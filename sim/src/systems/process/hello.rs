@@ -66,6 +66,8 @@ pub(super) struct Hello {
     /// These two fields and those that go with them.
     #[serde(skip)]
     pub(super) promises: Option<Promises>,
+    #[serde(skip)]
+    declaration: Option<Declaration>,
 }
 
 /// An optional part of the protocol.
@@ -107,7 +109,7 @@ impl Hello {
         }
         hello.validate()?;
         hello.promises.as_ref().map_or(Ok(()), |promises| hello.validate_promises(promises))?;
-        hello.declaration()?;
+        hello.declaration = Some(hello.declare()?);
         Ok(hello)
     }
 
@@ -177,14 +179,14 @@ impl Hello {
             fault_points: leaked(&self.fault_points),
             ..SystemDescription::new(
                 self.name.clone(),
-                self.declaration().expect("`parse` has checked it"),
+                self.declaration.clone().expect("`parse` has set it"),
                 bugs,
                 commands,
             )
         }
     }
 
-    fn declaration(&self) -> Result<Declaration, String> {
+    fn declare(&self) -> Result<Declaration, String> {
         let capabilities = self.capabilities();
         let promised = self.promises.as_ref().map(|promises| promises.declaration(capabilities));
         let completed = promised.unwrap_or_else(|| Declaration::new(capabilities)).completed();

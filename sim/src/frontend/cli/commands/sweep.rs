@@ -85,7 +85,7 @@ fn run_batches<'a>(
     let mut summary = Summary::new(batches);
     summary.shard = arguments.shard;
     summary.declare(simulator.system());
-    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios);
+    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
     let failures = FailuresByCause::new(batches.len());
     let mut running =
