@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 /// The ticks that a run may last.
 const TICKS_PER_RUN: u32 = 10;
 
-/// Stays 0 unless the command line is interrupted.
+/// Stays 0 unless the command line is interrupted, or a sweep stops early.
 static TICKS: AtomicU32 = AtomicU32::new(0);
 static HAS_ENDED_A_RUN: AtomicBool = AtomicBool::new(false);
 
@@ -13,6 +13,12 @@ static HAS_ENDED_A_RUN: AtomicBool = AtomicBool::new(false);
 #[cfg(feature = "system-cli")]
 pub(crate) fn tick() {
     TICKS.fetch_add(1, Ordering::Relaxed);
+}
+
+/// Ends the runs in progress, whose results are not needed. Later runs are not affected.
+#[cfg(feature = "system-cli")]
+pub(crate) fn end_started_runs() {
+    TICKS.fetch_add(TICKS_PER_RUN, Ordering::Relaxed);
 }
 
 pub(crate) fn has_ended_a_run() -> bool {

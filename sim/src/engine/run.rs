@@ -29,6 +29,9 @@ pub(crate) struct Settings<'a> {
     pub(crate) declaration: &'a Declaration,
     pub(crate) keeps_records: bool,
     pub(crate) limit: Option<RecordingLimit>,
+    /// Whether a system in another process gets a new one for a recorded run.
+    #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes read it"))]
+    pub(crate) records_in_new_process: bool,
 }
 
 impl<'a> Settings<'a> {
@@ -40,6 +43,7 @@ impl<'a> Settings<'a> {
             declaration: &system.declaration,
             keeps_records: false,
             limit: None,
+            records_in_new_process: true,
         }
     }
 }
@@ -52,6 +56,7 @@ pub struct Simulator {
     system: SystemDescription,
     run: Arc<Run>,
     visibility: Visibility,
+    records_in_new_process: bool,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
 }
 
@@ -66,7 +71,13 @@ impl Simulator {
         system: SystemDescription,
         run: impl Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync + 'static,
     ) -> Self {
-        Self { system, run: Arc::new(run), visibility: Visibility::All, determinism_check: None }
+        Self {
+            system,
+            run: Arc::new(run),
+            visibility: Visibility::All,
+            records_in_new_process: true,
+            determinism_check: None,
+        }
     }
 
     #[cfg(feature = "process")]
@@ -77,6 +88,12 @@ impl Simulator {
     /// The same with checkers that see only this part of each run.
     pub(crate) fn with_visibility(&self, visibility: Visibility) -> Self {
         Self { visibility, ..self.clone() }
+    }
+
+    /// The same, but a recorded run may use a process that has served other runs.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn without_new_processes(&self) -> Self {
+        Self { records_in_new_process: false, ..self.clone() }
     }
 
     /// The same without a property that can be switched off.
@@ -94,7 +111,12 @@ impl Simulator {
     }
 
     fn settings(&self, options: Options) -> Settings<'_> {
-        Settings { options, visibility: self.visibility, ..Settings::of(&self.system) }
+        Settings {
+            options,
+            visibility: self.visibility,
+            records_in_new_process: self.records_in_new_process,
+            ..Settings::of(&self.system)
+        }
     }
 
     /// The system, to read and validate scenarios for it.
@@ -195,7 +217,7 @@ pub(crate) fn run_world<R: Replica>(
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, declaration, keeps_records, limit }: Settings<'_>,
+    Settings { options, visibility, declaration, keeps_records, limit, .. }: Settings<'_>,
 ) -> (RunReport, Recording) {
     let scenario = &*declaration.design.in_force(scenario);
     let mut world =

@@ -17,12 +17,14 @@ pub(crate) struct CauseGroup {
 }
 
 impl Failure {
-    /// What failures with the same cause have in common: the violated property, the place of a panic, or the missed
-    /// expectation with its scenario. One bug often violates a property in many different words, so these do not count.
+    /// What failures with the same cause have in common: the broken rule, the place of a panic, or the missed
+    /// expectation with its scenario. One bug often breaks a rule in many different words, so these do not count.
     pub(crate) fn cause_name(&self) -> String {
         let (name, detail) = (self.short_name(), self.cause.detail());
         match &self.cause {
-            FailureCause::Violation(found) if found.property != Property::NoPanic => name,
+            FailureCause::Violation(found) if found.property != Property::NoPanic => {
+                found.broken_rule().map_or(name, |rule| rule.name.to_owned())
+            }
             FailureCause::NotDeterministic(_) => name,
             FailureCause::Violation(_) | FailureCause::Panic(_) => {
                 format!("{name}: {}", place_of_panic(detail))
@@ -66,7 +68,8 @@ impl Summary {
     }
 }
 
-/// `src/log.rs:7:5` of a panic in Rust. Of an error in another process, the first line with `#` for each number.
+/// `src/log.rs:7:5` of a panic in Rust. Of an error in another process, the first line with `#` for each number; if
+/// that is only a word such as `AssertionError`, also the first line of its stack.
 fn place_of_panic(text: &str) -> String {
     let is_digit = |character: char| character.is_ascii_digit();
     let bracketed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" ("));
@@ -78,7 +81,11 @@ fn place_of_panic(text: &str) -> String {
     let line = text.lines().next().unwrap_or_default();
     let mut characters: Vec<char> = line.chars().map(|one| if is_digit(one) { '#' } else { one }).collect();
     characters.dedup_by(|one, next| (*one, *next) == ('#', '#'));
-    characters.into_iter().collect()
+    let is_one_word = line.split_once(": ").is_some_and(|(_, message)| !message.contains(' '));
+    match text.lines().nth(1).filter(|frame| is_one_word && frame.starts_with("    ")) {
+        Some(frame) => format!("{} {}", String::from_iter(characters), frame.trim()),
+        None => String::from_iter(characters),
+    }
 }
 
 #[cfg(test)]
@@ -119,6 +126,12 @@ mod tests {
             violation(Property::NoPanic, 42, "the log is empty (log.rs:9:5)"),
             violation(Property::NoPanic, 50, "error: no entry 17 (fatal)\ninput: a"),
             violation(Property::NoPanic, 51, "error: no entry 4 (fatal)\ninput: b"),
+            violation(Property::NoPanic, 60, "error: AssertionError\n    at a.py:1\n    at b.py:1"),
+            violation(Property::NoPanic, 61, "error: AssertionError\n    at a.py:1\n    at c.py:1"),
+            violation(Property::NoPanic, 62, "error: AssertionError\n    at a.py:2"),
+            violation(Property::Monotonicity, 63, "n1 [monotonicity.vote]"),
+            violation(Property::Monotonicity, 64, "n1 [monotonicity.term]"),
+            violation(Property::Monotonicity, 65, "n2 [monotonicity.vote]"),
         ];
         let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
         let mut summary = Summary::new(&[Batch { source, seeds: (0..20).into() }]);
@@ -133,6 +146,10 @@ mod tests {
             no_panic: log.rs:7:5 Some(40) [8, 7]
             no_panic: log.rs:9:5 Some(42) [9]
             no_panic: error: no entry # (fatal) Some(50) [10, 11]
+            no_panic: error: AssertionError at a.py:1 Some(60) [12, 13]
+            no_panic: error: AssertionError at a.py:2 Some(62) [14]
+            monotonicity.vote Some(63) [15, 17]
+            monotonicity.term Some(64) [16]
             x.json: expected n2 to lead Some(80) [5]
             panic: a.rs:1:2 None [0]
         ");

@@ -1,7 +1,7 @@
 //! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
 //! explained, and the commands to examine it are listed.
 
-use super::{Outcome, Panic, Source, catch_panic, difference, replay_command, verify_command};
+use super::{Failure, Outcome, Panic, Source, catch_panic, difference, replay_command, verify_command};
 use crate::base::program::test_command;
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict, run_identity};
@@ -18,10 +18,11 @@ pub(crate) struct ExaminedRun<'a> {
     pub(crate) seed: u64,
     /// If the repetition differed or panicked, that is the outcome.
     pub(crate) outcome: Outcome,
-    /// Trace and history of the run, if it failed or they were requested.
+    /// Trace and history of the run, if it was repeated.
     pub(crate) recording: Option<Recording>,
     /// The folder of a failing run, or why it could not be saved.
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
+    failure: Option<Failure>,
 }
 
 impl<'a> ExaminedRun<'a> {
@@ -32,47 +33,65 @@ impl<'a> ExaminedRun<'a> {
         outcome: Outcome,
         record: Option<RecordingLimit>,
     ) -> Self {
-        let only = |outcome| Self { simulator, source, seed, outcome, recording: None, artifact: None };
-        let record = record.filter(|_| !outcome.is_interrupted());
-        let Outcome::Finished(report) = outcome else { return only(outcome) };
-        if !fails(&report) && record.is_none() {
-            return only(Outcome::Finished(report));
+        let mut run = Self::unrecorded(simulator, (source, seed), outcome);
+        if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
+            run.record(simulator, record.unwrap_or(RecordingLimit::WHOLE_HISTORY));
         }
-        let _noted = journal::begin_named(source.argument(), seed);
-        let limit = record.unwrap_or(RecordingLimit::WHOLE_HISTORY);
-        match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
+        run
+    }
+
+    /// A run that has not been repeated.
+    pub(crate) fn unrecorded(
+        simulator: &'a Simulator,
+        (source, seed): (&'a Source, u64),
+        outcome: Outcome,
+    ) -> Self {
+        let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
+        Self { simulator, source, seed, outcome, recording: None, artifact: None, failure }
+    }
+
+    /// Repeats the run with recording, if it has a report.
+    pub(crate) fn record(&mut self, simulator: &Simulator, limit: RecordingLimit) {
+        let Outcome::Finished(report) = &self.outcome else { return };
+        let _noted = journal::begin_named(self.source.argument(), self.seed);
+        match catch_panic(|| {
+            simulator.run_recorded_within(limit, &self.source.scenario(self.seed), self.seed)
+        }) {
             Ok((second, recording))
-                if second == report || fails(&report) && is_repetition(&report, &second) =>
+                if second == *report || fails(report) && is_repetition(report, &second) =>
             {
-                Self { recording: Some(recording), ..only(Outcome::Finished(report)) }
+                self.recording = Some(recording);
             }
-            Ok((second, _)) if second.is_interrupted() => only(Outcome::Finished(report)),
-            Ok((second, _)) => only(Outcome::Differed { first: Box::new(report), second: Box::new(second) }),
-            Err(panic) => only(Outcome::Panicked(panic)),
+            Ok((second, _)) if second.is_interrupted() => {}
+            Ok((second, _)) => self.replace_outcome(Outcome::Differed {
+                first: Box::new(report.clone()),
+                second: Box::new(second),
+            }),
+            Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
         }
     }
 
-    /// Saves a failing run below `out`. This computes its explanation, so print its verdict first.
+    /// Saves a failing run below `out`. With a recording, this computes its explanation, so print its verdict first.
     pub(crate) fn save(&mut self, out: &Path) {
-        let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else { return };
-        if fails(report) {
-            let input = self.source.file().map(Path::new);
-            match catch_panic(|| {
-                write_sparing(input, out, &self.source.scenario(self.seed), report, recording)
-            }) {
-                Ok(artifact) => self.artifact = Some(artifact),
-                Err(panic) => (self.outcome, self.recording) = (Outcome::Panicked(panic), None),
+        let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
+        let (input, recording) = (self.source.file().map(Path::new), self.recording.as_ref());
+        match catch_panic(|| write_sparing(input, out, &self.source.scenario(self.seed), report, recording)) {
+            Ok(artifact) => {
+                failure.artifact = artifact.as_ref().ok().cloned();
+                self.artifact = Some(artifact);
             }
+            Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
         }
+    }
+
+    fn replace_outcome(&mut self, outcome: Outcome) {
+        *self = Self::unrecorded(self.simulator, (self.source, self.seed), outcome);
     }
 
     /// How the run failed; `None` if it did not.
     #[cfg(feature = "system-cli")]
-    pub(crate) fn failure(&self) -> Option<super::Failure> {
-        let mut failure =
-            super::Failure::of(self.source.name(), self.source.argument(), self.seed, &self.outcome)?;
-        failure.artifact = self.folder().map(Path::to_owned);
-        Some(failure)
+    pub(crate) fn failure(&self) -> Option<&Failure> {
+        self.failure.as_ref()
     }
 
     /// The folder in which the run was saved.

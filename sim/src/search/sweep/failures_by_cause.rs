@@ -1,41 +1,59 @@
-//! Collects the failures of a sweep while it runs, and keeps the smallest run of each cause to explain it.
+//! Collects the failures of a sweep while it runs, and chooses the run that explains each cause.
 
-use super::{CauseGroup, ExaminedRun, Failure, Summary};
-use crate::base::sorted_map::SortedMap;
+use super::{CauseGroup, ExaminedRun, Failure, Outcome, Summary};
+use std::collections::BTreeSet;
 
+#[derive(Default)]
 pub(crate) struct FailuresByCause<'a> {
-    of_batches: Vec<Vec<Failure>>,
-    /// By the name of its cause a run, after its size and the position of its batch.
-    smallest: SortedMap<String, ((u64, usize), ExaminedRun<'a>)>,
+    /// In the order of [`Summary::failures`], each after the position of its batch.
+    runs: Vec<(usize, Box<ExaminedRun<'a>>)>,
+    causes: BTreeSet<String>,
 }
 
 impl<'a> FailuresByCause<'a> {
-    pub(crate) fn new(batches: usize) -> Self {
-        Self { of_batches: vec![Vec::new(); batches], smallest: SortedMap::new() }
+    /// Whether a run has failed, and no earlier one with the same cause.
+    pub(crate) fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
+        run.failure().is_some_and(|failure| !self.causes.contains(&failure.cause_name()))
     }
 
-    pub(crate) fn has_cause_of(&self, failure: &Failure) -> bool {
-        self.smallest.contains_key(&failure.cause_name())
-    }
-
-    /// Counts a run of the batch at `position` in `summary`, and keeps its failure, if any.
-    pub(crate) fn count(&mut self, summary: &mut Summary, position: usize, run: ExaminedRun<'a>) {
-        summary.count(position, run.seed, &run.outcome);
-        let Some(failure) = run.failure() else { return };
-        // The order is that of `Summary::causes`.
-        let (cause, rank) = (failure.cause_name(), (summary.size_of(&failure), position));
-        if self.smallest.get(&cause).is_none_or(|(best, _)| rank < *best) {
-            self.smallest.insert(cause, (rank, run));
+    /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
+    pub(crate) fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
+        let Some(cause) = run.failure().map(Failure::cause_name) else { return };
+        if !self.causes.insert(cause) {
+            run.recording = None;
         }
-        self.of_batches[position].push(failure);
+        let place = self.runs.partition_point(|(batch, _)| *batch <= position);
+        self.runs.insert(place, (position, Box::new(run)));
     }
 
-    /// All failures, batch by batch, whether or not the batches took turns.
-    pub(crate) fn in_order(&self) -> Vec<Failure> {
-        self.of_batches.concat()
+    /// Lists the failures in `summary`, and replaces the smallest run of each cause by what `record` makes of it, until that is
+    /// `None`. A run that differs from its repetition leaves its cause, so that the next one is the smallest.
+    pub(crate) fn finish(
+        &mut self,
+        summary: &mut Summary,
+        record: impl Fn(&ExaminedRun<'a>) -> Option<ExaminedRun<'a>>,
+    ) {
+        loop {
+            summary.failures = self.runs.iter().filter_map(|(_, run)| run.failure().cloned()).collect();
+            let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
+            let Some(place) = smallest.find(|place| !self.can_explain(*place)) else { return };
+            let (position, run) = &mut self.runs[place];
+            let Some(recorded) = record(run) else { return };
+            summary.change_verdict(*position, &run.outcome, &recorded.outcome);
+            **run = recorded;
+            assert!(self.can_explain(place), "a repetition has a recording or another outcome");
+        }
     }
 
-    pub(crate) fn smallest_run(&self, cause: &CauseGroup) -> &ExaminedRun<'a> {
-        &self.smallest[&cause.name].1
+    /// The smallest run that can explain a cause. It becomes the first of the group, if an interruption has left smaller ones.
+    pub(crate) fn explaining_run(&self, cause: &mut CauseGroup) -> &ExaminedRun<'a> {
+        let first = cause.failures.iter().position(|place| self.can_explain(*place)).unwrap_or(0);
+        cause.failures[..=first].rotate_right(1);
+        &self.runs[cause.failures[0]].1
+    }
+
+    fn can_explain(&self, place: usize) -> bool {
+        let (_, run) = &self.runs[place];
+        run.recording.is_some() || !matches!(run.outcome, Outcome::Finished(_))
     }
 }

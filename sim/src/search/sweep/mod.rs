@@ -184,11 +184,11 @@ fn run_selected(
     let result = catch_panic(|| {
         let scenario = source.scenario(seed);
         let first = runner(&scenario, seed);
-        let second = second_run.map(|runner| runner(&scenario, seed));
+        let second = second_run.filter(|_| !first.is_interrupted()).map(|runner| runner(&scenario, seed));
         (first, second)
     });
     let outcome = match result {
-        Ok((first, Some(second))) if first.is_interrupted() || second.is_interrupted() => {
+        Ok((first, Some(second))) if second.is_interrupted() => {
             Outcome::Finished(if first.verdict == Verdict::Ok { second } else { first })
         }
         Ok((first, Some(second))) if first != second => {

@@ -241,6 +241,18 @@ impl Summary {
         }
     }
 
+    /// Counts a failed run of the batch at `position` as another kind of failure. Its other counts stay.
+    #[cfg(feature = "system-cli")]
+    pub(super) fn change_verdict(&mut self, position: usize, old: &Outcome, new: &Outcome) {
+        let [old, new] = [old, new].map(Tally::of);
+        for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
+            tally.violations = tally.violations + new.violations - old.violations;
+            tally.expectations = tally.expectations + new.expectations - old.expectations;
+            tally.panics = tally.panics + new.panics - old.panics;
+            tally.not_deterministic = tally.not_deterministic + new.not_deterministic - old.not_deterministic;
+        }
+    }
+
     /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
     pub fn hash_in_order(&mut self) {
         self.running = Default::default();

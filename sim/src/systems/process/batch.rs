@@ -1,6 +1,6 @@
 //! One process for all runs that a thread interleaves. It gets the next input of each in one write.
 //!
-//! Whatever goes wrong here cannot be blamed on one run. So each run that it hits is repeated alone.
+//! Whatever goes wrong here cannot be blamed on one run. So each run that it hits is repeated alone, unless it gets a known error.
 
 use super::child::Child;
 use super::input::{FLUSH, RESET, append_to_batch};
@@ -55,7 +55,7 @@ impl BatchedRun {
     }
 
     /// Passes the output for an input to `read`.
-    pub(super) fn exchange<T>(&self, input: &str, read: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+    pub(super) fn exchange<T>(&self, input: &str, read: impl FnOnce(&str) -> T) -> Option<T> {
         let (batch, position) = self.process.borrow_mut().add(self.number, input)?;
         let_others_run();
         // All other runs have had a turn since: they have read their outputs, and added their next inputs.
@@ -63,12 +63,12 @@ impl BatchedRun {
         if process.batches == batch {
             process.send();
         }
-        read(&process.outputs[process.places.get(position)?.clone()])
+        Some(read(&process.outputs[process.places.get(position)?.clone()]))
     }
 
     /// Makes the process forget the nodes of this run. Returns whether it has confirmed that.
     pub(super) fn reset(&self) -> bool {
-        let line = self.exchange(RESET, |line| Some(line.to_owned()));
+        let line = self.exchange(RESET, str::to_owned);
         line.zip(self.process.borrow().child.as_ref())
             .is_some_and(|(line, child)| child.confirms_reset(&line))
     }

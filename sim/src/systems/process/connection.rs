@@ -102,9 +102,14 @@ impl Connection {
         parse: fn(&str, &str) -> Result<T, Violation>,
     ) -> Result<T, Violation> {
         if let Some(run) = &self.batched {
-            let outputs = run.exchange(input, |line| parse(input, line).ok());
-            self.has_failed_in_batch |= outputs.is_none();
-            return outputs.ok_or_else(failure_in_batch);
+            return match run.exchange(input, |line| parse(input, line)) {
+                Some(Ok(outputs)) => Ok(outputs),
+                Some(Err(error)) if self.pool.known_errors.contains(&error) => Err(error),
+                _ => {
+                    self.has_failed_in_batch = true;
+                    Err(failure_in_batch())
+                }
+            };
         }
         let key = (self.placement == Placement::ProcessPerNode).then_some(node);
         if !self.children.contains_key(&key) {
@@ -123,7 +128,9 @@ impl Connection {
         let outputs = line.and_then(|line| parse(input, &line));
         if let Err(violation) = &outputs {
             let is_usable = has_line && violation.property == Property::NoPanic && child.reset().is_ok();
-            if !is_usable {
+            if is_usable {
+                self.pool.known_errors.add(violation);
+            } else {
                 self.children.remove(&key);
             }
         }

@@ -63,53 +63,73 @@ impl DeterminismCheck for ProcessSystem {
 }
 
 impl ProcessSystem {
-    /// Gives the inputs of a transcript to other processes.
+    /// Gives the inputs of a transcript to the process that has made it, and to a new one per node. They serve runs afterwards.
     fn compare(&self, mut transcript: Vec<Exchange>) -> Result<(), DeterminismFailure> {
         // Each replay would wait for a hang again.
         transcript.pop_if(|last| last.output.is_none());
         let transcript = &transcript[..];
-        let start_child = || {
-            self.pool.start_child().map_err(|Violation { detail, .. }| {
-                DeterminismFailure::Differs(format!(
-                    "a second process does not start, although the first did: {detail}"
-                ))
+        let Some(used) = self.pool.take_idle() else {
+            let used = self.compare_second_process(transcript)?;
+            return used.map_or(Ok(()), |used| self.compare_placements(used, transcript));
+        };
+        // Randomness shows in every placement, so it must be ruled out before one of them is blamed.
+        self.compare_placements(used, transcript)
+            .or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
+    }
+
+    /// Gives all inputs to a new process, and returns it after `reset`. `None` if that fails, which each run reports as a
+    /// violation: after a surplus line, the outputs of the transcript do not belong to its inputs.
+    fn compare_second_process(&self, transcript: &[Exchange]) -> Result<Option<Child>, DeterminismFailure> {
+        let mut child = self.start_further_child()?;
+        let Some((position, output)) = replay(&mut child, transcript, "a second process", |_| true)? else {
+            return Ok(child.reset().is_ok().then_some(child));
+        };
+        // The transcript may be that of a used process. Then new ones agree with each other.
+        let mut of_new = transcript[..=position].to_vec();
+        of_new[position].output = Some(output.clone());
+        let agrees = |_| {
+            self.pool.start_child().is_ok_and(|mut child| {
+                matches!(replay(&mut child, &of_new, "a new process", |_| true), Ok(None))
             })
         };
+        let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
+        Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
+    }
+
+    /// Compares a process that has served the run before, one process per node, and batches.
+    fn compare_placements(&self, mut used: Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         let blame = |cause, difference: Difference| {
             difference.map_or(Ok(()), |(position, output)| {
                 Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
             })
         };
-        let mut child = start_child()?;
-        if let Some((position, output)) = replay(&mut child, transcript, "a second process", |_| true)? {
-            // The transcript may be that of a used process. Then new ones agree with each other.
-            let mut of_new = transcript[..=position].to_vec();
-            of_new[position].output = Some(output.clone());
-            let agrees = |_| {
-                matches!(
-                    start_child()
-                        .and_then(|mut child| replay(&mut child, &of_new, "a new process", |_| true)),
-                    Ok(None)
-                )
-            };
-            return blame(
-                if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS },
-                Some((position, output)),
-            );
-        }
-        // Every run ends with `reset`, and reports its failure as a violation. After a surplus line, the outputs of the
-        // transcript would not belong to its inputs.
-        if child.reset().is_err() {
-            return Ok(());
-        }
-        blame(SURVIVES_RESET, replay(&mut child, transcript, "a second run after `reset`", |_| true)?)?;
-        let mut differences = Vec::new();
+        blame(SURVIVES_RESET, replay(&mut used, transcript, "a second run after `reset`", |_| true)?)?;
+        let (mut differences, mut children) = (Vec::new(), Vec::new());
         for node in BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node)) {
-            let is_own = |exchange: &Exchange| exchange.node == node;
-            differences.extend(replay(&mut start_child()?, transcript, "one process per node", is_own)?);
+            let mut child = self.start_further_child()?;
+            differences.extend(replay(&mut child, transcript, "one process per node", |exchange| {
+                exchange.node == node
+            })?);
+            children.push(child);
         }
         blame(SHARED_STATE, differences.into_iter().min())?;
-        if self.hello.batches { blame(BATCHES, replay_in_batches(&mut child, transcript)?) } else { Ok(()) }
+        if self.hello.batches {
+            blame(BATCHES, replay_in_batches(&mut used, transcript)?)?;
+        }
+        for mut child in children.into_iter().chain([used]) {
+            if child.reset().is_ok() {
+                self.pool.give_back(child);
+            }
+        }
+        Ok(())
+    }
+
+    fn start_further_child(&self) -> Result<Child, DeterminismFailure> {
+        self.pool.start_child().map_err(|Violation { detail, .. }| {
+            DeterminismFailure::Differs(format!(
+                "a second process does not start, although the first did: {detail}"
+            ))
+        })
     }
 
     /// Checks on one short run with clients and a restart that the outputs depend on the inputs alone.
@@ -176,6 +196,11 @@ fn replay_in_batches(child: &mut Child, transcript: &[Exchange]) -> Result<Diffe
             return Ok(Some((position, output.to_owned())));
         }
     }
+    for run in [1, 2] {
+        append_to_batch(&mut inputs, run, RESET);
+    }
+    exchange_batch(child, &mut inputs, 2)
+        .map_err(|violation| DeterminismFailure::no_output("batches", transcript.len(), &violation))?;
     Ok(None)
 }
 

@@ -30,6 +30,7 @@ mod remote_node;
 mod any_system;
 mod connection;
 mod batch;
+mod known_errors;
 mod pool;
 mod child;
 mod pipes;
@@ -128,8 +129,9 @@ impl ProcessSystem {
                 return result;
             }
             // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
-            let is_for_user = settings.options.record && settings.options.details;
-            let placement = if is_for_user { Placement::NewProcess } else { Placement::OneProcess };
+            let is_new =
+                settings.options.record && settings.options.details && settings.records_in_new_process;
+            let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
             let connection = system.connect(scenario, placement);
             let (report, recording, _) = system.run(connection, scenario, random, settings);
             (report, recording)

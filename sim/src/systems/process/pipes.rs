@@ -115,7 +115,19 @@ impl Pipes {
     /// Closes stdin, and gives the process a moment to exit, so that it can write a profile or its coverage.
     pub(super) fn wait_for_exit(&mut self) -> Option<ExitStatus> {
         self.stdin = None;
+        self.wait_since(Instant::now())
+    }
+
+    /// The same for several processes, which share that moment.
+    pub(super) fn wait_for_all(all: &mut [Self]) {
+        all.iter_mut().for_each(|pipes| pipes.stdin = None);
         let started = Instant::now();
+        for pipes in all {
+            pipes.wait_since(started);
+        }
+    }
+
+    fn wait_since(&mut self, started: Instant) -> Option<ExitStatus> {
         loop {
             let status = self.child.try_wait().ok()?;
             self.unread.clear();

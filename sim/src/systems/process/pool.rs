@@ -1,20 +1,28 @@
 //! The processes that no run uses.
 
 use super::child::Child;
+use super::known_errors::KnownErrors;
+use super::pipes::Pipes;
 use crate::base::property::Violation;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-/// A new process is started only if there is none, so that there is one per thread.
+/// A new process is started only if there is none.
 pub(super) struct Pool {
     command: String,
     timeout: Duration,
     idle: Mutex<Vec<Child>>,
+    pub(super) known_errors: KnownErrors,
 }
 
 impl Pool {
     pub(super) fn new(command: &str, timeout: Duration, first: Child) -> Self {
-        Self { command: command.to_owned(), timeout, idle: Mutex::new(vec![first]) }
+        Self {
+            command: command.to_owned(),
+            timeout,
+            idle: Mutex::new(vec![first]),
+            known_errors: KnownErrors::default(),
+        }
     }
 
     /// A process that no run has used.
@@ -23,8 +31,12 @@ impl Pool {
     }
 
     pub(super) fn take(&self) -> Result<Child, Violation> {
-        let child = self.idle().pop();
-        child.map_or_else(|| self.start_child(), Ok)
+        self.take_idle().map_or_else(|| self.start_child(), Ok)
+    }
+
+    /// The process that was used last, whose runtime has compiled the most.
+    pub(super) fn take_idle(&self) -> Option<Child> {
+        self.idle().pop()
     }
 
     pub(super) fn give_back(&self, child: Child) {
@@ -38,8 +50,6 @@ impl Pool {
 
 impl Drop for Pool {
     fn drop(&mut self) {
-        for mut child in self.idle().drain(..) {
-            child.pipes.wait_for_exit();
-        }
+        Pipes::wait_for_all(&mut Vec::from_iter(self.idle().drain(..).map(|child| child.pipes)));
     }
 }

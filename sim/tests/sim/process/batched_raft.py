@@ -1,7 +1,7 @@
 """examples/python/raft.py with batches, broken by the Python statement in its first argument.
 
-The statement runs after each step. It sees `node`, `event` and `output`. The second argument is the key of an input
-that names its run, or "" to declare no batches. The size of each batch is appended to the file `batches`.
+The statement runs after each step. It sees `nodes`, `node`, `event` and `output`. The second argument is the key of an
+input that names its run, or "" to declare no batches. The size of each batch is appended to the file `batches`.
 """
 
 import json
@@ -33,7 +33,7 @@ def answer(runs: dict[int, dict[int, raft.Node]], event: dict[str, Any]) -> dict
     if event["node"] not in nodes:
         return {"error": "no such node"}
     node = nodes[event["node"]]
-    names = {"os": os, "time": time, "node": node, "event": event, "output": node.step(event)}
+    names = {"os": os, "time": time, "nodes": nodes, "node": node, "event": event, "output": node.step(event)}
     exec(STATEMENT, names)
     return names["output"]
 

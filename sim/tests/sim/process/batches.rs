@@ -4,7 +4,7 @@ use super::{PYTHON, Seaworthy};
 use crate::amount::short_or_full;
 use serde_json::Value;
 
-fn batched(statement: &str, run_key: &str) -> String {
+pub(super) fn batched(statement: &str, run_key: &str) -> String {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/batched_raft.py");
     format!("'{}' -S '{script}' \"{statement}\" '{run_key}'", *PYTHON)
 }

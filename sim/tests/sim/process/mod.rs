@@ -6,6 +6,7 @@ mod batches;
 mod declarations;
 mod facts_and_properties;
 mod conformance;
+mod known_causes;
 mod opaque_messages_and_stacks;
 mod other_systems;
 mod same_commands;
@@ -77,14 +78,14 @@ fn after_start(command: &str) -> String {
 }
 
 #[test]
-fn a_correct_raft_passes_and_each_thread_starts_one_process() {
+fn a_correct_raft_passes_and_threads_use_the_processes_of_the_check_of_determinism() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = format!("echo >> starts; {}", broken(""));
     let seeds = short_or_full(8, 30);
     let sweep = format!("sweep message-orders --seeds {seeds} --jobs 2");
     seaworthy.expect(&system, &sweep, 0, &[&format!("ok: {seeds} runs")]);
-    // The check of determinism takes one for all nodes, and one for each of three.
-    assert!(seaworthy.read("starts").len() <= 2 + 4);
+    // One for all nodes, and one for each of three.
+    assert_eq!(seaworthy.read("starts").len(), 4);
     seaworthy.expect(&system, "run calm.json --verify-determinism", 0, &[]);
     seaworthy.expect(&system, "process check", 0, &["ok       max_batch_entries", "ok       determinism"]);
 }

@@ -116,7 +116,7 @@ fn run_one(
     if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
         write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
     }
-    summary.failures.extend(run.failure());
+    summary.failures.extend(run.failure().cloned());
     Ok(())
 }
 

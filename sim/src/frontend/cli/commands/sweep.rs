@@ -1,7 +1,9 @@
 //! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
 
+use crate::base::interruption::end_started_runs;
 use crate::engine::report::{VERSION, headline};
 use crate::engine::run::Simulator;
+use crate::engine::trace::RecordingLimit;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{advise, save};
 use crate::frontend::cli::formats::progress::Progress;
@@ -55,8 +57,8 @@ pub(crate) fn sweep(
         summary.planned = summary.scenarios.iter().zip(&batches).map(planned).sum();
     }
     let exit = Exit::from(&summary);
-    for cause in summary.causes() {
-        reporter.cause_of_sweep(output, failures.smallest_run(&cause), &cause, &summary)?;
+    for mut cause in summary.causes() {
+        reporter.cause_of_sweep(output, failures.explaining_run(&mut cause), &cause, &summary)?;
     }
     match arguments.shard {
         Some(shard) => reporter.shard(output, plan(simulator, arguments, &requested), shard, summary)?,
@@ -66,8 +68,7 @@ pub(crate) fn sweep(
     Ok(exit)
 }
 
-/// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the smallest run of each
-/// cause.
+/// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the failing runs.
 fn run_batches<'a>(
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
@@ -87,7 +88,7 @@ fn run_batches<'a>(
     summary.declare(simulator.system());
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let progress = Progress::new(arguments.time_limit.is_none().then_some(total), "runs");
-    let failures = FailuresByCause::new(batches.len());
+    let failures = FailuresByCause::default();
     let mut running =
         RunningSweep { simulator, arguments, batches, output, summary, progress, failures, has_gap: false };
     let mut written = Ok(());
@@ -100,15 +101,18 @@ fn run_batches<'a>(
     let runner: Runner<'_> =
         if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
     sweep_in_turns(batches, options, runner, &mut |position, seed, outcome| {
-        running.log(position, seed, outcome).unwrap_or_else(|error| {
+        let flow = running.log(position, seed, outcome).unwrap_or_else(|error| {
             written = Err(error);
             ControlFlow::Break(())
-        })
+        });
+        if flow.is_break() {
+            end_started_runs();
+        }
+        flow
     });
     written?;
-    let RunningSweep { mut summary, progress, failures, .. } = running;
-    // The summary is the same whether or not the batches took turns.
-    summary.failures = failures.in_order();
+    let RunningSweep { mut summary, progress, mut failures, .. } = running;
+    failures.finish(&mut summary, |run| record_smallest(run, arguments));
     summary.hash_in_order();
     summary.interrupted = interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
     summary.set_wall_time(progress.finish());
@@ -116,6 +120,21 @@ fn run_batches<'a>(
     summary.coverage = arguments.coverage.then_some(covered);
     crate::frontend::cli::formats::marks_output::warn_of_unused(&summary, batches, 0..batches.len());
     Ok((summary, failures))
+}
+
+/// Repeats the smallest run of a cause, and saves it in full; `None` after a signal, which may have ended the process too.
+fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Option<ExaminedRun<'a>> {
+    let is_interrupted = || interrupt::watch().load(Ordering::SeqCst);
+    if is_interrupted() {
+        return None;
+    }
+    let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
+    again.record(&run.simulator.without_new_processes(), RecordingLimit::WHOLE_HISTORY);
+    if is_interrupted() {
+        return None;
+    }
+    save(&mut again, &arguments.outcome.out);
+    Some(again)
 }
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
@@ -172,30 +191,34 @@ struct RunningSweep<'a, 'o> {
 }
 
 impl RunningSweep<'_, '_> {
-    /// Counts an outcome. A failure is saved, and announced before that if its cause is new.
+    /// Counts an outcome. A failure is saved, and before that repeated and announced if its cause is new.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
         self.has_gap |= outcome.is_interrupted();
-        let mut run = ExaminedRun::new(self.simulator, (source, seed), outcome, None);
-        let failure = run.failure();
+        let mut run = ExaminedRun::unrecorded(self.simulator, (source, seed), outcome);
+        let has_failed = run.failure().is_some();
+        if has_failed && self.arguments.record_all || self.failures.has_new_cause(&run) {
+            run.record(self.simulator, RecordingLimit::WHOLE_HISTORY);
+        }
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
-        if failure.is_some() && interrupt::is_terminated() {
+        if has_failed && interrupt::is_terminated() {
             return Ok(ControlFlow::Break(()));
         }
         if self.has_gap {
-            if failure.is_some() {
+            if has_failed {
                 save(&mut run, &self.arguments.outcome.out);
                 anstream::eprintln!("{}", announcement(source, seed, &run.outcome));
                 advise(&mut Output::stderr(), &run)?;
             }
             return Ok(ControlFlow::Continue(()));
         }
-        if failure.is_some_and(|failure| !self.failures.has_cause_of(&failure)) {
+        if self.failures.has_new_cause(&run) {
             self.progress.print(&announcement(source, seed, &run.outcome));
         }
         save(&mut run, &self.arguments.outcome.out);
         self.arguments.outcome.format.reporter().swept_run(self.output, &run)?;
-        self.failures.count(&mut self.summary, position, run);
+        self.summary.count_run(position, seed, &run.outcome);
+        self.failures.add(position, run);
         let failed = self.summary.tally.failed();
         self.progress.advance(failed);
         let has_time = self.arguments.time_limit.is_none_or(|limit| self.progress.elapsed() < limit.into());

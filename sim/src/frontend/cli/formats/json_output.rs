@@ -74,7 +74,7 @@ pub(crate) fn report(output: &mut Output, report: &RunReport, wall: Option<Durat
 
 /// Prints the outcome of a run.
 pub(crate) fn run(output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
-    match (&run.outcome, &run.failure()) {
+    match (&run.outcome, run.failure()) {
         (Outcome::Finished(finished), _) => report(output, finished, None)?,
         (_, Some(found)) => failure(output, found)?,
         (_, None) => unreachable!("a run without a report is a failure"),
