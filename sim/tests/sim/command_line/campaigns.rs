@@ -38,7 +38,7 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     let order = runs.map(|run| format!("{}{}", &run["scenario"].as_str().unwrap()[..3], run["seed"]));
     // A round has one seed of each file and one of the mix.
     let order = Vec::from_iter(order);
-    assert_eq!(order[..4], ["fai0", "fai0", "mes0", "tra0"]);
+    assert_eq!(order[..4], ["fai0", "mes0", "fai0", "tra0"]);
     assert_eq!(order[100..], ["sta54", "sta55", "fai1", "fai1"]);
     assert_eq!(summary(&in_turns), summary(&directory.run(sweep)));
 }
@@ -103,11 +103,11 @@ fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
     let (failures, cause) = (whole["failures"].as_array().unwrap(), &whole["causes"][0]);
     let smallest = failures.iter().min_by_key(|failure| failure["step"].as_u64()).unwrap();
     assert!(5 <= failures.len() && *smallest != failures[0], "{whole}");
-    assert_eq!((&cause["name"], &cause["steps"]), (&Value::from("vote_once"), &smallest["step"]));
+    assert_eq!((&cause["name"], &cause["steps"]), (&Value::from("vote_once.granted"), &smallest["step"]));
     assert_eq!(cause["failures"].as_array().unwrap().len(), failures.len());
 
     let replay = format!("Replay:  seaworthy replay {}\n", smallest["artifact"].as_str().unwrap());
-    let count = format!("Same cause in {} runs (vote_once)", failures.len());
+    let count = format!("Same cause in {} runs (vote_once.granted)", failures.len());
     let result = directory.run(sweep).expect(1, &replay).expect(1, &count);
     assert_eq!([&result.stdout, &result.stderr].map(|text| text.matches("VIOLATION").count()), [1, 1]);
     run_shards(&directory, &format!("{sweep} --format json"), 3);

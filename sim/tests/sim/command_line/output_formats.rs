@@ -67,8 +67,8 @@ fn the_json_lines_of_a_sweep_are_its_runs_and_then_the_summary() {
             )
         })
         .collect();
-    let of = |name, verdict| (4..7).map(move |seed| (name, seed, verdict));
-    assert_eq!(results, of("calm", "ok").chain(of("failing", "expectation")).collect::<Vec<_>>());
+    let round = |seed| [("calm", seed, "ok"), ("failing", seed, "expectation")];
+    assert_eq!(results, Vec::from_iter((4..7).flat_map(round)));
     assert_eq!((last["type"].as_str(), last["schema_version"].as_u64()), (Some("sweep"), Some(1)));
     assert_eq!((last["runs"].as_u64(), last["expectations"].as_u64()), (Some(6), Some(3)));
 }

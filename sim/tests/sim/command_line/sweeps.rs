@@ -26,7 +26,7 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     assert_eq!(sweep(4), one);
     let summary = json(&one);
     assert_eq!(summary["expectations"], 4);
-    assert_eq!(summary["runs"], 10);
+    assert_eq!(summary["runs"], 309);
     assert_eq!(summary["failures"][0]["seed"], 0);
     let artifact = summary["failures"][3]["artifact"].as_str().unwrap();
     assert!(directory.path(artifact).join("result.json").is_file());
