@@ -15,7 +15,7 @@ mod process;
 mod list;
 mod explain;
 mod file_generators;
-mod new_system_crate;
+mod starter;
 mod completions;
 
 use super::arguments::{Arguments, Command, FailureArguments};
@@ -51,7 +51,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema => file_generators::schema(&mut output),
-        Command::New(arguments) if arguments.system => new_system_crate::create(&arguments.file, &mut output),
+        Command::New(arguments) if arguments.system => starter::create(&arguments.file, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => {
             completions::completions(simulator.system(), arguments.shell, &mut output)
