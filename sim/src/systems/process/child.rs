@@ -14,6 +14,9 @@ const START_TIMEOUT_FACTOR: u32 = 4;
 /// Their number: those for `hello`, for `reset`, and for the first `start` or the first batch.
 const SLOW_OUTPUTS: u8 = 3;
 
+/// The most lines of text before the output for `hello`.
+const BANNER_LINES_MAX: usize = 1_000;
+
 /// The most lines of stderr in an error message.
 const STDERR_LINES_MAX: usize = 20;
 
@@ -36,13 +39,28 @@ impl Child {
     }
 
     fn greet(&mut self) -> Result<Hello, Violation> {
-        let line = self.exchange(HELLO)?;
+        let first = self.exchange(HELLO)?;
+        let line = self.skip_banner(first.clone()).unwrap_or(first);
         let hello = Hello::parse(&line).map_err(|mistake| invalid(&mistake, HELLO, &line))?;
         if hello.promises.is_some() {
             self.field_of_nodes = "deadline";
         }
         self.reset()?;
         Ok(hello)
+    }
+
+    /// The first line that may be an output. Runtimes and libraries print text before a program can redirect it.
+    #[allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "no run has begun")]
+    fn skip_banner(&mut self, mut line: String) -> Option<String> {
+        let (started, timeout) =
+            (std::time::Instant::now(), self.timeout.saturating_mul(START_TIMEOUT_FACTOR));
+        for _ in 0..=BANNER_LINES_MAX {
+            if line.trim_start().starts_with('{') || line.contains("\"protocol\":") {
+                return Some(line);
+            }
+            line = self.pipes.exchange(&[], 1, timeout.saturating_sub(started.elapsed())).ok()?;
+        }
+        None
     }
 
     /// Makes the process forget its nodes. This also shows that it has printed one line per input so far.

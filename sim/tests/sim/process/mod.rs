@@ -168,6 +168,13 @@ fn a_program_that_does_not_answer_hello_is_refused_with_the_reason() {
     }
 }
 
+#[test]
+fn text_before_hello_is_skipped() {
+    let system = format!("echo '[INFO] up'; echo; seq 998; {}", after_start(r#"echo '{"error":"greeted"}'"#));
+    Seaworthy::new().expect(&system, "run message-orders", 1, &["an error: greeted"]);
+    Seaworthy::new().expect("echo usage: raft PORT", "sweep", 2, &["output: usage: raft PORT"]);
+}
+
 /// The verdict does not depend on the timeout, since the process never answers.
 #[test]
 fn a_process_that_hangs_is_a_violation() {
