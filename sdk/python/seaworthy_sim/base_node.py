@@ -1,6 +1,7 @@
 """What the nodes of a Raft and of other systems have in common."""
 
 import binascii
+import math
 import random
 from collections.abc import Callable
 from typing import Any, cast
@@ -128,7 +129,7 @@ class BaseNode:
         """The output of the protocol for this step so far."""
         deadline = self.__timers.deadline()
         if self.deadline is not None and (deadline is None or self.deadline < deadline):
-            deadline = self.deadline
+            deadline = math.ceil(self.deadline)
         return {"deadline": deadline, "writes": self.writes, "sends": self.sends, **self._output_fields}
 
     def _dispatch_input(self, event: Json) -> None:

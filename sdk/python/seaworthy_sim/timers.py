@@ -8,6 +8,8 @@ class Timer:
     """A call in the future. A crash cancels it."""
 
     def __init__(self, callback: Callable[[], object], delay: int, repeats: bool) -> None:
+        if 0 < delay < 1:
+            raise ValueError(f"a delay is in microseconds, and {delay} looks like seconds")
         self._callback = callback
         # Each timeout must move the deadline on.
         self._delay = max(int(delay), 1)
