@@ -107,12 +107,13 @@ class Final(raft.Node):
         committed = self.log[: self.commit + 1]
         if any(self.id not in entry["membership"]["voters"] for entry in committed if "membership" in entry):
             return dict(super().step(dict(event, type="nothing")), deadline=None)
-        output = super().step(event)
-        for change in event.get("changes", []):
+        return super().step(event)
+
+    def on_change_membership(self, changes: list[Json]) -> None:
+        for change in changes:
             voters = [node for node in (1, 2, 3) if node != change["node"] or change["becomes"] == "voter"]
-            output["membership"] = dict(voters=voters)
-            self.save_entries(len(self.log), [dict(term=self.term, data="", membership=output["membership"])])
-        return output
+            self.show_membership(dict(voters=voters))
+            self.save_entries(len(self.log), [dict(term=self.term, data="", membership=dict(voters=voters))])
 
 
 class Strict(raft.Node):
