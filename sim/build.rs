@@ -1,5 +1,5 @@
-//! Writes the list of the bundled scenarios, whose texts are compiled into the library, and finds out where cargo got
-//! these sources, for `seaworthy new --system`.
+//! Writes the lists of the bundled scenarios and of the SDKs' files, whose texts are compiled into the library, and finds out
+//! where cargo got these sources, for `seaworthy new --system`.
 //!
 //! A package holds only the files below its crate. So `included/` has a symbolic link to each file from elsewhere that is
 //! compiled in, and `cargo package` replaces the links by copies.
@@ -35,7 +35,22 @@ fn main() -> io::Result<()> {
     }
     list.push_str("]\n");
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
-    fs::write(out.join("bundled.rs"), list)
+    fs::write(out.join("bundled.rs"), list)?;
+
+    for list in ["python/files", "typescript/files", "java/files", "go/files", "go/tool-files"] {
+        let code = sdk_files(&manifest.join(format!("included/sdk/{list}.txt")))?;
+        fs::write(out.join(format!("{}.rs", list.replace('/', "-"))), code)?;
+    }
+    Ok(())
+}
+
+/// A slice with the path and the text of each file that `list` names. The folder itself is not watched, because each
+/// build or run of an SDK changes it.
+fn sdk_files(list: &Path) -> io::Result<String> {
+    println!("cargo::rerun-if-changed={}", list.display());
+    let entry = |path| format!("    ({path:?}, include_str!({:?})),\n", list.with_file_name(path));
+    let paths = fs::read_to_string(list)?;
+    Ok(format!("&[\n{}]\n", String::from_iter(paths.lines().map(entry))))
 }
 
 /// How another crate depends on these sources, in the TOML of a dependency.

@@ -8,6 +8,9 @@ pub mod queue;
 pub mod lock;
 pub mod batching;
 pub mod primary_backup;
+// The starter of `--kind convergent`, which .ci/packages builds and tests as a crate of its own.
+#[cfg(clippy)]
+pub mod gossip_counter;
 pub mod optimized_log;
 pub mod viewstamped;
 

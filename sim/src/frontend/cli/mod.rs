@@ -88,7 +88,9 @@ impl Simulator {
     pub fn main(&self) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let path = || shell_quoted(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
-        let name = self.system().program.map_or_else(path, str::to_owned);
+        let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+        let name = variable("SEAWORTHY_COMMAND")
+            .unwrap_or_else(|| self.system().program.map_or_else(path, str::to_owned));
         let mut command = for_program(Arguments::command(), &name, self.system());
         // In a terminal without a width, the help would have one word per line.
         if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
@@ -98,7 +100,8 @@ impl Simulator {
         let exit = match matches.and_then(|matches| Arguments::from_arg_matches(&matches)) {
             Ok(arguments) => {
                 #[cfg(feature = "process")]
-                let name = name + &arguments.system.as_options();
+                let name = variable("SEAWORTHY_SYSTEM_COMMAND")
+                    .unwrap_or_else(|| name + &arguments.system.as_options());
                 set_program(name + &arguments.without.as_options());
                 commands::dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
             }

@@ -8,6 +8,7 @@ mod sweeps;
 mod shrink_and_keep;
 mod habits;
 mod paths;
+mod starters;
 #[cfg(unix)]
 mod output_files;
 mod campaigns;

@@ -225,6 +225,14 @@ pub(crate) enum Command {
     /// Check or debug a system in another language, for --system
     #[cfg(feature = "process")]
     Process(process::ProcessArguments),
+    /// Test ordinary Go: your package, a Raft lab or a Maelstrom solution
+    #[cfg(all(unix, feature = "cli"))]
+    #[command(disable_help_flag = true)]
+    Go {
+        /// See `go --help`
+        #[arg(value_name = "ARGUMENT", trailing_var_arg = true, allow_hyphen_values = true)]
+        _arguments: Vec<std::ffi::OsString>,
+    },
     /// List scenarios, injected bugs and properties
     List(ListArguments),
     /// Explain an error code, a property or an injected bug
@@ -234,7 +242,7 @@ pub(crate) enum Command {
     },
     /// Print the JSON Schema of scenario files, for editors
     Schema,
-    /// Create a scenario file, or a crate to test your own protocol
+    /// Create a scenario file, or a project to test your own protocol
     New(new::NewArguments),
     /// Print a completion script for your shell
     Completions(CompletionsArguments),

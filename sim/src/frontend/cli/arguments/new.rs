@@ -2,7 +2,7 @@
 
 use super::values::seed;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 
 #[derive(Debug, Args)]
@@ -10,9 +10,21 @@ pub(crate) struct NewArguments {
     /// File to create; it must not exist yet. "-" is standard output
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
-    /// Create a crate of this name instead, with a small protocol under test
+    /// Create a project of this name instead, with a small protocol under test
     #[arg(long, conflicts_with = "random")]
     pub(crate) system: bool,
+    /// Language of that project
+    #[arg(long, default_value = "rust", ignore_case = true, requires = "system", conflicts_with = "random")]
+    pub(crate) language: Language,
+    /// What its protocol guarantees
+    #[arg(
+        long,
+        default_value = "linearizable",
+        ignore_case = true,
+        requires = "system",
+        conflicts_with = "random"
+    )]
+    pub(crate) kind: Kind,
     /// Write a random scenario of this generator, such as staged; `seaworthy list scenarios` shows the names
     #[arg(long, value_name = "NAME", group = "random")]
     generator: Option<String>,
@@ -32,6 +44,24 @@ pub(crate) struct NewArguments {
     /// Inject a bug into it; `seaworthy list bugs` shows the names
     #[arg(long, alias = "plant", value_name = "BUG", requires = "random")]
     pub(crate) inject: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(crate) enum Language {
+    Rust,
+    #[value(alias = "py")]
+    Python,
+    #[value(alias = "ts")]
+    Typescript,
+    #[value(alias = "golang")]
+    Go,
+    Java,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(crate) enum Kind {
+    Linearizable,
+    Convergent,
 }
 
 impl NewArguments {

@@ -15,7 +15,10 @@ mod process;
 mod list;
 mod explain;
 mod file_generators;
+mod sdk_files;
 mod starter;
+#[cfg(all(unix, feature = "cli"))]
+mod go;
 mod completions;
 
 use super::arguments::{Arguments, Command, FailureArguments};
@@ -48,10 +51,12 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
         Command::Check(arguments) => check::check(&arguments, &mut output),
         #[cfg(feature = "process")]
         Command::Process(process) => process::process(&arguments.system, &process, &mut output),
+        #[cfg(all(unix, feature = "cli"))]
+        Command::Go { .. } => go::go(),
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema => file_generators::schema(&mut output),
-        Command::New(arguments) if arguments.system => starter::create(&arguments.file, &mut output),
+        Command::New(arguments) if arguments.system => starter::create(&arguments, &mut output),
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => {
             completions::completions(simulator.system(), arguments.shell, &mut output)

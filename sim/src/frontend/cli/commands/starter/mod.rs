@@ -1,84 +1,97 @@
-//! `seaworthy new --system`: creates a crate with a small protocol, its tests and its fuzz target.
+//! `seaworthy new --system`: creates a project with a small protocol that has a bug, its tests and its build file.
 
+mod rust_crate;
+
+use super::sdk_files::{self, SdkFiles};
+use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::shell_quoted;
 use std::fs;
-use std::path::Path;
 
-/// The name of the system in [`FILES`].
-const SYSTEM: &str = "\"primary-backup\"";
-
-/// The path and the text of each file. `CRATE` stands for the name of the crate, `MODULE` for that name in Rust code, and
-/// `ORIGIN` for the source of this one.
-const FILES: [(&str, &str); 8] = [
-    ("Cargo.toml", include_str!("../../../../included/template/manifest.toml")),
-    (".cargo/config.toml", include_str!("../../../../included/template/config.toml")),
-    ("src/lib.rs", include_str!("../../../../included/primary_backup.rs")),
-    ("src/main.rs", include_str!("../../../../included/template/main.rs")),
-    ("tests/simulation.rs", include_str!("../../../../included/template/simulation.rs")),
-    ("fuzz/Cargo.toml", include_str!("../../../../included/template/fuzz/manifest.toml")),
-    (
-        "fuzz/fuzz_targets/message_orders.rs",
-        include_str!("../../../../included/template/fuzz/message_orders.rs"),
-    ),
-    (".gitignore", "/target\n/seaworthy.out\n/fuzz/target\n/fuzz/artifacts\n/fuzz/coverage\n"),
-];
-
-/// Names that a library cannot have: Rust's keywords and crates, cargo's folders, and the crates of the template.
-const RESERVED: &str = "abstract as async await become box break const continue crate do dyn else enum extern false final fn for \
-    gen if impl in let loop macro match mod move mut override priv pub ref return self Self static struct super trait true try \
-    type typeof unsafe unsized use virtual where while yield alloc core std test build deps examples incremental \
-    libfuzzer_sys message_orders seaworthy_sim";
-
-/// Creates the crate in a new folder, whose name it gets.
-pub(crate) fn create(folder: &Path, output: &mut Output) -> Result<Exit, Error> {
+/// Creates the project in a new folder, whose name it gets.
+pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
+    let (folder, kind) = (&arguments.file, arguments.kind);
+    let starter = SdkStarter::of(arguments.language);
     let shown = shell_quoted(&folder.to_string_lossy());
     let is_name = |name: &&str| {
         name.starts_with(|c: char| c.is_ascii_alphabetic())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
     };
     let name = folder.file_name().and_then(|name| name.to_str()).filter(is_name).ok_or_else(|| {
+        let project = if starter.is_some() { "project" } else { "crate" };
         Error::Input(format!(
-            "{shown} is no name for a crate: use a letter, then letters, digits and dashes, as in my-protocol"
+            "{shown} is no name for a {project}: use a letter, then letters, digits and dashes, as in my-protocol"
         ))
     })?;
-    if folder.exists() {
+    if folder.symlink_metadata().is_ok() {
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
-    let module = name.replace('-', "_");
-    if RESERVED.split(' ').any(|reserved| reserved == module) {
-        return Err(Error::Input(format!(
-            "{name} is a reserved name in Rust or in this crate: choose another, as in my-protocol"
-        )));
-    }
-    let values = [("CRATE", name), ("MODULE", &module), ("ORIGIN", origin()), (SYSTEM, &format!("{name:?}"))];
-    let write = |(file, text): &(&str, &str)| {
-        let path = folder.join(file);
-        fs::create_dir_all(path.parent().unwrap_or(folder))?;
-        fs::write(path, fill_in(text, &values))
+    let files = match &starter {
+        Some(starter) => starter.files(name, kind)?,
+        None => rust_crate::files(name, kind)?,
     };
-    FILES
-        .iter()
-        .try_for_each(write)
+    // `create_dir` fails if a path such as new/../old leads to a folder that exists.
+    (folder.parent().map_or(Ok(()), fs::create_dir_all))
+        .and_then(|()| fs::create_dir(folder))
+        .and_then(|()| sdk_files::write(folder, &files))
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
-    output.line(format_args!(
-        "wrote {shown}; its protocol in src/lib.rs has a bug. To find it, by a sweep or by the fuzzer:"
-    ))?;
-    output.line(format_args!("cd {shown} && cargo run -- sweep swarm"))?;
-    output.line(format_args!("cd {shown} && cargo fuzz run --sanitizer none message_orders"))?;
+    if let Some(starter) = starter {
+        let (node, _) =
+            files.iter().find(|(_, text)| text.contains("The bug:")).expect("a starter has a bug");
+        output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
+        output.line(format_args!("cd {shown} && {}", starter.test_command))?;
+    } else {
+        output.line(format_args!(
+            "wrote {shown}; its protocol in src/lib.rs has a bug. To find it, by a sweep or by the fuzzer:"
+        ))?;
+        output.line(format_args!("cd {shown} && cargo run -- sweep swarm"))?;
+        output.line(format_args!("cd {shown} && cargo fuzz run --sanitizer none message_orders"))?;
+    }
     output.flush()?;
     Ok(Exit::Ok)
 }
 
-/// The sources from which this program was built, which are the ones that fit its template.
-fn origin() -> &'static str {
-    const ORIGIN: &str = env!("SEAWORTHY_ORIGIN");
-    let is_gone = ORIGIN.starts_with("path") && !Path::new(env!("CARGO_MANIFEST_DIR")).is_dir();
-    if is_gone { concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"") } else { ORIGIN }
+/// The starter of a language that has an SDK.
+struct SdkStarter {
+    /// The SDK, with the files of the project below `starter/common` and `starter/KIND`.
+    sdk: SdkFiles,
+    /// Where the project has its copy of the SDK.
+    sdk_folder: &'static str,
+    test_command: &'static str,
 }
 
-/// Replaces each placeholder by its value. A value that contains a placeholder stays as it is.
-fn fill_in(text: &str, values: &[(&str, &str)]) -> String {
-    let Some(((placeholder, value), others)) = values.split_first() else { return text.to_owned() };
-    Vec::from_iter(text.split(placeholder).map(|part| fill_in(part, others))).join(value)
+impl SdkStarter {
+    fn of(language: Language) -> Option<Self> {
+        let (sdk, sdk_folder, test_command) = match language {
+            Language::Rust => return None,
+            // Python imports a package that lies beside the script.
+            Language::Python => (sdk_files::PYTHON, "", "pip install pytest && pytest"),
+            Language::Typescript => (sdk_files::TYPESCRIPT, "seaworthy-sdk/", "npm install && npm test"),
+            Language::Go => (sdk_files::GO, "seaworthy-sdk/", "go test ./..."),
+            Language::Java => (sdk_files::JAVA, "seaworthy-sdk/", "mvn -q test"),
+        };
+        Some(Self { sdk, sdk_folder, test_command })
+    }
+
+    /// The path and the text of each file of the project `name`.
+    fn files(&self, name: &str, kind: Kind) -> Result<Vec<(String, String)>, Error> {
+        if ["seaworthy", "seaworthy-sim", "seaworthy-sdk"].contains(&&*name.to_lowercase().replace('_', "-"))
+        {
+            return Err(Error::Input(format!(
+                "{name} is a name of the SDK: choose another, as in my-protocol"
+            )));
+        }
+        let of_kind = match kind {
+            Kind::Linearizable => "linearizable/",
+            Kind::Convergent => "convergent/",
+        };
+        let place = |(path, text): &(&str, &str)| {
+            let Some(path) = path.strip_prefix("starter/") else {
+                return Some((format!("{}{path}", self.sdk_folder), (*text).to_owned()));
+            };
+            let path = path.strip_prefix("common/").or_else(|| path.strip_prefix(of_kind))?;
+            Some((path.replace("gitignore", ".gitignore"), text.replace("my-protocol", name)))
+        };
+        Ok(self.sdk.iter().filter_map(place).collect())
+    }
 }

@@ -1,0 +1,35 @@
+//! The sources of the SDKs, which the program carries so that their users need no registry.
+
+use std::path::Path;
+use std::{fs, io};
+
+/// The path below `sdk/LANGUAGE` and the text of each file.
+pub(super) type SdkFiles = &'static [(&'static str, &'static str)];
+
+macro_rules! listed_in {
+    ($list:literal) => {
+        include!(concat!(env!("OUT_DIR"), "/", $list, ".rs"))
+    };
+}
+
+pub(super) static PYTHON: SdkFiles = listed_in!("python-files");
+pub(super) static TYPESCRIPT: SdkFiles = listed_in!("typescript-files");
+pub(super) static JAVA: SdkFiles = listed_in!("java-files");
+pub(super) static GO: SdkFiles = listed_in!("go-files");
+/// What `seaworthy go` needs besides [`GO`].
+#[cfg(all(unix, feature = "cli"))]
+pub(super) static GO_TOOL: SdkFiles = listed_in!("go-tool-files");
+
+/// Writes each text to its path below `folder`. A script gets the permission to run.
+pub(super) fn write<S: AsRef<str>>(folder: &Path, files: &[(S, S)]) -> io::Result<()> {
+    for (path, text) in files {
+        let path = folder.join(path.as_ref());
+        fs::create_dir_all(path.parent().unwrap_or(folder))?;
+        fs::write(&path, text.as_ref())?;
+        #[cfg(unix)]
+        if text.as_ref().starts_with("#!/") {
+            fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
+        }
+    }
+    Ok(())
+}

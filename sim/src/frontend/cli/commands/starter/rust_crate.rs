@@ -1,0 +1,84 @@
+//! The starter in Rust: a crate with a protocol, its tests and its fuzz target.
+
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::new::Kind;
+use crate::frontend::cli::terminal::output;
+use std::path::Path;
+
+macro_rules! included {
+    ($path:literal) => {
+        include_str!(concat!("../../../../../included/", $path))
+    };
+}
+
+/// Names that a library cannot have: Rust's keywords and crates, cargo's folders, and the crates of the template.
+const RESERVED: &str = "abstract as async await become box break const continue crate do dyn else enum extern false final fn for \
+    gen if impl in let loop macro match mod move mut override priv pub ref return self Self static struct super trait true try \
+    type typeof unsafe unsized use virtual where while yield alloc core std test build deps examples incremental \
+    libfuzzer_sys message_orders seaworthy_sim";
+
+/// What the commands of the convergent protocol derive their traits from.
+const DERIVES: &str = r#"
+arbitrary = { version = "1", features = ["derive"] }
+serde = { version = "1", features = ["derive"] }"#;
+
+/// The path and the text of each file of the crate `name`.
+pub(super) fn files(name: &str, kind: Kind) -> Result<Vec<(String, String)>, Error> {
+    let (system, protocol, test, dependencies) = match kind {
+        Kind::Linearizable => {
+            ("\"primary-backup\"", included!("primary_backup.rs"), included!("template/simulation.rs"), "")
+        }
+        Kind::Convergent => (
+            "\"gossip-counter\"",
+            included!("gossip_counter.rs"),
+            included!("template/convergence.rs"),
+            DERIVES,
+        ),
+    };
+    let module = name.replace('-', "_");
+    if RESERVED.split(' ').any(|reserved| reserved == module)
+        || dependencies.contains(&format!("\n{module} ="))
+    {
+        return Err(Error::Input(format!(
+            "{name} is a reserved name in Rust or in this crate: choose another, as in my-protocol"
+        )));
+    }
+    let files = [
+        ("Cargo.toml", included!("template/manifest.toml")),
+        (".cargo/config.toml", included!("template/config.toml")),
+        ("src/lib.rs", protocol),
+        ("src/main.rs", included!("template/main.rs")),
+        ("tests/simulation.rs", test),
+        ("fuzz/Cargo.toml", included!("template/fuzz/manifest.toml")),
+        ("fuzz/fuzz_targets/message_orders.rs", included!("template/fuzz/message_orders.rs")),
+        (".gitignore", "/target\n/seaworthy.out\n/fuzz/target\n/fuzz/artifacts\n/fuzz/coverage\n"),
+    ];
+    let values = [
+        ("CRATE", name),
+        ("MODULE", &module),
+        ("ORIGIN", origin()),
+        ("\nDEPENDENCIES", dependencies),
+        (system, &format!("{name:?}")),
+    ];
+    Ok(files.map(|(path, text)| (path.to_owned(), fill_in(text, &values))).into())
+}
+
+/// The sources from which this program was built, which are the ones that fit its template.
+fn origin() -> &'static str {
+    const ORIGIN: &str = env!("SEAWORTHY_ORIGIN");
+    let is_gone = ORIGIN.starts_with("path") && !Path::new(env!("CARGO_MANIFEST_DIR")).is_dir();
+    if !is_gone {
+        return ORIGIN;
+    }
+    output::note(
+        "This program was built elsewhere. In both files Cargo.toml, give seaworthy-sim the `path` of the folder sim \
+         in a clone of Seaworthy. Another --language needs no clone.",
+    );
+    concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"")
+}
+
+/// Replaces each placeholder by its value. A value that contains a placeholder stays as it is.
+fn fill_in(text: &str, values: &[(&str, &str)]) -> String {
+    let Some(((placeholder, value), others)) = values.split_first() else { return text.to_owned() };
+    Vec::from_iter(text.split(placeholder).map(|part| fill_in(part, others))).join(value)
+}

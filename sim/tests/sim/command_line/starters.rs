@@ -1,0 +1,62 @@
+//! What `new --system` writes and refuses. `.ci/starters` builds and runs the projects.
+
+use crate::program::CommandResult;
+use crate::test_directory::TestDirectory;
+use std::fs;
+
+#[test]
+fn each_starter_has_a_short_node_with_the_name_of_its_folder() {
+    let directory = TestDirectory::new();
+    for language in ["rust", "python", "typescript", "go", "java"] {
+        for (kind, protocol) in [("linearizable", "primary"), ("convergent", "counter")] {
+            let name = format!("{language}-{kind}");
+            let result = directory.run(&format!("new --system a/{name} --language {language} --kind {kind}"));
+            let printed = result.expect(0, " has a bug").text();
+            let node = printed.split_once("protocol in ").unwrap().1.split_once(' ').unwrap().0;
+            let project = directory.path("a").join(&name);
+            let text = fs::read_to_string(project.join(node)).unwrap();
+            assert!(text.lines().count() <= 150 && text.contains(protocol) && text.contains(&name), "{text}");
+            assert!(project.join(".gitignore").exists());
+        }
+    }
+}
+
+#[test]
+fn wrong_usage_writes_nothing() {
+    let directory = TestDirectory::new();
+    fs::create_dir(directory.path("mine")).unwrap();
+    for (arguments, message) in [
+        ("--system mine --language go", "already exists"),
+        ("--system other/../mine --language go", "cannot create"),
+        ("--system mine/a --language cobol", "rust, python, typescript, go, java"),
+        ("--system mine/a --kind raft", "linearizable, convergent"),
+        ("mine/a --language python", "--system"),
+        ("mine/a --kind convergent --swarm 1", "cannot be used with"),
+        ("--system mine/1st --language java", "no name for a project"),
+        ("--system mine/seaworthy_sim --language python", "a name of the SDK"),
+        ("--system mine/serde --kind convergent", "a reserved name"),
+    ] {
+        directory.run(&format!("new {arguments}")).expect(2, message);
+    }
+    assert_eq!(fs::read_dir(directory.path("mine")).unwrap().count(), 0);
+}
+
+#[test]
+fn a_wrapper_names_itself_in_suggested_commands() {
+    let directory = TestDirectory::new();
+    for variable in ["SEAWORTHY_COMMAND", "SEAWORTHY_SYSTEM_COMMAND"] {
+        let mut command = directory.command("run failing.json");
+        CommandResult::of(command.env(variable, "my wrapper")).expect(1, "my wrapper replay ");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn go_says_what_is_missing() {
+    let directory = TestDirectory::new();
+    let mut command = directory.command("go build");
+    command.env("PATH", directory.path("empty")).env("XDG_CACHE_HOME", directory.path("cache"));
+    CommandResult::of(&mut command).expect(2, "install Go");
+    assert_eq!(fs::read_dir(directory.path("cache/seaworthy")).unwrap().count(), 0);
+    directory.run("--without liveness go build").expect(2, "the first argument");
+}
