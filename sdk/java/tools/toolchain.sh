@@ -70,23 +70,36 @@ compile() {
     echo "$stamp" >"$output/stamp"
 }
 
-# Compiles the SDK and src/main/java, and sets class_path.
+# Compiles the SDK and src/main/java, and sets libraries and class_path.
 compile_main() {
     local sdk_jars own_jars
     require_java
     sdk_jars=$(jars_of "$java_sdk")
     own_jars=$(jars_of .)
     (cd "$java_sdk" && compile "$java_target/java/sdk" "$sdk_jars/*" src/main/java)
-    class_path="$java_target/java/sdk:$sdk_jars/*"
+    libraries="$sdk_jars/*:$own_jars/*"
+    class_path=$libraries:$java_target/java/sdk
     if [[ ! . -ef $java_sdk ]]; then
-        compile "$java_output/main" "$class_path:$own_jars/*" src/main/java
-        class_path="$java_output/main:$class_path:$own_jars/*"
+        compile "$java_output/main" "$class_path" src/main/java
+        class_path+=:$java_output/main
     fi
 }
 
+# build_node MAIN_CLASS [INPUTS]: the classes of libraries that this file of inputs loads go into an archive, from which
+# a JVM starts faster.
 build_node() {
+    local node=$java_target/nodes/${PWD##*/} archive
     compile_main
-    java "${short_lived[@]}" -cp "$class_path" seaworthy.Launcher "$java_target/nodes/${PWD##*/}" "$1"
+    java "${short_lived[@]}" -cp "$class_path" seaworthy.Launcher "$node" "$1"
+    (($# == 2)) || return 0
+    archive=$java_cache/jars/$({ java --full-version && echo "$libraries" && cat "$2"; } | cksum | tr ' ' -).jsa
+    if [[ ! -f $archive ]]; then
+        (cd "$java_output" && SEAWORTHY_JAVA_OPTIONS=-XX:DumpLoadedClassList=classes.txt "$node") <"$2" >/dev/null
+        java "${short_lived[@]}" -cp "$libraries" -Xshare:dump -XX:SharedClassListFile="$java_output/classes.txt" \
+            -XX:SharedArchiveFile="$archive.$$" >"$java_output/archive.log"
+        mv -f "$archive.$$" "$archive"
+    fi
+    java "${short_lived[@]}" -cp "$class_path" seaworthy.Launcher "$node" "$1" -XX:SharedArchiveFile="$archive"
 }
 
 # Compiles and runs src/test/java, and adds it to class_path. The arguments are for JUnit's console launcher.

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,18 +18,20 @@ import java.util.stream.Stream;
 public final class Launcher {
     private Launcher() {}
 
-    /** Usage: {@code java -cp CLASS_PATH seaworthy.Launcher SCRIPT MAIN_CLASS}. */
+    /** Usage: {@code java -cp CLASS_PATH seaworthy.Launcher SCRIPT MAIN_CLASS [JVM_OPTION]...}. */
     public static void main(String[] arguments) throws IOException {
-        if (arguments.length != 2) {
-            System.err.println("usage: java -cp CLASS_PATH seaworthy.Launcher SCRIPT MAIN_CLASS");
+        if (arguments.length < 2) {
+            System.err.println("usage: java -cp CLASS_PATH seaworthy.Launcher SCRIPT MAIN_CLASS [JVM_OPTION]...");
             System.exit(2);
         }
-        write(Path.of(arguments[0]), arguments[1]);
+        write(Path.of(arguments[0]), arguments[1], Arrays.copyOfRange(arguments, 2, arguments.length));
     }
 
-    static void write(Path script, String mainClass) throws IOException {
+    static void write(Path script, String mainClass, String... options) throws IOException {
+        List<String> java = Jvm.command();
+        java.addAll(List.of(options));
         String program = shellWords(List.of("-cp", classPath(), Jvm.class.getName(), mainClass));
-        String command = shellWords(Jvm.command()) + " $SEAWORTHY_JAVA_OPTIONS " + program;
+        String command = shellWords(java) + " $SEAWORTHY_JAVA_OPTIONS " + program;
         // Another test may be running the script.
         Path folder = script.toAbsolutePath().getParent();
         if (!Files.isDirectory(folder)) {
