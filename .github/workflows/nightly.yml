@@ -52,6 +52,24 @@ jobs:
         # With `--lib`, the unit tests of the simulator are optimized.
         run: FULL_TESTS=1 cargo test --locked -p seaworthy-core -p seaworthy-sim --lib --tests
 
+  long-steps:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    container:
+      image: rust:1.95-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run --keep-going nightly
+
   # .ci/run builds only `seaworthy` from its packages.
   packages:
     runs-on: ubuntu-24.04
@@ -131,6 +149,7 @@ jobs:
         with:
           go-version: "1.26"
           cache: false
+      - run: apt-get update -q && apt-get install -qy --no-install-recommends openjdk-17-jdk-headless maven
       - run: adapters/crash-test/run --install --check
       - run: cargo build --locked --release -p seaworthy-examples
       - run: adapters/crash-test/search_benchmark.py
