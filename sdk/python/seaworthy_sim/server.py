@@ -96,7 +96,7 @@ class _RunningNode:
 
 def _take_stdout() -> BinaryIO:
     """The pipe to the simulator. All other code, also in C, prints to stderr afterwards."""
-    pipe = open(os.dup(1), "wb", buffering=1 << 16)  # noqa: SIM115
+    pipe = open(os.dup(1), "wb", buffering=1 << 16)
     os.dup2(2, 1)
     sys.stdout.flush()
     sys.stdout = sys.stderr
@@ -111,7 +111,7 @@ def _describe(error: BaseException) -> str:
     errors = [error]
     while (cause := errors[-1].__cause__) and cause not in errors:
         errors.append(cause)
-    lines = []
+    lines: list[str] = []
     for each in errors:
         lines.append(f"{'caused by ' if lines else ''}{type(each).__name__}: {each}".removesuffix(": "))
         for frame in reversed(traceback.extract_tb(each.__traceback__, limit=-30)):

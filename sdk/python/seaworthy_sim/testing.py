@@ -26,7 +26,7 @@ def sweep(
     A sweep without a verdict, for example because nothing was run, raises RuntimeError.
     """
     __tracebackhide__ = True
-    words = [sys.executable, system] if isinstance(system, (str, os.PathLike)) else system
+    words: Sequence[StrPath] = [sys.executable, system] if isinstance(system, (str, os.PathLike)) else system
     given = {option.partition("=")[0] for option in options}
     flags = {"--max-failures": 1}
     if "--for" not in given:
@@ -35,7 +35,7 @@ def sweep(
             flags["--swarm-seeds"] = 2
     flags |= {flag: value for flag, value in [("--seeds", seeds), ("--swarm-seeds", swarm_seeds)] if value is not None}
     program = _program()
-    command = [program, "--system", shlex.join(map(os.fspath, words)), "sweep", *map(os.fspath, scenarios), *options]
+    command = [program, "--system", shlex.join(str(word) for word in words), "sweep", *map(str, scenarios), *options]
     command += [f"{flag}={value}" for flag, value in flags.items() if flag not in given]
     environment = os.environ | {"SEAWORTHY_COMMAND": shlex.quote(program)}
     result = subprocess.run(
