@@ -12,7 +12,7 @@ type Message struct {
 	Kind string
 	Term uint64 // Only in a Raft.
 
-	fields, payload Value
+	fields, payload, text Value
 }
 
 // Decode stores the fields that the sender has passed, as [Value.Decode] does.
@@ -43,6 +43,11 @@ func (m Message) Payload() []byte {
 		return decoded[[]byte](m.payload) // It has escapes, or is not Base64.
 	}
 	return payload
+}
+
+// Text returns the text that the sender has passed to [BaseNode.SendPayload].
+func (m Message) Text() string {
+	return object{{[]byte("text"), m.text}}.text("text")
 }
 
 // Send sends a message, with the fields of a struct or a map, or with nil. It leaves when all writes so far and of this
@@ -101,6 +106,8 @@ func (n *BaseNode) readMessage(in *input) Message {
 		}
 		if string(field.key) == "payload" {
 			message.payload = Value(w[len(w)-len(field.value):])
+		} else if string(field.key) == "text" {
+			message.text = Value(w[len(w)-len(field.value):])
 		}
 	}
 	message.fields = w.end()

@@ -99,10 +99,18 @@ func (w objectWriter) end() []byte {
 }
 
 func appendText(b []byte, text string) []byte {
-	for i := range len(text) {
-		if c := text[i]; c < ' ' || '~' < c || c == '"' || c == '\\' {
-			return append(b, encode(text)...)
-		}
+	if !isPlain(text) {
+		return append(b, encode(text)...)
 	}
 	return append(append(append(b, '"'), text...), '"')
+}
+
+// isPlain reports whether JSON needs no escapes for a text.
+func isPlain(text string) bool {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || '~' < c || c == '"' || c == '\\' {
+			return false
+		}
+	}
+	return true
 }

@@ -44,6 +44,10 @@ func encode(value any) []byte {
 	switch value := value.(type) {
 	case int:
 		return strconv.AppendInt(nil, int64(value), 10)
+	case string:
+		if isPlain(value) {
+			return appendText(make([]byte, 0, len(value)+2), value)
+		}
 	case uint64:
 		return strconv.AppendUint(nil, value, 10)
 	}
