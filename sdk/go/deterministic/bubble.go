@@ -107,7 +107,7 @@ func (b *Bubble) Close() {
 	b.group.Destroy()
 }
 
-const garbageBytesMin = 16 << 20
+const garbageBytesMin = 8 << 20
 
 var nextCollection uint64 = garbageBytesMin
 

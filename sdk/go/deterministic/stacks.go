@@ -19,15 +19,18 @@ func frameAt(pc uintptr) runtime.Frame {
 	return frame
 }
 
-var ownCode = map[uintptr]bool{}
+// ownCode is a cache. A map would take much of the time of a scheduling point.
+var ownCode [4093]struct {
+	pc    uintptr
+	isOwn bool
+}
 
 func isOwnCode(pc uintptr) bool {
-	isOwn, isKnown := ownCode[pc]
-	if !isKnown {
-		isOwn = slices.Contains(ownFolders(), path.Dir(frameAt(pc).File))
-		ownCode[pc] = isOwn
+	entry := &ownCode[pc%uintptr(len(ownCode))]
+	if entry.pc != pc {
+		entry.pc, entry.isOwn = pc, slices.Contains(ownFolders(), path.Dir(frameAt(pc).File))
 	}
-	return isOwn
+	return entry.isOwn
 }
 
 func placeOf(pc uintptr) string { return describeFrame(frameAt(pc)) }

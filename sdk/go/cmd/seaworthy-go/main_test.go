@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +18,15 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
+	// The tool's cache would keep a program for each temporary folder. That of Go stays.
+	goCache, err := exec.Command("go", "env", "GOCACHE").Output()
+	cache, folderErr := os.MkdirTemp("", "seaworthy-cache-")
+	if err != nil || folderErr != nil {
+		panic(errors.Join(err, folderErr))
+	}
+	defer os.RemoveAll(cache)
+	os.Setenv("GOCACHE", strings.TrimSpace(string(goCache)))
+	os.Setenv("XDG_CACHE_HOME", cache)
 	m.Run()
 }
 

@@ -23,6 +23,7 @@ var probeReports = map[string]string{
 	"fatal":           `os.Exit\(1\): .*giving up\s+at wrong.go`,
 	"file":            `cannot use state.txt: .*at wrong.go`,
 	"folder":          `cannot use the file system: .*at wrong.go`,
+	"shared-channel":  `a channel that was made outside of its node.*at main.go`,
 	"socket":          `cannot use a real socket: .*at wrong.go`,
 }
 
@@ -44,6 +45,15 @@ func TestRuntime(t *testing.T) {
 		simulate(t, "repeats", "run", scenario, "--trace").expect(0, "sum")
 		simulate(t, "variables", "run", scenario, "--trace").expect(0, "all variables are its own")
 		simulate(t, "work", "run", scenario, "--trace").expect(0, "the work is done")
+	})
+	t.Run("the handlers of a Raft may block, and ordered links stay ordered", func(t *testing.T) {
+		const inputs = `{"type":"start","node":1,"now":0,"term":4,"settings":{"election_timeout_max":300000}}
+			{"type":"campaign","node":1,"now":0}
+			{"type":"message","node":1,"now":0,"from":2,"message":{"type":"Slow"}}
+			{"type":"message","node":1,"now":0,"from":2,"message":{"type":"Fast"}}
+			{"type":"timeout","node":1,"now":1000}`
+		start(t, folder, "sh", "-c", `echo "$0" | ./probes raft`, inputs).
+			expect(0, `"deadline":1000.*"type":"term","term":5`, `"notes":\["Slow","Fast"\]`)
 	})
 	for probe, report := range probeReports {
 		t.Run(probe, func(t *testing.T) { simulate(t, probe, "run", scenario).expect(1, report) })

@@ -30,9 +30,15 @@ func (p *probe) exchange(onMessage func()) {
 }
 
 func main() {
+	if os.Args[1] == "raft" {
+		serveRaft()
+		return
+	}
+	outside := make(chan int)
 	system := seaworthy.System{Name: "probes", NoClients: true}
 	deterministic.Serve(system, deterministic.Options{}, func(node *seaworthy.Node, _ seaworthy.Start) *probe {
 		p := &probe{Node: node, onMessage: func() {}}
+		probes["shared-channel"] = func(*probe) { <-outside }
 		go probes[os.Args[1]](p)
 		return p
 	})

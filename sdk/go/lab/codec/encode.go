@@ -1,0 +1,102 @@
+package codec
+
+import (
+	"reflect"
+	"strconv"
+)
+
+// Append encodes one value.
+func Append(b []byte, value reflect.Value) (_ []byte, err error) {
+	defer catch(&err)
+	return appendValue(b, value), nil
+}
+
+func appendValue(b []byte, v reflect.Value) []byte {
+	switch kind := v.Kind(); {
+	case v.CanInt():
+		return strconv.AppendInt(b, v.Int(), 10)
+	case kind == reflect.Struct:
+		return appendStruct(b, v)
+	case kind == reflect.Interface:
+		return appendInterface(b, v.Elem())
+	case kind == reflect.String:
+		return appendQuoted(b, v.String(), '\'')
+	case kind == reflect.Bool:
+		return strconv.AppendBool(b, v.Bool())
+	case kind == reflect.Pointer:
+		return appendValue(b, v.Elem())
+	case v.CanUint():
+		return strconv.AppendUint(b, v.Uint(), 10)
+	case v.CanFloat():
+		return strconv.AppendFloat(b, v.Float(), 'g', -1, 64)
+	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+		return appendQuoted(b, string(v.Bytes()), '`')
+	case kind == reflect.Slice || kind == reflect.Array:
+		b = append(b, '[')
+		for i := range v.Len() {
+			b = append(appendValue(b, v.Index(i)), ' ')
+		}
+		return closeList(b, ']')
+	case kind == reflect.Map:
+		b = append(b, "map["...)
+		for entry := v.MapRange(); entry.Next(); {
+			b = append(appendValue(append(appendValue(b, entry.Key()), ':'), entry.Value()), ' ')
+		}
+		return closeList(b, ']')
+	case kind == reflect.Invalid:
+		fail("cannot encode nil")
+	}
+	fail("cannot encode the type %v", v.Type())
+	return nil
+}
+
+func closeList(b []byte, bracket byte) []byte {
+	if b[len(b)-1] == ' ' {
+		b = b[:len(b)-1]
+	}
+	return append(b, bracket)
+}
+
+func appendStruct(b []byte, v reflect.Value) []byte {
+	s := shapeOf(v.Type())
+	if s.encoder != "" {
+		pointer := reflect.New(v.Type())
+		pointer.Elem().Set(v)
+		results := pointer.MethodByName(s.encoder).Call(nil)
+		if !results[1].IsNil() {
+			fail("%v", results[1])
+		}
+		return appendValue(b, results[0])
+	}
+	b = append(b, '{')
+	for _, f := range s.fields {
+		b = append(append(b, f.name...), ':')
+		if value := v.Field(f.index); (value.Kind() == reflect.Pointer || value.Kind() == reflect.Map) && value.IsNil() {
+			b = append(b, "nil "...)
+		} else {
+			b = append(appendValue(b, value), ' ')
+		}
+	}
+	return closeList(b, '}')
+}
+
+var stringType = reflect.TypeFor[string]()
+
+func appendInterface(b []byte, content reflect.Value) []byte {
+	if !content.IsValid() {
+		return append(b, "nil"...)
+	}
+	// The kit's commands need no name. An empty string does: it is no zero value of an interface.
+	if content.Type() != stringType || content.Len() == 0 {
+		name, ok := namesByType[withoutPointers(content.Type())]
+		if !ok {
+			fail("type not registered for interface: %v", content.Type())
+		}
+		b = append(append(append(b, '('), name...), ')')
+	}
+	return appendValue(b, content)
+}
+
+func appendQuoted(b []byte, text string, quote byte) []byte {
+	return append(AppendEscaped(append(b, quote), text, quote), quote)
+}
