@@ -58,13 +58,12 @@ impl Annotator {
             .extend(hello.fault_points.iter().filter(|name| effects.fault_points.would_fire(name)).cloned());
     }
 
-    /// Adds the fault points that fire to an input, which is a JSON object.
-    pub(super) fn with_fires(&self, mut input: String) -> String {
+    /// Adds the fault points that fire to the JSON object at the end of `input`.
+    pub(super) fn add_fires(&self, input: &mut Vec<u8>) {
         if !self.fires.is_empty() {
             input.pop();
-            input += &format!(r#","fires":{}}}"#, Value::from(self.fires.clone()));
+            input.extend(format!(r#","fires":{}}}"#, Value::from(self.fires.clone())).bytes());
         }
-        input
     }
 
     /// Passes on those of an output. The error says what is wrong with them.

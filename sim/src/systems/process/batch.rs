@@ -3,7 +3,7 @@
 //! Whatever goes wrong here cannot be blamed on one run. So each run that it hits is repeated alone, unless it gets a known error.
 
 use super::child::Child;
-use super::input::{FLUSH, RESET, append_to_batch};
+use super::input::{FLUSH, InputLine, RESET, append_to_batch};
 use super::line::invalid;
 use super::pool::Pool;
 use crate::base::interleaving::let_others_run;
@@ -55,7 +55,11 @@ impl BatchedRun {
     }
 
     /// Passes the output for an input to `read`.
-    pub(super) fn exchange<T>(&self, input: &str, read: impl FnOnce(&str) -> T) -> Option<T> {
+    pub(super) fn exchange<T>(
+        &self,
+        input: &(impl InputLine + ?Sized),
+        read: impl FnOnce(&str) -> T,
+    ) -> Option<T> {
         let (batch, position) = self.process.borrow_mut().add(self.number, input)?;
         let_others_run();
         // All other runs have had a turn since: they have read their outputs, and added their next inputs.
@@ -89,7 +93,7 @@ impl SharedProcess {
     }
 
     /// Returns the number of the input's batch, and its position there.
-    fn add(&mut self, run: u64, input: &str) -> Option<(u64, usize)> {
+    fn add(&mut self, run: u64, input: &(impl InputLine + ?Sized)) -> Option<(u64, usize)> {
         self.child.as_ref()?;
         append_to_batch(&mut self.inputs, run, input);
         self.input_count += 1;

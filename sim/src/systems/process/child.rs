@@ -17,6 +17,9 @@ const SLOW_OUTPUTS: u8 = 3;
 /// The most lines of text before the output for `hello`.
 const BANNER_LINES_MAX: usize = 1_000;
 
+/// A batch may take as long as a single output for each so many inputs.
+const INPUTS_PER_TIMEOUT: usize = 16;
+
 /// The most lines of stderr in an error message.
 const STDERR_LINES_MAX: usize = 20;
 
@@ -91,7 +94,7 @@ impl Child {
     /// The outputs for `count` inputs, of which each ends with a line break.
     pub(super) fn exchange_lines(&mut self, inputs: &[u8], count: usize) -> Result<String, Violation> {
         let factor = if 0 < self.slow_outputs_left { START_TIMEOUT_FACTOR } else { 1 };
-        let timeout = self.timeout.saturating_mul(factor);
+        let timeout = self.timeout.saturating_mul(factor * count.div_ceil(INPUTS_PER_TIMEOUT) as u32);
         self.slow_outputs_left = self.slow_outputs_left.saturating_sub(1);
         self.pipes.exchange(inputs, count, timeout).map_err(|cause| {
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };

@@ -3,7 +3,7 @@
 use super::batch::BatchedRun;
 use super::child::Child;
 use super::hello::Hello;
-use super::output::Output;
+use super::input::InputLine;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
@@ -88,29 +88,34 @@ impl Connection {
         mem::take(&mut self.transcript)
     }
 
-    /// The outputs of a Raft for an input.
-    pub(super) fn exchange(&mut self, node: NodeId, input: &str) -> Result<Vec<Output>, Violation> {
-        self.exchange_with(node, input, Output::parse_all)
-    }
-
     /// What `parse` reads from an input and its line. A process that gives no valid line is killed, unless it has reported
     /// an error.
     pub(super) fn exchange_with<T>(
         &mut self,
         node: NodeId,
-        input: &str,
-        parse: fn(&str, &str) -> Result<T, Violation>,
+        input: &(impl InputLine + ?Sized),
+        mut parse: impl FnMut(&str, &str) -> Result<T, Violation>,
     ) -> Result<T, Violation> {
-        if let Some(run) = &self.batched {
-            return match run.exchange(input, |line| parse(input, line)) {
-                Some(Ok(outputs)) => Ok(outputs),
-                Some(Err(error)) if self.pool.known_errors.contains(&error) => Err(error),
-                _ => {
-                    self.has_failed_in_batch = true;
-                    Err(failure_in_batch())
-                }
-            };
+        let Some(run) = &self.batched else { return self.exchange_alone(node, &input.text(), parse) };
+        // Only a violation needs the text of the input.
+        match run.exchange(input, |line| parse("", line).or_else(|_| parse(&input.text(), line))) {
+            Some(Ok(outputs)) => Ok(outputs),
+            Some(Err(error)) if self.pool.known_errors.contains(&error) => Err(error),
+            _ => {
+                self.has_failed_in_batch = true;
+                Err(failure_in_batch())
+            }
         }
+    }
+
+    /// Not inlined, so that the stack of an interleaved run stays small.
+    #[inline(never)]
+    fn exchange_alone<T>(
+        &mut self,
+        node: NodeId,
+        input: &str,
+        parse: impl FnOnce(&str, &str) -> Result<T, Violation>,
+    ) -> Result<T, Violation> {
         let key = (self.placement == Placement::ProcessPerNode).then_some(node);
         if !self.children.contains_key(&key) {
             let is_new = self.placement == Placement::NewProcess;

@@ -24,49 +24,114 @@ pub(super) const MICROSECOND: u64 = 1_000;
 pub(super) enum NodeInput<'a> {
     Start(Box<Start<'a>>),
     Timeout,
-    Message { from: u64, message: &'a RawValue },
-    Propose { data: Data },
-    Request { token: u64, client: u64, sequence: u64, command: &'a RawValue },
+    /// `message` is JSON.
+    #[serde(skip)]
+    Message {
+        from: u64,
+        message: &'a str,
+    },
+    Propose {
+        data: Data,
+    },
+    Request {
+        token: u64,
+        client: u64,
+        sequence: u64,
+        command: &'a RawValue,
+    },
     Campaign,
-    Persisted { count: u64 },
-    Read { id: Data },
-    Snapshot { index: u64, term: u64, data: Data, compacted: u64, membership: MembershipJson },
-    Transfer { to: u64 },
+    Persisted {
+        count: u64,
+    },
+    Read {
+        id: Data,
+    },
+    Snapshot {
+        index: u64,
+        term: u64,
+        data: Data,
+        compacted: u64,
+        membership: MembershipJson,
+    },
+    Transfer {
+        to: u64,
+    },
     StepDown,
-    ChangeMembership { changes: Vec<ChangeJson> },
+    ChangeMembership {
+        changes: Vec<ChangeJson>,
+    },
 }
 
 impl NodeInput<'_> {
-    pub(super) fn line(&self, node: NodeId, now: Instant) -> String {
-        let mut line = Vec::with_capacity(256);
-        append_field(&mut line, r#"{"node":"#, node.get());
-        append_field(&mut line, r#","now":"#, now.0 / MICROSECOND);
-        if let Self::Message { from, message } = self {
-            // Most inputs are messages, and serde would search each key for characters to escape.
-            append_field(&mut line, r#","type":"message","from":"#, *from);
-            line.extend_from_slice(br#","message":"#);
-            line.extend_from_slice(message.get().as_bytes());
-            line.push(b'}');
-        } else {
-            let brace = line.len();
-            serde_json::to_writer(&mut line, self).expect("all keys are strings");
-            line[brace] = b',';
+    /// Appends its JSON. The frequent inputs do without serde, which would search each key for characters to escape.
+    pub(super) fn write(&self, line: &mut Vec<u8>, node: NodeId, now: Instant) {
+        append_field(line, r#"{"node":"#, node.get());
+        append_field(line, r#","now":"#, now.0 / MICROSECOND);
+        match self {
+            Self::Message { from, message } => {
+                append_field(line, r#","type":"message","from":"#, *from);
+                line.extend_from_slice(br#","message":"#);
+                line.extend_from_slice(message.as_bytes());
+            }
+            Self::Timeout => line.extend_from_slice(br#","type":"timeout""#),
+            Self::Persisted { count } => append_field(line, r#","type":"persisted","count":"#, *count),
+            _ => {
+                return continue_object(line, |line| {
+                    serde_json::to_writer(line, self).expect("all keys are strings")
+                });
+            }
         }
+        line.push(b'}');
+    }
+}
+
+/// An input as a JSON object: its text, or a function that appends it, so that it can go into a batch without a copy.
+pub(super) trait InputLine {
+    fn append_to(&self, buffer: &mut Vec<u8>);
+
+    fn text(&self) -> String {
+        let mut line = Vec::with_capacity(256);
+        self.append_to(&mut line);
         String::from_utf8(line).expect("JSON is text")
     }
 }
 
+impl InputLine for str {
+    fn append_to(&self, buffer: &mut Vec<u8>) {
+        buffer.extend_from_slice(self.as_bytes());
+    }
+}
+
+impl<F: Fn(&mut Vec<u8>)> InputLine for F {
+    fn append_to(&self, buffer: &mut Vec<u8>) {
+        self(buffer);
+    }
+}
+
 /// Appends an input with the number of its run, as a line.
-pub(super) fn append_to_batch(batch: &mut Vec<u8>, run: u64, input: &str) {
+pub(super) fn append_to_batch(batch: &mut Vec<u8>, run: u64, input: &(impl InputLine + ?Sized)) {
     append_field(batch, r#"{"run":"#, run);
-    batch.push(b',');
-    batch.extend_from_slice(&input.as_bytes()[1..]);
+    continue_object(batch, |batch| input.append_to(batch));
     batch.push(b'\n');
 }
 
-fn append_field(line: &mut Vec<u8>, key: &str, value: u64) {
+/// Ends an open object with the fields of the one that `append` writes.
+fn continue_object(line: &mut Vec<u8>, append: impl FnOnce(&mut Vec<u8>)) {
+    let brace = line.len();
+    append(line);
+    line[brace] = b',';
+}
+
+#[inline]
+fn append_field(line: &mut Vec<u8>, key: &str, mut value: u64) {
     line.extend_from_slice(key.as_bytes());
-    serde_json::to_writer(line, &value).expect("a vector takes all");
+    let start = line.len();
+    while 10 <= value {
+        line.push(b'0' + (value % 10) as u8);
+        value /= 10;
+    }
+    line.push(b'0' + value as u8);
+    line[start..].reverse();
 }
 
 #[derive(Serialize)]

@@ -2,12 +2,13 @@
 
 use super::line::parse;
 use super::opaque::opaque_text;
+use super::scanner::{Scan, Scanner, scan_fields};
 use super::shared_fields::{NodeCount, Number, or_default};
 use crate::base::observation::Promise;
 use crate::base::short_text::printable;
 use crate::interface::replica::{MessageFacts, MessageKind, MessageName};
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
-use serde::de::value::{self, StrDeserializer};
+use serde::de::value::StrDeserializer;
 use serde::de::{Error, IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -19,22 +20,22 @@ use std::rc::Rc;
 #[derive(Clone)]
 pub(super) struct Message {
     pub(super) facts: MessageFacts,
-    pub(super) json: Box<RawValue>,
+    pub(super) json: Box<str>,
     /// The number of messages that have followed from the same cause as this one, without a write on the way.
     pub(super) chain_length: Rc<Cell<u64>>,
 }
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let opaque = opaque_text(self.json.get()).map(|text| format!("{} {text}", self.facts.kind));
-        f.write_str(&printable(opaque.as_deref().unwrap_or(self.json.get()), super::line::QUOTED_MAX))
+        let opaque = opaque_text(&self.json).map(|text| format!("{} {text}", self.facts.kind));
+        f.write_str(&printable(opaque.as_deref().unwrap_or(&self.json), super::line::QUOTED_MAX))
     }
 }
 
 /// A message in an output.
 #[derive(Debug)]
 pub(super) struct SentMessage {
-    pub(super) json: Box<RawValue>,
+    pub(super) json: Box<str>,
     pub(super) fields: Fields,
 }
 
@@ -60,7 +61,36 @@ pub(super) struct Fields {
 impl<'de> Deserialize<'de> for SentMessage {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let json = Box::<RawValue>::deserialize(deserializer)?;
-        Ok(Self { fields: parse(json.get()).map_err(D::Error::custom)?, json })
+        Ok(Self { fields: parse(json.get()).map_err(D::Error::custom)?, json: json.into() })
+    }
+}
+
+impl Scan<'_> for SentMessage {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scanner.with_text(Fields::scan).map(|(fields, json)| Self { json: json.into(), fields })
+    }
+}
+
+impl Scan<'_> for Fields {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scan_fields!(scanner:
+            to, kind as "type", term, early, last_index, last_term, prev_index, prev_term, entries, granted, success, match_index,
+        );
+        let (to, kind, term, early) = (to?, Kind::named(kind?), term?, early.unwrap_or_default());
+        Some(Self {
+            to,
+            kind,
+            term,
+            early,
+            last_index,
+            last_term,
+            prev_index,
+            prev_term,
+            entries,
+            granted,
+            success,
+            match_index,
+        })
     }
 }
 
@@ -116,6 +146,24 @@ impl Fields {
 #[derive(Clone, Copy, Debug)]
 struct Kind(MessageKind);
 
+impl Kind {
+    fn named(name: &str) -> Self {
+        let known = MessageKind::deserialize(StrDeserializer::<UnknownKind>::new(name));
+        Self(known.unwrap_or_else(|_| MessageKind::Other(MessageName::new(name))))
+    }
+}
+
+/// Serde's own error would format the list of all kinds, for each message of another kind.
+#[derive(Debug, thiserror::Error)]
+#[error("no message of Raft has this type")]
+struct UnknownKind;
+
+impl Error for UnknownKind {
+    fn custom<T: fmt::Display>(_: T) -> Self {
+        Self
+    }
+}
+
 impl<'de> Deserialize<'de> for Kind {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_str(KindVisitor)
@@ -132,14 +180,23 @@ impl Visitor<'_> for KindVisitor {
     }
 
     fn visit_str<E: Error>(self, name: &str) -> Result<Kind, E> {
-        let known = MessageKind::deserialize(StrDeserializer::<value::Error>::new(name));
-        Ok(Kind(known.unwrap_or_else(|_| MessageKind::Other(MessageName::new(name)))))
+        Ok(Kind::named(name))
     }
 }
 
 /// The number of entries in a message, which may carry them in any form.
 #[derive(Clone, Copy, Debug)]
 struct EntryCount(u32);
+
+impl Scan<'_> for EntryCount {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        let count = match scanner.peek()? {
+            b'[' => scanner.array(|scanner| scanner.raw().map(drop))?.len() as u64,
+            _ => Number::scan(scanner)?.0,
+        };
+        count.try_into().ok().map(Self)
+    }
+}
 
 impl<'de> Deserialize<'de> for EntryCount {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

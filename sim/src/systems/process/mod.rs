@@ -23,6 +23,7 @@ mod input;
 mod output;
 mod message;
 mod shared_fields;
+mod scanner;
 mod own_properties;
 mod annotations;
 mod replica;

@@ -28,6 +28,8 @@ pub(super) struct RemoteNode {
     pub(super) now: Instant,
     /// The fields that the process reports.
     pub(super) view: View,
+    /// See [`Output::read_all`].
+    last_membership: String,
     pub(super) deadline: Instant,
     /// All that the node has written, durable or not.
     pub(super) disk: Disk,
@@ -49,6 +51,7 @@ impl RemoteNode {
             annotator: Annotator::default(),
             now,
             view: View::new(id, Arc::new(membership)),
+            last_membership: String::new(),
             deadline: Instant::NEVER,
             disk,
             outputs: Ok(Vec::new()),
@@ -59,8 +62,12 @@ impl RemoteNode {
 
     pub(super) fn send(&mut self, input: &NodeInput<'_>) {
         let node = self.view.node;
-        let line = self.annotator.with_fires(input.line(node, self.now));
-        self.outputs = self.connection.borrow_mut().exchange(node, &line);
+        let line = |line: &mut Vec<u8>| {
+            input.write(line, node, self.now);
+            self.annotator.add_fires(line);
+        };
+        let read = |input: &str, line: &str| Output::read_all(input, line, &mut self.last_membership);
+        self.outputs = self.connection.borrow_mut().exchange_with(node, &line, read);
     }
 
     /// Gives a process that reports no votes the one that it has written.

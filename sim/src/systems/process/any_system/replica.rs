@@ -19,6 +19,7 @@ use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome};
 use seaworthy_core::types::{Instant, NodeId, Token, WriteSeq};
+use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -105,7 +106,7 @@ impl Replica for AnyReplica {
             "role": boot.role(), "roles": Value::from_iter(roles), "disk": disk,
         });
         start.sort_all_objects();
-        node.exchange(start.to_string(), effects);
+        node.exchange(&|line| line.extend(start.to_string().bytes()), effects);
         let (is_missing, mistake) = match node.promises().has_clients() {
             true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
             false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),
@@ -117,20 +118,21 @@ impl Replica for AnyReplica {
     }
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        let line = match input {
-            Input::Timeout => NodeInput::Timeout.line(self.id, now),
+        let id = self.id;
+        match input {
+            Input::Timeout => self.exchange(&|line| NodeInput::Timeout.write(line, id, now), effects),
             Input::Message(Message { from, json, .. }) => {
-                NodeInput::Message { from, message: &json }.line(self.id, now)
+                let input = NodeInput::Message { from, message: json.get() };
+                self.exchange(&|line| input.write(line, id, now), effects);
             }
             Input::Request { token, request, .. } => {
                 let Operation::Command(command) = request.operation else { return };
-                let json = serde_json::from_str(&command.text).expect("a command is JSON");
+                let json: Box<RawValue> = serde_json::from_str(&command.text).expect("a command is JSON");
                 let (client, sequence) = (request.session.0, request.sequence);
-                let line =
-                    NodeInput::Request { token: token.0, client, sequence, command: json }.line(self.id, now);
+                let input = NodeInput::Request { token: token.0, client, sequence, command: &json };
                 let position = self.requests.partition_point(|(other, _)| *other < token);
                 self.requests.insert(position, (token, command));
-                line
+                self.exchange(&|line| input.write(line, id, now), effects);
             }
             Input::Persisted { seq } => {
                 self.durable = seq;
@@ -141,12 +143,12 @@ impl Replica for AnyReplica {
                 if count == 0 || !self.hello.has(ProcessFeature::Persisted) {
                     return;
                 }
-                NodeInput::Persisted { count: self.durable_records }.line(self.id, now)
+                let input = NodeInput::Persisted { count: self.durable_records };
+                self.exchange(&|line| input.write(line, id, now), effects);
             }
-            Input::Instruct { token, .. } => return effects.reply(token, Err(Refusal::Busy)),
-            Input::Campaign | Input::WorkFinished(_) => return,
-        };
-        self.exchange(line, effects);
+            Input::Instruct { token, .. } => effects.reply(token, Err(Refusal::Busy)),
+            Input::Campaign | Input::WorkFinished(_) => {}
+        }
     }
 
     fn deadline(&self) -> Instant {
@@ -191,9 +193,12 @@ impl AnyReplica {
         &self.annotator.unmet
     }
 
-    fn exchange(&mut self, input: String, effects: &mut Effects<Self>) {
+    fn exchange(&mut self, write: &dyn Fn(&mut Vec<u8>), effects: &mut Effects<Self>) {
         self.annotator.prepare(&self.hello, effects);
-        let input = self.annotator.with_fires(input);
+        let input = |line: &mut Vec<u8>| {
+            write(line);
+            self.annotator.add_fires(line);
+        };
         let output = self.connection.borrow_mut().exchange_with(self.id, &input, NodeOutput::parse);
         effects.logged.append(&mut self.connection.borrow_mut().stderr);
         let result = output

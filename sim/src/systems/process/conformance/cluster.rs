@@ -212,7 +212,7 @@ impl<'a> Cluster<'a> {
         let node = NodeId::new(node);
         self.connection.stderr.clear();
         let valid_line = |input: &str, line: &str| Output::parse_all(input, line).map(|_| line.to_owned());
-        let line = self.connection.exchange_with(node, &input, valid_line).map_err(|violation| {
+        let line = self.connection.exchange_with(node, &*input, valid_line).map_err(|violation| {
             self.connection.stderr.iter().fold(violation.detail, |text, line| text + &quote("stderr", line))
         })?;
         Step::new(Exchange { node, input, output: Some(line) }, self.connection.nodes)

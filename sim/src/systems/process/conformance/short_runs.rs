@@ -95,7 +95,7 @@ fn unknown_fields(system: &ProcessSystem) -> CheckResult {
             let input = format!(r#"{{"added_in_a_later_version":{{"list":[1]}},{}"#, &first.input[1..]);
             let mut connection =
                 Connection::new(&system.pool, &system.hello, scenario.cluster.nodes, Placement::OneProcess);
-            let output = connection.exchange_with(NodeId::new(1), &input, NodeOutput::parse);
+            let output = connection.exchange_with(NodeId::new(1), &*input, NodeOutput::parse);
             output.and(connection.finish()).map_err(|violation| violation.detail)
         });
     result.map_or_else(CheckResult::Failed, |()| CheckResult::Passed)

@@ -24,6 +24,7 @@ use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Instant, LogIndex, NodeId, WriteSeq};
 use serde_json::Value;
 use std::collections::VecDeque;
+use std::rc::Rc;
 use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -46,13 +47,13 @@ pub(super) struct ProcessReplica {
 pub(super) enum ProcessWrite {
     Raft(Write),
     /// A value, and its description.
-    Other(Value, Option<String>),
+    Other(Rc<Value>, Option<String>),
 }
 
 #[derive(Clone, Default)]
 pub(super) struct ProcessDisk {
     raft: Disk,
-    other: Value,
+    other: Rc<Value>,
 }
 
 impl Replica for ProcessReplica {
@@ -148,7 +149,7 @@ impl Replica for ProcessReplica {
     }
 
     fn opaque_message_text(message: &Message) -> Option<String> {
-        opaque_text(message.json.get())
+        opaque_text(&message.json)
     }
 
     fn write_text(write: &ProcessWrite) -> Option<String> {
@@ -156,7 +157,7 @@ impl Replica for ProcessReplica {
     }
 
     fn founding_disk(initial: &InitialState) -> ProcessDisk {
-        ProcessDisk { raft: Disk::founding(initial), other: Value::Null }
+        ProcessDisk { raft: Disk::founding(initial), other: Rc::default() }
     }
 
     fn describe_message(_: NodeId, _: NodeId, message: &Message) -> MessageFacts {

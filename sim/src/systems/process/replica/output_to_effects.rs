@@ -122,7 +122,7 @@ impl ProcessReplica {
         effects: &mut Effects<Self>,
     ) -> Result<ProcessWrite, Violation> {
         let write = match record {
-            Record::Other { value, text } => return Ok(ProcessWrite::Other(value, text)),
+            Record::Other { value, text } => return Ok(ProcessWrite::Other(value.into(), text)),
             Record::Term { term, vote, commit } => {
                 let vote =
                     self.node.nodes.optional_node("vote", vote).map_err(|mistake| self.invalid(&mistake))?;

@@ -1,0 +1,245 @@
+//! Reads the usual outputs of a process in one pass. Serde needs two for a message or a record, and much more code, which the
+//! process displaces from the caches between two outputs.
+//!
+//! Serde defines what is valid, and words the errors. So `None` only means that serde must read the line.
+
+use super::shared_fields::{Data, EntryJson, Number};
+use serde::de::DeserializeOwned;
+
+/// The most brackets around a part of a skipped value.
+const DEPTH_MAX: u8 = 32;
+
+/// Numbers with so many digits are below 2^53.
+const DIGITS_MAX: usize = 15;
+
+/// A position in a line of JSON.
+pub(super) struct Scanner<'a> {
+    line: &'a str,
+    position: usize,
+}
+
+/// A type that a [`Scanner`] reads as serde does.
+pub(super) trait Scan<'a>: Sized {
+    fn scan(scanner: &mut Scanner<'a>) -> Option<Self>;
+}
+
+/// Reads an object into one `Option` per named field, which is `None` also for `null`. A field is read by [`Scan`], or by the
+/// expression after its name. Returns `None` from the function if that fails, or if a field is there twice.
+macro_rules! scan_fields {
+    ($scanner:ident: $($field:ident $(as $key:literal)? $(= $read:expr)?),* $(,)?) => {
+        $(let mut $field = None;)*
+        let mut goes_on = $scanner.open(b'{', b'}')?;
+        while goes_on {
+            let key = $scanner.key()?;
+            $(if key == scan_fields!(@first $($key,)? stringify!($field)) {
+                let value = if $scanner.null() { None } else { Some(scan_fields!(@first $($read,)? Scan::scan($scanner))?) };
+                if $field.replace(value).is_some() {
+                    return None;
+                }
+            } else)* {
+                $scanner.raw()?;
+            }
+            goes_on = $scanner.comma_or(b'}')?;
+        }
+        $(let $field = $field.flatten();)*
+    };
+    (@first $first:expr $(, $other:expr)?) => { $first };
+}
+pub(super) use scan_fields;
+
+impl<'a> Scanner<'a> {
+    pub(super) fn new(line: &'a str) -> Self {
+        Self { line, position: 0 }
+    }
+
+    /// The next byte that is no white space.
+    #[inline]
+    pub(super) fn peek(&mut self) -> Option<u8> {
+        loop {
+            match *self.line.as_bytes().get(self.position)? {
+                b' ' | b'\t' | b'\r' => self.position += 1,
+                byte => return Some(byte),
+            }
+        }
+    }
+
+    /// Moves past `text` if that comes next.
+    #[inline]
+    pub(super) fn take(&mut self, text: &str) -> bool {
+        let is_next = self.peek().is_some() && self.rest().starts_with(text.as_bytes());
+        self.position += if is_next { text.len() } else { 0 };
+        is_next
+    }
+
+    #[inline(never)]
+    pub(super) fn null(&mut self) -> bool {
+        self.take("null")
+    }
+
+    /// Enters an object or an array, and returns whether it has content. An empty one is left again.
+    #[inline]
+    pub(super) fn open(&mut self, opening: u8, closing: u8) -> Option<bool> {
+        self.byte(opening)?;
+        Some(self.byte(closing).is_none())
+    }
+
+    /// Whether a comma follows, and not the closing bracket.
+    #[inline]
+    pub(super) fn comma_or(&mut self, closing: u8) -> Option<bool> {
+        self.byte(b',').map(|()| true).or_else(|| self.byte(closing).map(|()| false))
+    }
+
+    pub(super) fn key(&mut self) -> Option<&'a str> {
+        let key = Scan::scan(self)?;
+        self.byte(b':').map(|()| key)
+    }
+
+    pub(super) fn array<T>(&mut self, mut element: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+        let (mut elements, mut goes_on) = (Vec::new(), self.open(b'[', b']')?);
+        while goes_on {
+            elements.push(element(self)?);
+            goes_on = self.comma_or(b']')?;
+        }
+        Some(elements)
+    }
+
+    /// A value, and the text from which it was read.
+    pub(super) fn with_text<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<(T, &'a str)> {
+        self.peek()?;
+        let start = self.position;
+        Some((read(self)?, &self.line[start..self.position]))
+    }
+
+    /// The text of any value.
+    pub(super) fn raw(&mut self) -> Option<&'a str> {
+        self.with_text(|scanner| scanner.skip(DEPTH_MAX)).map(|((), text)| text)
+    }
+
+    /// A value that is rare enough to be left to serde.
+    #[inline(never)]
+    pub(super) fn by_serde<T: DeserializeOwned>(&mut self) -> Option<T> {
+        serde_json::from_str(self.raw()?).ok()
+    }
+
+    fn skip(&mut self, depth: u8) -> Option<()> {
+        let (opening, closing) = match self.peek()? {
+            b'{' => (b'{', b'}'),
+            b'[' => (b'[', b']'),
+            b'"' => return self.skip_string(),
+            b'-' | b'0'..=b'9' => return self.skip_number(),
+            _ => return (self.null() || bool::scan(self).is_some()).then_some(()),
+        };
+        let mut goes_on = self.open(opening, closing)?;
+        while goes_on {
+            if opening == b'{' {
+                self.key()?;
+            }
+            self.skip(depth.checked_sub(1)?)?;
+            goes_on = self.comma_or(closing)?;
+        }
+        Some(())
+    }
+
+    fn skip_string(&mut self) -> Option<()> {
+        self.position += 1;
+        loop {
+            self.position += plain_length(self.rest());
+            self.position += match self.rest() {
+                [b'"', ..] => return self.byte(b'"'),
+                [b'\\', b'"' | b'\\' | b'/' | b'b' | b'f' | b'n' | b'r' | b't', ..] => 2,
+                // Surrogates, which begin with `d`, must come in pairs.
+                [b'\\', b'u', b'd' | b'D', ..] => return None,
+                [b'\\', b'u', digits @ ..] if digits.get(..4)?.iter().all(u8::is_ascii_hexdigit) => 6,
+                _ => return None,
+            };
+        }
+    }
+
+    /// Only a whole number of up to 20 digits: what is left of another is no comma or bracket.
+    fn skip_number(&mut self) -> Option<()> {
+        self.take("-");
+        self.digits(20).map(drop)
+    }
+
+    #[inline]
+    fn digits(&mut self, most: usize) -> Option<u64> {
+        let (rest, mut count, mut number) = (self.rest(), 0, 0_u64);
+        while let Some(digit @ b'0'..=b'9') = rest.get(count) {
+            (count, number) = (count + 1, number.wrapping_mul(10).wrapping_add(u64::from(digit - b'0')));
+        }
+        self.position += count;
+        (count == 1 || (2..=most).contains(&count) && rest[0] != b'0').then_some(number)
+    }
+
+    #[inline]
+    fn byte(&mut self, wanted: u8) -> Option<()> {
+        (self.peek()? == wanted).then(|| self.position += 1)
+    }
+
+    #[inline]
+    fn rest(&self) -> &'a [u8] {
+        &self.line.as_bytes()[self.position..]
+    }
+}
+
+/// The number of bytes before the first quote, backslash or control character. It tests eight at a time.
+#[inline]
+fn plain_length(bytes: &[u8]) -> usize {
+    const ONES: u64 = u64::MAX / 0xff;
+    // The subtraction sets the high bit of the first byte that is below the limit, and of no earlier one.
+    let below = |word: u64, limit: u8| word.wrapping_sub(ONES * u64::from(limit)) & !word & (ONES << 7);
+    let equal = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
+    let (words, rest) = bytes.as_chunks();
+    for (position, word) in words.iter().enumerate() {
+        let word = u64::from_le_bytes(*word);
+        let found = below(word, b' ') | equal(word, b'"') | equal(word, b'\\');
+        if found != 0 {
+            return 8 * position + found.trailing_zeros() as usize / 8;
+        }
+    }
+    8 * words.len() + rest.iter().take_while(|byte| !matches!(byte, ..b' ' | b'"' | b'\\')).count()
+}
+
+/// A string without escapes.
+impl<'a> Scan<'a> for &'a str {
+    #[inline]
+    fn scan(scanner: &mut Scanner<'a>) -> Option<Self> {
+        scanner.byte(b'"')?;
+        let (start, end) = (scanner.position, scanner.position + plain_length(scanner.rest()));
+        scanner.position = end + 1;
+        scanner.line.get(start..end).filter(|_| scanner.line.as_bytes().get(end) == Some(&b'"'))
+    }
+}
+
+impl Scan<'_> for bool {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        if scanner.take("true") { Some(true) } else { scanner.take("false").then_some(false) }
+    }
+}
+
+impl Scan<'_> for Number {
+    #[inline(never)]
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scanner.peek()?;
+        scanner.digits(DIGITS_MAX).map(Self)
+    }
+}
+
+impl<'a, T: Scan<'a>> Scan<'a> for Vec<T> {
+    fn scan(scanner: &mut Scanner<'a>) -> Option<Self> {
+        scanner.array(T::scan)
+    }
+}
+
+impl Scan<'_> for Data {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        Some(Self(const_hex::decode(<&str>::scan(scanner)?).ok()?.into()))
+    }
+}
+
+impl Scan<'_> for EntryJson {
+    fn scan(scanner: &mut Scanner<'_>) -> Option<Self> {
+        scan_fields!(scanner: term, data, membership = scanner.by_serde());
+        Some(Self { term: term?, data: data.unwrap_or_default(), membership })
+    }
+}
