@@ -8,8 +8,10 @@ use serde::Serialize;
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct CauseGroup {
-    /// See [`Failure::cause_name`].
+    /// [`Failure::cause_name`], but for a rule the name of its property.
     pub(crate) name: String,
+    /// The broken rule, if its property has named ones.
+    pub(crate) rule: Option<&'static str>,
     /// The steps of the smallest run, if they are known.
     pub(crate) steps: Option<u64>,
     /// Positions in [`Summary::failures`], the smallest run first.
@@ -57,10 +59,15 @@ impl Summary {
             |(position, failure): (usize, &Failure)| (failure.cause_name(), self.size_of(failure), position);
         let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
-        let group = |runs: &[(String, u64, usize)]| CauseGroup {
-            name: runs[0].0.clone(),
-            steps: self.steps_of(&self.failures[runs[0].2]),
-            failures: runs.iter().map(|(.., position)| *position).collect(),
+        let group = |runs: &[(String, u64, usize)]| {
+            let smallest = &self.failures[runs[0].2];
+            let rule = smallest.cause.violation().and_then(|found| Some(found.broken_rule()?.name));
+            CauseGroup {
+                name: if rule.is_some() { smallest.short_name() } else { runs[0].0.clone() },
+                rule,
+                steps: self.steps_of(smallest),
+                failures: runs.iter().map(|(.., position)| *position).collect(),
+            }
         };
         let mut groups: Vec<CauseGroup> = sorted.chunk_by(|one, next| one.0 == next.0).map(group).collect();
         groups.sort_shared_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
@@ -139,7 +146,9 @@ mod tests {
             let failure = summary.count(0, seed, outcome);
             summary.failures.extend(failure);
         }
-        let line = |group: &CauseGroup| format!("{} {:?} {:?}", group.name, group.steps, group.failures);
+        let line = |group: &CauseGroup| {
+            format!("{} {:?} {:?}", group.rule.unwrap_or(&group.name), group.steps, group.failures)
+        };
         insta::assert_snapshot!(Vec::from_iter(summary.causes().iter().map(line)).join("\n"), @r"
             x.json: expected n1 to lead Some(20) [4, 2]
             vote_once Some(30) [3, 6, 1]

@@ -103,7 +103,8 @@ fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
     let (failures, cause) = (whole["failures"].as_array().unwrap(), &whole["causes"][0]);
     let smallest = failures.iter().min_by_key(|failure| failure["step"].as_u64()).unwrap();
     assert!(5 <= failures.len() && *smallest != failures[0], "{whole}");
-    assert_eq!((&cause["name"], &cause["steps"]), (&Value::from("vote_once.granted"), &smallest["step"]));
+    assert_eq!((&cause["name"], &cause["steps"]), (&Value::from("vote_once"), &smallest["step"]));
+    assert_eq!(cause["rule"], "vote_once.granted");
     assert_eq!(cause["failures"].as_array().unwrap().len(), failures.len());
 
     let replay = format!("Replay:  seaworthy replay {}\n", smallest["artifact"].as_str().unwrap());

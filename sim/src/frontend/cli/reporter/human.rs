@@ -99,7 +99,10 @@ impl Reporter for Human {
 fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io::Result<()> {
     let others = &cause.failures[1..];
     if !others.is_empty() {
-        let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.name, LINE_MAX));
+        let (runs, name) = (
+            counted(cause.failures.len() as u64, "run"),
+            printable(cause.rule.unwrap_or(&cause.name), LINE_MAX),
+        );
         output.line(format_args!("{BAD}Same cause in {runs}{BAD:#} ({name}). After the one above come:"))?;
     }
     for failure in others.iter().take(OTHERS_MAX).map(|position| &summary.failures[*position]) {
