@@ -81,17 +81,20 @@ mod coroutines {
     use crate::base::catch_panic::without_catching;
     use generator::{Generator, Gn};
 
-    /// More tasks on a thread would displace each other from the cache.
-    const TASKS_MAX: usize = 16;
+    /// The other process displaces our code from the caches, and each round of the tasks must load it again. But more tasks
+    /// delay the first result. So their number grows from the first limit to the second, by two with each that ends.
+    const FIRST_TASKS: usize = 16;
+    const TASKS_MAX: usize = 64;
 
     /// As for a thread. Only the pages in use take memory.
     const STACK_WORDS: usize = (2 << 20) / size_of::<usize>();
 
     pub(super) fn interleave(next: NextTask<'_>, task: &(dyn Fn(u64) + Sync)) {
         let (mut running, mut spare) = (Vec::new(), Vec::<Generator<'_, (), ()>>::new());
+        let mut limit = FIRST_TASKS;
         with_mode(Mode::On, || {
             loop {
-                while running.len() < TASKS_MAX
+                while running.len() < limit
                     && let Some(number) = next(if running.is_empty() { Need::Idle } else { Need::Additional })
                 {
                     let body = move || task(number);
@@ -106,10 +109,12 @@ mod coroutines {
                 if running.is_empty() {
                     return;
                 }
+                let count = running.len();
                 spare.extend(running.extract_if(.., |coroutine| {
                     coroutine.resume();
                     coroutine.is_done()
                 }));
+                limit = TASKS_MAX.min(limit + 2 * (count - running.len()));
             }
         });
     }

@@ -12,7 +12,7 @@ use std::thread::{Builder, Scope};
 pub(super) const AHEAD_MAX: u64 = 1024;
 
 /// How far ahead of the consumer a thread may interleave work at the beginning. The distance grows with each consumed
-/// result. So a consumer that stops at a slow run has wasted at most about as much work as it has used.
+/// result. So a consumer that stops at a slow run has wasted at most about twice as much work as it has used.
 const INTERLEAVED_AHEAD_MIN: u64 = 16;
 
 /// Calls `work` with every number below `total`, on `jobs` threads. Calls `consume` with each number and its result, in
@@ -105,7 +105,7 @@ impl Queue {
     fn take(&self, need: Need) -> Option<u64> {
         let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
         let state = self.state.lock().expect(NEVER_POISONED);
-        let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + state.consumed);
+        let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
         if need == Need::Additional && state.next >= state.consumed + ahead_max {
             return None;
         }
