@@ -31,6 +31,7 @@ type host struct {
 	work
 	locks
 	interleaver *interleaver // nil without Serve.
+	processID   int
 }
 
 // BeforeLock gets the address of the call, and that of the mutex.
@@ -72,6 +73,9 @@ func (h *host) Fail(kind string, cause any) {
 func (h *host) Exit(code int) {
 	h.Fail(fmt.Sprintf("os.Exit(%d)", code), cmp.Or(strings.TrimSpace(string(h.lastPrint)), "the node ends itself"))
 }
+
+// ProcessID replaces os.Getpid. No two nodes have the same.
+func (h *host) ProcessID() int { return 1000 + h.processID }
 
 const stdinName, stdoutName = "/dev/stdin", "/dev/stdout"
 

@@ -1,6 +1,7 @@
 package deterministic
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"runtime"
@@ -64,7 +65,8 @@ func (i *interleaver) atPoint(h *host, pc uintptr) {
 		i.ask()
 	}
 	if s.stalls && s.random.Uint64()%s.oneIn == 0 {
-		pause := (i.node.Settings.ElectionTimeoutMax >> (1 + s.random.Uint64()%8)).Round(100 * time.Microsecond)
+		longest := cmp.Or(h.options.StallMax, i.node.Settings.ElectionTimeoutMax/2)
+		pause := (longest >> (s.random.Uint64() % 8)).Round(100 * time.Microsecond)
 		pause, s.stalls = max(pause, time.Microsecond), false
 		i.note(fmt.Sprintf("a goroutine stalls for %v at %s", pause, placeOf(pc)))
 		i.stalled++

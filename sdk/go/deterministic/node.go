@@ -36,6 +36,7 @@ func newNode(base *seaworthy.BaseNode, seed uint64, system *seaworthy.System, op
 	// It is below the simulator's microsecond, so that a restart does not set the clock back.
 	n.offset = time.Duration(seed%62*16 + base.ID%16)
 	n.bubble.pollInterval = max(base.Settings.ElectionTimeoutMin/50, time.Microsecond)
+	n.bubble.processID = int(seed%1000*16 + base.ID%16)
 	if slices.Contains(system.Assumes, "ordered_links") {
 		n.lastMessages = map[uint64]chan struct{}{}
 	}

@@ -18,6 +18,8 @@ import (
 type Options struct {
 	// NoInterleavings runs each goroutine until it blocks.
 	NoInterleavings bool
+	// StallMax is the longest time for which a goroutine stalls. The default is half of the longest election timeout.
+	StallMax time.Duration
 	// AllowPolling accepts a loop that never blocks. Its goroutine is put to sleep again and again.
 	AllowPolling bool
 	// TimerSlack is the least time from a step to the next one for a timer. Each timer still sees its exact time, but its

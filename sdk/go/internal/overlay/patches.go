@@ -97,6 +97,7 @@ var patches = []patch{
 	prepend("os/file_posix.go", "(f *File) write", inBubble("return host.Write(f.name, b)")),
 	prepend("os/file_unix.go", "openFileNolog", inBubble("host.AccessFile(name); return BubbleFile(name), nil")),
 	prepend("os/file_posix.go", "ignoringEINTR", inBubble(`host.AccessFile(""); return nil`)),
+	replace("os/exec.go", "return syscall.Getpid()", inBubble("return host.ProcessID()")+"; return syscall.Getpid()"),
 	prepend("os/exec_posix.go", "startProcess", inBubble(`host.Fail("a node cannot start a real process", name)`)),
 	prepend("os/pipe2_unix.go", "Pipe", inBubble(`host.Fail("a node cannot use a real pipe", "use io.Pipe")`)),
 	prepend("os/signal/signal.go", "Notify", inBubble("return")),

@@ -11,6 +11,7 @@ type BubbleHost interface {
 	Loop(isCounted bool)
 	Fail(kind string, cause any)
 	Exit(code int)
+	ProcessID() int
 	Read(file string, buffer []byte) (int, error)
 	Write(file string, text []byte) (int, error)
 	AccessFile(name string)
