@@ -22,7 +22,7 @@ type command struct {
 	run  func(arguments []string) error
 }
 
-var commands = []command{buildCommand, runCommand, labCommand}
+var commands = []command{buildCommand, runCommand, labCommand, maelstromCommand}
 
 // usageError is shown with the usage of its command.
 type usageError string

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The solutions are built once. The tests then call the simulator as the command does.
+func TestMaelstromSolutions(t *testing.T) {
+	t.Setenv("SEAWORTHY_GO_SDK", absolute(t, "../.."))
+	cache := t.TempDir()
+	program, err := buildMaelstromSolution(absolute(t, "../../maelstrom/testdata/nodes"), cache)
+	if err != nil {
+		t.Fatal(err)
+	}
+	simulate := func(t *testing.T, workload, bug, arguments string) result {
+		t.Setenv("SOLUTION", workload)
+		t.Setenv("BUG", bug)
+		o, err := parseMaelstromOptions(strings.Fields(". --workload " + workload + " " + arguments))
+		if err != nil {
+			t.Fatal(err)
+		}
+		scenarios, err := o.writeScenarios(cache)
+		if err != nil {
+			t.Fatal(err)
+		}
+		system := []string{"--system", shellLine(o.system(program))}
+		return start(t, cache, os.Getenv("SEAWORTHY"), append(system, withMaelstromDefaults(o.others, scenarios)...)...)
+	}
+	for workload := range maelstromWorkloads {
+		t.Run(workload, func(t *testing.T) {
+			if *isLong {
+				simulate(t, workload, "", "--faults network --seeds 40 --swarm-seeds 1").expect(0, "ok: ")
+				simulate(t, workload, "", "--nodes 1 --seeds 3 --verify-determinism").expect(0, "ok: 6 runs")
+			} else {
+				simulate(t, workload, "", "run short-partitions --seed 1").expect(0, "ok")
+			}
+		})
+	}
+	for _, c := range []struct{ workload, bug, scenario, report string }{
+		{"broadcast", "gives up", "long-partition", `convergence.* still lacks .*message \d`},
+		{"g-set", "replaces", "burst", "no_lost_updates"},
+		{"g-set", "echoes", "burst", "answer each other endlessly"},
+		{"g-set", "invents", "burst", "no client has sent 1000"},
+		{"g-counter", "no cas", "burst", "convergence.* the sum of all acknowledged adds"},
+		{"g-counter", "stale read", "burst", "convergence.* from an old state"},
+		{"pn-counter", "one count", "calm", "convergence"},
+		{"unique-ids", "reads after unlock", "burst", "facts_agree.* the owner of the id"},
+		{"unique-ids", "prints", "burst", `stdout has "generated".*main.go:\d+`},
+		{"unique-ids", "wrong type", "burst", "the type must be generate_ok"},
+		{"unique-ids", "other service", "burst", `a message goes to "lin-tso"`},
+		{"lin-kv", "sequential store", "burst", "linearizability"},
+		{"lin-kv", "definite error", "burst", "linearizability"},
+	} {
+		t.Run(c.workload+" "+c.bug, func(t *testing.T) {
+			simulate(t, c.workload, c.bug, "sweep "+c.scenario).expect(1, "VIOLATION .*"+c.report)
+		})
+	}
+}
+
+// The program has the loop variables of Go 1.21, and shares its folder with another.
+func TestAMaelstromSolutionStaysAsItIs(t *testing.T) {
+	folder := folderWith(t, map[string]string{
+		"go.mod": "module m\ngo 1.21\n",
+		"a.go":   "package main\nfunc main() {}",
+		"b.go":   "package main\nfunc main() { var p *int; for i := 0; i < 7; i++ { p = &i }; panic(*p) }",
+	})
+	tool(t, folder, "maelstrom", ".", "--workload=g-set").expect(2, "name one of these files: a.go, b.go")
+	tool(t, folder, "maelstrom", "b.go", "--workload=g-set", "run", "calm", "--out", t.TempDir()).
+		expect(1, `panic: 7.* b.go:2`, `Replay: .* go maelstrom b.go --workload g-set replay`)
+	files, _ := os.ReadDir(folder)
+	if text, _ := os.ReadFile(filepath.Join(folder, "go.mod")); len(files) != 3 || string(text) != "module m\ngo 1.21\n" {
+		t.Errorf("the folder has %v, and go.mod is %s", files, text)
+	}
+}
+
+func TestWrongOptionsForMaelstromAreNamed(t *testing.T) {
+	for arguments, message := range map[string]string{
+		". --workload kafka":                `the workload "kafka" is not supported; these are: broadcast,`,
+		".":                                 "--workload is missing",
+		". --workload":                      "--workload needs a value",
+		"--workload g-set":                  "the folder of the solution is missing",
+		". --workload g-set --nodes 25":     "from 1 to 14",
+		". --workload g-set --faults crash": "must be none, partitions or network",
+		"missing --workload g-set":          "cannot find the solution",
+		"../../maelstrom --workload g-set":  "has no function main",
+	} {
+		tool(t, "", strings.Fields("maelstrom "+arguments)...).expect(2, message)
+	}
+}
+
+func TestASweepGetsTheScenariosForMaelstrom(t *testing.T) {
+	for arguments, want := range map[string]string{
+		"":                                  "sweep /calm.json --seeds=20 --max-failures=1",
+		"--system-timeout 9s --for 1s":      "--system-timeout 9s sweep /calm.json --max-failures=1 --for 1s",
+		"-q sweep --coverage own --seeds=3": "-q sweep --max-failures=1 --coverage own --seeds=3",
+		"sweep --out calm --max-failures 2": "sweep /calm.json --seeds=20 --out calm --max-failures 2",
+		"run --trace calm --seed 1":         "run --trace /calm.json --seed 1",
+	} {
+		if got := shellLine(withMaelstromDefaults(strings.Fields(arguments), []string{"/calm.json"})); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
