@@ -94,6 +94,7 @@ SYSTEMS = [
     System("omnipaxos"),
     System("omnipaxos-on-any-links", columns=("crash-test/reordering", "crash-test/duplicates")),
     System("pysyncobj", "adapters/pysyncobj"),
+    System("microraft", "adapters/microraft", starts_slowly=True),
     System("typescript", "examples/typescript"),
     System("python", "examples/python"),
     System("seaworthy"),
