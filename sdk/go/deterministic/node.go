@@ -75,7 +75,8 @@ func (n *node) Observe() {
 		if n.deadline < next || n.deadline+n.bubble.pollInterval < now {
 			next = now
 		}
-		n.bubble.Run(next, nil)
+		// A loop with sleeps of nanoseconds would take too long.
+		n.bubble.Run(min(now, max(next, n.bubble.now+n.bubble.options.TimerSlack/64+time.Microsecond)), nil)
 	}
 	if n.handler != nil {
 		for _, call := range n.calls {

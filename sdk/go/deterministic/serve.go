@@ -22,8 +22,8 @@ type Options struct {
 	StallMax time.Duration
 	// AllowPolling accepts a loop that never blocks. Its goroutine is put to sleep again and again.
 	AllowPolling bool
-	// TimerSlack is the least time from a step to the next one for a timer. Each timer still sees its exact time, but its
-	// effects leave later. It speeds up code that wakes up every few milliseconds.
+	// TimerSlack is the least time from a step to the next one for a timer. Each timer still sees about its own time,
+	// but its effects leave later. It speeds up code that wakes up every few milliseconds.
 	TimerSlack time.Duration
 	// LockTimeout, unless it is 0, makes it a deadlock if a mutex is awaited for this long while its holder is not in a
 	// select. It is for code that waits for other nodes only in a select with a timeout.

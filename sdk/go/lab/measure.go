@@ -57,7 +57,7 @@ func completes(seed uint64, f func()) (isDone bool) {
 		isDone = true
 	})
 	for next, ok := bubble.NextTimer(); ok && !isDone && next < time.Minute/2; next, ok = bubble.NextTimer() {
-		bubble.Run(next, nil)
+		bubble.Run((next + time.Millisecond - 1).Truncate(time.Millisecond), nil)
 	}
 	return isDone
 }

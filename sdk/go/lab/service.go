@@ -150,7 +150,7 @@ func (s *server) execute(command string) {
 func (s *server) install(term, index int, snapshot []byte) {
 	s.node.Note(fmt.Sprintf("applyCh has a snapshot with SnapshotIndex %d, after index %d", index, s.applied))
 	<-s.made
-	if rf, ok := s.raft.(conditionalInstaller); ok && !rf.CondInstallSnapshot(term, index, snapshot) {
+	if rf, ok := s.raft.(conditionalInstaller); ok && !s.settings.NoCondInstall && !rf.CondInstallSnapshot(term, index, snapshot) {
 		s.node.Note("CondInstallSnapshot returns false")
 		return
 	}

@@ -206,7 +206,7 @@ func completeSettings(s *settings.Settings, program string, copied *source.Copy)
 	} else if err = cmp.Or(err, json.Unmarshal(output, &measured)); err != nil {
 		return fmt.Errorf("measuring the solution: %w", err)
 	}
-	s.IsOldTester = copied.IsOldTester
+	s.IsOldTester, s.NoCondInstall = copied.IsOldTester, copied.TesterLacksCondInstall
 	switch {
 	case s.Part == "D" && !measured.HasSnapshots:
 		return errors.New("part D needs the method Snapshot(index, snapshot), and SnapshotValid in ApplyMsg")

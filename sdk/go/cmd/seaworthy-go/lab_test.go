@@ -73,7 +73,7 @@ import (
 	"bytes"
 	"os"
 	"time"
-
+	"example.com/go-deadlock"
 	"%[1]shelp"
 	"%[1]slabgob"
 	"%[1]slabrpc"
@@ -81,7 +81,7 @@ import (
 
 var logFile, _ = os.Create("raft.log")
 
-type Raft struct{}
+type Raft struct{ mutex deadlock.Mutex }
 
 func (*Raft) GetState() (int, bool)              { return 0, false }
 func (*Raft) Start(interface{}) (int, int, bool) { return 0, 0, false }
@@ -104,6 +104,11 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan 
 		persister.SaveOwn(state.Bytes())
 	}
 	logFile.WriteString(time.Now().String())
+	go func() {
+		for time.Now().Second() < 2 {
+			time.Sleep(1)
+		}
+	}()
 	return &Raft{}
 }
 `
@@ -118,11 +123,12 @@ func TestLabLayouts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := map[string]string{
 				"my labs/src/raft/raft.go": fmt.Sprintf(layoutProbe, layout.prefix),
-				"my labs/src/raft/config.go": "package raft\nimport (\"testing\"; \"missing\")\nconst count = 200\n" +
+				"my labs/src/raft/config.go": "package raft\nimport (\"testing\"; \"missing\")\nconst count = 2 * half\n" +
 					"func test(*testing.T) { missing.Call() }",
 				"my labs/src/raft/persister.go": "package raft\ntype Persister struct{}\n" +
 					"func (p *Persister) SaveOwn(b []byte) { p.snapshot = b }",
-				"my labs/src/help/help.go": "package help\nimport \"log\"\nfunc Report(a ...any) { log.Panic(a...) }",
+				"my labs/src/raft/test_test.go": "package raft\nconst half = 100\nfunc init() { panic(0) }",
+				"my labs/src/help/help.go":      "package help\nimport \"log\"\nfunc Report(a ...any) { log.Panic(a...) }",
 				"restart.json": `{"name": "restart", "claim": "It restarts.", "duration": "2s",
 					"timeline": [{"at": "1s", "do": {"crash": [1]}}, {"at": "1100ms", "do": {"restart": [1]}}]}`,
 			}

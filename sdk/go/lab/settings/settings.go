@@ -16,7 +16,10 @@ type Settings struct {
 	Measured
 	Part string // "A" to "D".
 	// The testers before 2022 accept an entry that is applied again, and do not read a snapshot from the persister.
-	IsOldTester                                       bool `json:",omitzero"`
+	IsOldTester bool `json:",omitzero"`
+	// Since 2023, the tester does not call CondInstallSnapshot.
+	NoCondInstall bool `json:",omitzero"`
+
 	OddClusters, NoLateCalls, NoInterleavings, Prints bool `json:",omitzero"`
 	SnapshotEvery                                     int  `json:",omitzero"`
 }

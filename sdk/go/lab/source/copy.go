@@ -19,7 +19,7 @@ type Copy struct {
 	// Origins has the folder of each copied package by its relative path.
 	Origins map[string]string
 	// What the course's tester in the solution's folder shows. Without one, it counts as old.
-	IsOldTester, TesterLacksSnapshots bool
+	IsOldTester, TesterLacksSnapshots, TesterLacksCondInstall bool
 
 	raftFolder   string
 	module       module
@@ -67,6 +67,7 @@ func (c *Copy) addPackage(folder string) (string, error) {
 	target := fmt.Sprintf("solution/%d/%s", len(c.Origins), name)
 	c.Origins[target] = folder
 	if folder == c.raftFolder {
+		files = append(files, readTests(folder, name)...)
 		c.examineTester(files)
 	}
 	removeUnused(files, used, func(f *file) bool { return folder == c.raftFolder && f.isOfCourse() })
@@ -85,6 +86,7 @@ func (c *Copy) examineTester(files []*file) {
 		}
 	}
 	c.IsOldTester = !strings.Contains(tester, "ingestSnap")
+	c.TesterLacksCondInstall = !c.IsOldTester && !strings.Contains(tester, ".CondInstallSnapshot(")
 	c.TesterLacksSnapshots = strings.Contains(tester, "CommandValid") && !strings.Contains(tester, "SnapshotValid")
 }
 
@@ -97,7 +99,7 @@ func (c *Copy) addTester() (err error) {
 		}
 		c.Origins[testerPackage] = c.testerFolder
 	}
-	if c.IsOldTester = false; c.usedOfTester["Persister"] {
+	if c.IsOldTester, c.TesterLacksCondInstall = false, true; c.usedOfTester["Persister"] {
 		c.persister = testerPackage
 	}
 	c.Files[testerPackage+"/seaworthy_persister.go"] = persisterFor("tester", files) + annotationStandIns(c.usedOfTester)
@@ -138,6 +140,9 @@ func (c *Copy) resolve(imported, folder string) (string, error) {
 	case name == "labgob" || imported == "encoding/gob":
 		c.Files["solution/"+name+"/gob.go"] = fmt.Sprintf(gobStandIn, name)
 		return "solution/" + name, nil
+	case name == "go-deadlock":
+		c.Files["solution/deadlock/deadlock.go"] = deadlockStandIn
+		return "solution/deadlock", nil
 	case name == "tester1" || name == "tester":
 		c.testerFolder = c.localFolder(imported, folder)
 		return testerPackage, nil
@@ -176,7 +181,7 @@ func importedName(spec *ast.ImportSpec) string {
 	if spec.Name != nil {
 		return spec.Name.Name
 	}
-	return strings.Replace(path.Base(strings.TrimSuffix(importedPath(spec), "/v2")), "tester1", "tester", 1)
+	return strings.NewReplacer("tester1", "tester", "go-", "").Replace(path.Base(strings.TrimSuffix(importedPath(spec), "/v2")))
 }
 
 // Write replaces the content of a folder by the copy.

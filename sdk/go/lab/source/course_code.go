@@ -12,7 +12,7 @@ import (
 
 var courseFile = regexp.MustCompile(`"testing"|(?m)^type (rfsrv|Persister|TesterProxy|[Rr]fproxy) struct|\btester\.[A-Z]\w*Clnt\b|labrpc\.(MakeNetwork|Network)\b`)
 
-func (f *file) isOfCourse() bool { return courseFile.MatchString(f.text) }
+func (f *file) isOfCourse() bool { return f.isTest || courseFile.MatchString(f.text) }
 
 // names has the identifiers that the remaining code uses, without its local ones.
 type names map[string]bool
@@ -21,7 +21,6 @@ func (n names) addUses(f *file, node ast.Node) {
 	ast.Inspect(node, func(node ast.Node) bool {
 		switch node := node.(type) {
 		case *ast.SelectorExpr:
-			n["."+node.Sel.Name] = true
 			n.addUses(f, node.X)
 			return false
 		case *ast.KeyValueExpr:
@@ -70,6 +69,9 @@ func removeUnused(files []*file, used names, mayRemove func(*file) bool) {
 		for _, f := range files {
 			isNeeded := !mayRemove(f)
 			for _, d := range f.Decls {
+				if function, ok := d.(*ast.FuncDecl); ok && f.isTest && (function.Recv != nil || function.Name.Name == "init") {
+					continue
+				}
 				if !kept[d] && !isImport(d) && !hasStandIn(f, d) &&
 					(isNeeded || slices.ContainsFunc(owners(d), func(name string) bool { return used[name] })) {
 					kept[d] = true

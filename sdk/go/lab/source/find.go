@@ -64,6 +64,7 @@ func hasSource(folder string) bool {
 type file struct {
 	*ast.File
 	name, text string
+	isTest     bool
 	edits      []edit
 }
 
@@ -101,6 +102,22 @@ func readPackage(folder string) (files []*file, err error) {
 		return nil, fmt.Errorf("%s has no package that can be imported", folder)
 	}
 	return files, nil
+}
+
+// readTests returns the tests of a package as ordinary files, because some solutions use a constant of theirs.
+func readTests(folder, packageName string) (files []*file) {
+	entries, _ := os.ReadDir(folder)
+	for _, entry := range entries {
+		name, isTest := strings.CutSuffix(entry.Name(), "_test.go")
+		if !isTest {
+			continue
+		}
+		text, _ := os.ReadFile(filepath.Join(folder, entry.Name()))
+		if syntax, err := parser.ParseFile(token.NewFileSet(), "", text, 0); err == nil && syntax.Name.Name == packageName {
+			files = append(files, &file{File: syntax, name: name + "_tests.go", text: string(text), isTest: true})
+		}
+	}
+	return files
 }
 
 func (f *file) replace(node ast.Node, text string) {

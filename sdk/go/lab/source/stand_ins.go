@@ -73,6 +73,34 @@ func Register(value any)                   { codec.Register(value) }
 func RegisterName(name string, value any)  { codec.RegisterName(name, value) }
 `
 
+// Many solutions use the library go-deadlock, whose timers all nodes would share. The runtime finds deadlocks itself.
+const deadlockStandIn = `package deadlock
+
+import (
+	"io"
+	"sync"
+	"time"
+)
+
+type (
+	Mutex     = sync.Mutex
+	RWMutex   = sync.RWMutex
+	Cond      = sync.Cond
+	Locker    = sync.Locker
+	Once      = sync.Once
+	WaitGroup = sync.WaitGroup
+)
+
+var NewCond = sync.NewCond
+
+var Opts struct {
+	Disable, DisableLockOrderDetection, PrintAllCurrentGoroutines bool
+	DeadlockTimeout                                               time.Duration
+	OnPotentialDeadlock                                           func()
+	LogBuf                                                        io.Writer
+}
+`
+
 const mainProgram = `package main
 
 import (
@@ -98,7 +126,7 @@ func isAnnotation(name string) bool { return strings.Contains(name, "Annotat") }
 
 func annotationStandIns(used names) (text string) {
 	for _, name := range slices.Sorted(maps.Keys(used)) {
-		if name[0] != '.' && isAnnotation(name) {
+		if isAnnotation(name) {
 			text += fmt.Sprintf("\nfunc %s(...any) int64 { return 0 }\n", name)
 		}
 	}
