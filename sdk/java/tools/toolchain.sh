@@ -122,7 +122,8 @@ check_format() {
     [[ ${FORMAT:-} != fix ]] || mode=(--replace)
     java "${short_lived[@]}" -Dfile.encoding=UTF-8 -cp "$tools/*" \
         --add-exports=jdk.compiler/com.sun.tools.javac.{api,code,file,main,parser,tree,util}=ALL-UNNAMED \
-        com.palantir.javaformat.java.Main --palantir --skip-reflowing-long-strings "${mode[@]}" "${sources[@]}" && return
+        com.palantir.javaformat.java.Main --palantir --skip-reflowing-long-strings "${mode[@]}" "${sources[@]}" &&
+        return
     echo "these files are not formatted: run this script again with FORMAT=fix" >&2
     return 1
 }

@@ -174,7 +174,7 @@ public final class Hello {
         return set("clients", value);
     }
 
-    /** Maps or records with a {@code type}. Clients replace {@code $key}, {@code $small} and {@code $random} in them. */
+    /** Maps or records with a {@code type}. Clients replace {@code $key}, {@code $small} and {@code $random}. */
     public Hello commands(Object... commands) {
         return add("commands", List.of(commands));
     }

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /**
  * An immutable JSON value, such as a command or a value on the disk.
  *
- * <p>Wherever the SDK takes an {@code Object}, Gson copies it to JSON at once: a record, a collection, a map, a string, a
+ * <p>Where the SDK takes an {@code Object}, Gson copies it to JSON at once: a record, a collection, a map, a string, a
  * number, a boolean, an enum or null. The field {@code lastIndex} has the name {@code last_index} in JSON.
  */
 public final class Json {

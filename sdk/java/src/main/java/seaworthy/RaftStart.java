@@ -2,7 +2,7 @@ package seaworthy;
 
 import java.util.List;
 
-/** What a {@link RaftNode} starts from, at first and after each crash. Term, vote and commit are in the node's fields. */
+/** What a {@link RaftNode} starts from, at first and after each crash. Term, vote and commit are in its fields. */
 public final class RaftStart {
     final Json input;
 

@@ -22,7 +22,7 @@ import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.utils.Time;
 
-/** Controllers with Kafka's default timeouts, on one thread and one clock. It uses nothing of Seaworthy or the adapter. */
+/** Controllers with Kafka's default timeouts, on one thread and one clock. It uses nothing of the adapter. */
 final class Cluster implements Time {
     /** A request or a response on its way. */
     record Packet(int from, int to, ApiMessage data, Runnable deliver) {}
