@@ -95,6 +95,7 @@ SYSTEMS = [
     System("omnipaxos-on-any-links", columns=("crash-test/reordering", "crash-test/duplicates")),
     System("pysyncobj", "adapters/pysyncobj"),
     System("microraft", "adapters/microraft", starts_slowly=True),
+    System("kafka", "adapters/kafka", starts_slowly=True),
     System("typescript", "examples/typescript"),
     System("python", "examples/python"),
     System("seaworthy"),
