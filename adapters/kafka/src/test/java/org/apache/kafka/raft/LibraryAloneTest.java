@@ -125,6 +125,30 @@ class LibraryAloneTest {
     }
 
     @Test
+    void leaderWithoutAddressStopsNode() {
+        Controller first = leaderOf(3);
+        cluster.partition(1);
+        first.removeVoter(2);
+        cluster.elect(2);
+        cluster.isLost = packet -> packet.from() == 1;
+        cluster.node(2).client.resign(cluster.node(2).quorum().epoch());
+        assertPollFails("Unknown leader endpoints");
+    }
+
+    @Test
+    void inAResponseALeaderWithoutAddressStopsNode() {
+        Controller leader = leaderOf(3);
+        cluster.stop(3);
+        leader.removeVoter(1);
+        cluster.runFor(200);
+        cluster.stop(1);
+        cluster.start(2);
+        cluster.bootstrapServers = List.of(2);
+        cluster.start(4);
+        assertPollFails("Unknown leader endpoints");
+    }
+
+    @Test
     void snapshotErrorIsNotSent() {
         Controller leader = leaderOf(3);
         leader.takeSnapshot();
