@@ -29,9 +29,22 @@ pub(crate) struct Settings<'a> {
     pub(crate) declaration: &'a Declaration,
     pub(crate) keeps_records: bool,
     pub(crate) limit: Option<RecordingLimit>,
-    /// Whether a system in another process gets a new one for a recorded run.
     #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes read it"))]
-    pub(crate) records_in_new_process: bool,
+    pub(crate) process_use: ProcessUse,
+}
+
+/// Where a system in another process gets the outputs of a run. Other systems ignore it.
+#[derive(Clone, Copy)]
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the sweep of a process needs all of it"))]
+pub(crate) enum ProcessUse {
+    /// From a new process if the run is recorded, and else from any.
+    NewToRecord,
+    /// From any process.
+    Any,
+    /// From any process, and they are kept if the run fails.
+    KeepOutputs { seed: u64 },
+    /// From those that were kept for this run, or else from any process.
+    KeptOutputs { seed: u64, fingerprint: u64 },
 }
 
 impl<'a> Settings<'a> {
@@ -43,7 +56,7 @@ impl<'a> Settings<'a> {
             declaration: &system.declaration,
             keeps_records: false,
             limit: None,
-            records_in_new_process: true,
+            process_use: ProcessUse::NewToRecord,
         }
     }
 }
@@ -56,7 +69,6 @@ pub struct Simulator {
     system: SystemDescription,
     run: Arc<Run>,
     visibility: Visibility,
-    records_in_new_process: bool,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
 }
 
@@ -71,13 +83,7 @@ impl Simulator {
         system: SystemDescription,
         run: impl Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync + 'static,
     ) -> Self {
-        Self {
-            system,
-            run: Arc::new(run),
-            visibility: Visibility::All,
-            records_in_new_process: true,
-            determinism_check: None,
-        }
+        Self { system, run: Arc::new(run), visibility: Visibility::All, determinism_check: None }
     }
 
     #[cfg(feature = "process")]
@@ -88,12 +94,6 @@ impl Simulator {
     /// The same with checkers that see only this part of each run.
     pub(crate) fn with_visibility(&self, visibility: Visibility) -> Self {
         Self { visibility, ..self.clone() }
-    }
-
-    /// The same, but a recorded run may use a process that has served other runs.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn without_new_processes(&self) -> Self {
-        Self { records_in_new_process: false, ..self.clone() }
     }
 
     /// The same without a property that can be switched off.
@@ -111,12 +111,7 @@ impl Simulator {
     }
 
     fn settings(&self, options: Options) -> Settings<'_> {
-        Settings {
-            options,
-            visibility: self.visibility,
-            records_in_new_process: self.records_in_new_process,
-            ..Settings::of(&self.system)
-        }
+        Settings { options, visibility: self.visibility, ..Settings::of(&self.system) }
     }
 
     /// The system, to read and validate scenarios for it.
@@ -127,6 +122,14 @@ impl Simulator {
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
     pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
         self.run_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
+    }
+
+    /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn run_keeping_outputs(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        let settings =
+            Settings { process_use: ProcessUse::KeepOutputs { seed }, ..self.settings(Options::default()) };
+        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
     }
 
     /// The same run, to verify determinism. A system in another process gets one process per node this time.
@@ -163,8 +166,21 @@ impl Simulator {
         scenario: &Scenario,
         seed: u64,
     ) -> (RunReport, Recording) {
-        let settings =
-            Settings { limit: Some(limit), ..self.settings(Options { record: true, ..Options::default() }) };
+        self.run_recorded_using(ProcessUse::NewToRecord, limit, scenario, seed)
+    }
+
+    pub(crate) fn run_recorded_using(
+        &self,
+        process_use: ProcessUse,
+        limit: RecordingLimit,
+        scenario: &Scenario,
+        seed: u64,
+    ) -> (RunReport, Recording) {
+        let settings = Settings {
+            process_use,
+            limit: Some(limit),
+            ..self.settings(Options { record: true, ..Options::default() })
+        };
         self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
     }
 

@@ -9,8 +9,6 @@
 //! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
 //! | `shrink-result.json` | added by the command `shrink`: its result, which `keep` then uses |
 //!
-//! A sweep saves history and trace only for the first and the smallest run of each cause.
-//!
 //! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
 
 mod replay_comparison;
@@ -145,17 +143,16 @@ pub fn write(
     report: &RunReport,
     recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
-    write_sparing(None, out, scenario, report, Some(recording))
+    write_sparing(None, out, scenario, report, recording)
 }
 
-/// As [`write()`], but the file `input`, from which the scenario was read, keeps its content. Without a recording, there is no
-/// trace, history or explanation.
+/// As [`write()`], but the file `input`, from which the scenario was read, keeps its content.
 pub(crate) fn write_sparing(
     input: Option<&Path>,
     out: &Path,
     scenario: &Scenario,
     report: &RunReport,
-    recording: Option<&Recording>,
+    recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
     let target = folder_for(input, out, scenario, report);
     // All that takes time or memory comes first, so that a process which ends meanwhile leaves no unfinished folder.
@@ -167,13 +164,10 @@ pub(crate) fn write_sparing(
     for (name, content) in &files {
         to_file(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
-    if let Some(recording) = recording {
-        to_file(&fresh.join(HISTORY), |file| recording.write_history(file))
-            .map_err(at(&target.join(HISTORY)))?;
-    }
+    to_file(&fresh.join(HISTORY), |file| recording.write_history(file)).map_err(at(&target.join(HISTORY)))?;
     // A folder cannot replace another one that is not empty.
     if fs::rename(&fresh, &target).is_err() {
-        for name in recording.map(|_| HISTORY).into_iter().chain(files.into_iter().map(|(name, _)| name)) {
+        for name in [HISTORY].into_iter().chain(files.map(|(name, _)| name)) {
             fs::rename(fresh.join(name), target.join(name)).map_err(at(&target))?;
         }
     }
@@ -229,21 +223,21 @@ fn contents(
     target: &Path,
     scenario: &Scenario,
     report: &RunReport,
-    recording: Option<&Recording>,
-) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
+    recording: &Recording,
+) -> io::Result<[(&'static str, Vec<u8>); 4]> {
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
     let result = ResultRecord { version: VERSION.to_owned(), program, run: RunRecord::new(report, None) };
-    let mut files = Vec::new();
-    if let Some(Recording { trace, omitted, .. }) = recording {
-        files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
-    }
-    // The explanation of an earlier recording stays.
-    if recording.is_some() || !target.join(REPRO).exists() {
-        files.push((REPRO, file_text(&repro(target, report, recording))));
-    }
-    files.push((SCENARIO, file_text(&scenario.to_json())));
-    files.push((RESULT, file_text(&serde_json::to_string_pretty(&result)?)));
-    Ok(files)
+    Ok([
+        (
+            TRACE,
+            compressed_lines(
+                recording.trace[recording.omitted.carried_lines..].iter().map(TraceRecord::from),
+            )?,
+        ),
+        (REPRO, file_text(&repro(target, report, recording))),
+        (SCENARIO, file_text(&scenario.to_json())),
+        (RESULT, file_text(&serde_json::to_string_pretty(&result)?)),
+    ])
 }
 
 fn file_text(text: &str) -> Vec<u8> {
@@ -281,13 +275,10 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
 }
 
 /// The text of `repro.txt`.
-fn repro(target: &Path, report: &RunReport, recording: Option<&Recording>) -> String {
+fn repro(target: &Path, report: &RunReport, recording: &Recording) -> String {
     let (word, rest) = headline(report);
     let mut lines = vec![format!("{word} {rest}"), run_identity(report), String::new()];
-    match recording {
-        Some(recording) => lines.extend(explain(report, recording)),
-        None => lines.push("This run was not recorded. Its replay explains it.".to_owned()),
-    }
+    lines.extend(explain(report, recording));
     lines.push(String::new());
     lines.extend(
         next_commands(target, report).into_iter().map(|(what, command)| format!("{what:8} {command}")),

@@ -5,7 +5,7 @@ use super::{Failure, Outcome, Panic, Source, catch_panic, difference, replay_com
 use crate::base::program::test_command;
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict, run_identity};
-use crate::engine::run::Simulator;
+use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
 use crate::output::explanation::explain;
@@ -35,7 +35,7 @@ impl<'a> ExaminedRun<'a> {
     ) -> Self {
         let mut run = Self::unrecorded(simulator, (source, seed), outcome);
         if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
-            run.record(simulator, record.unwrap_or(RecordingLimit::WHOLE_HISTORY));
+            run.record(ProcessUse::NewToRecord, record.unwrap_or(RecordingLimit::WHOLE_HISTORY));
         }
         run
     }
@@ -51,11 +51,11 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// Repeats the run with recording, if it has a report.
-    pub(crate) fn record(&mut self, simulator: &Simulator, limit: RecordingLimit) {
+    pub(crate) fn record(&mut self, process_use: ProcessUse, limit: RecordingLimit) {
         let Outcome::Finished(report) = &self.outcome else { return };
         let _noted = journal::begin_named(self.source.argument(), self.seed);
         match catch_panic(|| {
-            simulator.run_recorded_within(limit, &self.source.scenario(self.seed), self.seed)
+            self.simulator.run_recorded_using(process_use, limit, &self.source.scenario(self.seed), self.seed)
         }) {
             Ok((second, recording))
                 if second == *report || fails(report) && is_repetition(report, &second) =>
@@ -71,10 +71,11 @@ impl<'a> ExaminedRun<'a> {
         }
     }
 
-    /// Saves a failing run below `out`. With a recording, this computes its explanation, so print its verdict first.
+    /// Saves a recorded, failing run below `out`. This computes its explanation, so print its verdict first.
     pub(crate) fn save(&mut self, out: &Path) {
         let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
-        let (input, recording) = (self.source.file().map(Path::new), self.recording.as_ref());
+        let Some(recording) = &self.recording else { return };
+        let input = self.source.file().map(Path::new);
         match catch_panic(|| write_sparing(input, out, &self.source.scenario(self.seed), report, recording)) {
             Ok(artifact) => {
                 failure.artifact = artifact.as_ref().ok().cloned();

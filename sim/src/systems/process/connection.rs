@@ -4,6 +4,7 @@ use super::batch::BatchedRun;
 use super::child::Child;
 use super::hello::Hello;
 use super::input::InputLine;
+use super::kept_outputs::OutputLog;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
@@ -52,6 +53,10 @@ pub(super) struct Connection {
     /// Takes the place of `children`.
     batched: Option<BatchedRun>,
     has_failed_in_batch: bool,
+    /// All outputs so far, if they are wanted and none is missing.
+    pub(super) log: Option<OutputLog>,
+    /// The outputs of the same run, which take the place of any process.
+    kept_outputs: Option<std::vec::IntoIter<String>>,
     transcript: Vec<Exchange>,
     transcript_bytes_left: usize,
 }
@@ -69,6 +74,8 @@ impl Connection {
             children: SortedMap::new(),
             batched: None,
             has_failed_in_batch: false,
+            log: None,
+            kept_outputs: None,
             transcript: Vec::new(),
             transcript_bytes_left: 0,
         }
@@ -84,6 +91,10 @@ impl Connection {
         Self { batched: BatchedRun::join(&self.pool), ..self }
     }
 
+    pub(super) fn with_kept_outputs(self, lines: Vec<String>) -> Self {
+        Self { kept_outputs: Some(lines.into_iter()), ..self }
+    }
+
     pub(super) fn take_transcript(&mut self) -> Vec<Exchange> {
         mem::take(&mut self.transcript)
     }
@@ -97,8 +108,14 @@ impl Connection {
         mut parse: impl FnMut(&str, &str) -> Result<T, Violation>,
     ) -> Result<T, Violation> {
         let Some(run) = &self.batched else { return self.exchange_alone(node, &input.text(), parse) };
-        // Only a violation needs the text of the input.
-        match run.exchange(input, |line| parse("", line).or_else(|_| parse(&input.text(), line))) {
+        let read = |line: &str| {
+            if let Some(log) = &mut self.log {
+                log.push(line);
+            }
+            // Only a violation needs the text of the input.
+            parse("", line).or_else(|_| parse(&input.text(), line))
+        };
+        match run.exchange(input, read) {
             Some(Ok(outputs)) => Ok(outputs),
             Some(Err(error)) if self.pool.known_errors.contains(&error) => Err(error),
             _ => {
@@ -116,6 +133,9 @@ impl Connection {
         input: &str,
         parse: impl FnOnce(&str, &str) -> Result<T, Violation>,
     ) -> Result<T, Violation> {
+        if let Some(lines) = &mut self.kept_outputs {
+            return parse(input, &lines.next().unwrap_or_default());
+        }
         let key = (self.placement == Placement::ProcessPerNode).then_some(node);
         if !self.children.contains_key(&key) {
             let is_new = self.placement == Placement::NewProcess;
@@ -128,6 +148,10 @@ impl Connection {
             let bytes = input.len() + line.as_ref().map_or(0, String::len);
             self.transcript_bytes_left = self.transcript_bytes_left.saturating_sub(bytes);
             self.transcript.push(Exchange { node, input: input.to_owned(), output: line.clone().ok() });
+        }
+        match (&mut self.log, &line) {
+            (Some(log), Ok(line)) => log.push(line),
+            _ => self.log = None,
         }
         let has_line = line.is_ok();
         let outputs = line.and_then(|line| parse(input, &line));

@@ -32,6 +32,7 @@ mod any_system;
 mod connection;
 mod batch;
 mod known_errors;
+mod kept_outputs;
 mod pool;
 mod child;
 mod pipes;
@@ -43,7 +44,7 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
-use crate::engine::run::{Settings, Simulator, run_world};
+use crate::engine::run::{ProcessUse, Settings, Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
 use crate::scenario::{Scenario, SystemDescription};
@@ -126,12 +127,14 @@ impl ProcessSystem {
     pub fn simulator(&self) -> Simulator {
         let system = self.clone();
         let simulator = Simulator::new(self.description.clone(), move |scenario, random, settings| {
-            if let Some(result) = system.run_in_batches(scenario, random, settings) {
+            let kept = system.run_on_kept_outputs(scenario, random, settings);
+            if let Some(result) = kept.or_else(|| system.run_in_batches(scenario, random, settings)) {
                 return result;
             }
             // A failure is recorded as `replay` will run it. If it needs state of earlier runs, the two runs differ.
-            let is_new =
-                settings.options.record && settings.options.details && settings.records_in_new_process;
+            let is_new = settings.options.record
+                && settings.options.details
+                && matches!(settings.process_use, ProcessUse::NewToRecord);
             let placement = if is_new { Placement::NewProcess } else { Placement::OneProcess };
             let connection = system.connect(scenario, placement);
             let (report, recording, _) = system.run(connection, scenario, random, settings);
@@ -153,6 +156,20 @@ impl ProcessSystem {
     ) -> Vec<Exchange> {
         let connection = self.connect(scenario, Placement::OneProcess).with_transcript();
         self.run(connection, scenario, &mut Randomness::seeded(seed), settings).2
+    }
+
+    /// The repetition of a failed run without a process, if it is asked for and the outputs were kept.
+    fn run_on_kept_outputs(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        settings: Settings<'_>,
+    ) -> Option<(RunReport, Recording)> {
+        let ProcessUse::KeptOutputs { seed, fingerprint } = settings.process_use else { return None };
+        let lines = self.pool.kept_outputs.take((seed, fingerprint))?;
+        let connection = self.connect(scenario, Placement::OneProcess).with_kept_outputs(lines);
+        let (report, recording, _) = self.run(connection, scenario, &mut random.clone(), settings);
+        (report.fingerprint == fingerprint).then_some((report, recording))
     }
 
     /// A run whose inputs are sent together with those of others. `None` if that is not possible, or if the process has
@@ -180,11 +197,13 @@ impl ProcessSystem {
 
     fn run(
         &self,
-        connection: Connection,
+        mut connection: Connection,
         scenario: &Scenario,
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
+        connection.log =
+            matches!(settings.process_use, ProcessUse::KeepOutputs { .. }).then(Default::default);
         let connection = Rc::new(RefCell::new(connection));
         let (mut report, recording) = match &self.kind {
             Kind::Raft(store) => run_world::<ProcessReplica>(&connection, store, scenario, random, settings),
@@ -199,6 +218,11 @@ impl ProcessSystem {
             let verdict =
                 if scenario.expects_violation_of(found.property) { Verdict::Ok } else { Verdict::Violation };
             report = RunReport { verdict, violation: Some(found), missed: None, cutoff: None, ..report };
+        } else if let (ProcessUse::KeepOutputs { seed }, Some(log)) =
+            (settings.process_use, connection.log.take())
+            && matches!(report.verdict, Verdict::Violation | Verdict::Expectation)
+        {
+            self.pool.kept_outputs.add((seed, report.fingerprint), log);
         }
         (report, recording, connection.take_transcript())
     }

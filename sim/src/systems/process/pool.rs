@@ -1,6 +1,7 @@
 //! The processes that no run uses.
 
 use super::child::Child;
+use super::kept_outputs::KeptOutputs;
 use super::known_errors::KnownErrors;
 use super::pipes::Pipes;
 use crate::base::property::Violation;
@@ -13,6 +14,7 @@ pub(super) struct Pool {
     timeout: Duration,
     idle: Mutex<Vec<Child>>,
     pub(super) known_errors: KnownErrors,
+    pub(super) kept_outputs: KeptOutputs,
 }
 
 impl Pool {
@@ -22,6 +24,7 @@ impl Pool {
             timeout,
             idle: Mutex::new(vec![first]),
             known_errors: KnownErrors::default(),
+            kept_outputs: KeptOutputs::default(),
         }
     }
 

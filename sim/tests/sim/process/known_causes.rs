@@ -48,7 +48,7 @@ fn a_failure_with_a_known_cause_is_saved_without_another_run_or_process() {
         let by_size = Vec::from_iter(
             summary["causes"][0]["failures"].as_array().unwrap().iter().filter_map(Value::as_u64),
         );
-        assert_eq!(recorded(&seaworthy, &summary), [0, by_size[0]]);
+        assert_eq!(recorded(&seaworthy, &summary), Vec::from_iter(0..8));
         assert_eq!((seaworthy.read("starts").len(), seaworthy.read("errors").len()), (4 + 1, 8 + 2));
         let other = *by_size.iter().rfind(|seed| **seed != 0).unwrap() as usize;
         let saved = summary["failures"][other]["artifact"].as_str().unwrap();
@@ -61,15 +61,17 @@ fn a_failure_with_a_known_cause_is_saved_without_another_run_or_process() {
 }
 
 #[test]
-fn record_all_saves_each_failure_in_full_and_a_later_sweep_removes_nothing() {
+fn the_kept_outputs_give_the_same_files_as_a_repetition() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    for options in ["--seeds 3 --record-all", "--seeds 3"] {
-        let summary = sweep(&seaworthy, &system(FAIL, ""), options, 1);
-        assert_eq!(recorded(&seaworthy, &summary), [0, 1, 2]);
-        for failure in summary["failures"].as_array().unwrap() {
-            assert!(
-                seaworthy.read(&format!("{}/repro.txt", failure["artifact"].as_str().unwrap())).contains('←')
-            );
+    let system = system(FAIL, "run");
+    let summary = sweep(&seaworthy, &system, "--seeds 3", 1);
+    for seed in 1..3 {
+        seaworthy.expect(&system, &format!("run four.json --seed {seed} --out alone/seaworthy.out"), 1, &[]);
+        let saved = summary["failures"][seed]["artifact"].as_str().unwrap();
+        for file in ["trace.jsonl.zst", "history.jsonl"] {
+            let read =
+                |folder| std::fs::read(seaworthy.0.path().join(folder).join(saved).join(file)).unwrap();
+            assert_eq!(read("."), read("alone"), "{file} of seed {seed}");
         }
     }
 }

@@ -326,9 +326,6 @@ pub(crate) struct SweepArguments {
     /// Stop after this number of failures
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     pub(crate) max_failures: NonZeroU64,
-    /// Repeat each failing run to save its trace and history, not only the first and the smallest of a cause
-    #[arg(long)]
-    pub(crate) record_all: bool,
     #[command(flatten)]
     pub(crate) inject: InjectArguments,
     #[command(flatten)]

@@ -2,7 +2,7 @@
 
 use crate::base::interruption::end_started_runs;
 use crate::engine::report::{VERSION, headline};
-use crate::engine::run::Simulator;
+use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::RecordingLimit;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{advise, save};
@@ -98,8 +98,11 @@ fn run_batches<'a>(
         covered.lock().expect("nothing panics while it holds the lock").add(coverage);
         report
     };
-    let runner: Runner<'_> =
-        if arguments.coverage { &covering } else { &|scenario, seed| simulator.run(scenario, seed) };
+    let runner: Runner<'_> = if arguments.coverage {
+        &covering
+    } else {
+        &|scenario, seed| simulator.run_keeping_outputs(scenario, seed)
+    };
     sweep_in_turns(batches, options, runner, &mut |position, seed, outcome| {
         let flow = running.log(position, seed, outcome).unwrap_or_else(|error| {
             written = Err(error);
@@ -122,14 +125,14 @@ fn run_batches<'a>(
     Ok((summary, failures))
 }
 
-/// Repeats the smallest run of a cause, and saves it in full; `None` after a signal, which may have ended the process too.
+/// Repeats the smallest run of a cause, and saves it with its stderr; `None` after a signal, which may have ended the process too.
 fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Option<ExaminedRun<'a>> {
     let is_interrupted = || interrupt::watch().load(Ordering::SeqCst);
     if is_interrupted() {
         return None;
     }
     let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
-    again.record(&run.simulator.without_new_processes(), RecordingLimit::WHOLE_HISTORY);
+    again.record(ProcessUse::Any, RecordingLimit::WHOLE_HISTORY);
     if is_interrupted() {
         return None;
     }
@@ -191,14 +194,17 @@ struct RunningSweep<'a, 'o> {
 }
 
 impl RunningSweep<'_, '_> {
-    /// Counts an outcome. A failure is saved, and before that repeated and announced if its cause is new.
+    /// Counts an outcome. A failure is recorded and saved. If its cause is new, it gets a new process, and is announced.
     fn log(&mut self, position: usize, seed: u64, outcome: Outcome) -> io::Result<ControlFlow<()>> {
         let source = &self.batches[position].source;
         self.has_gap |= outcome.is_interrupted();
         let mut run = ExaminedRun::unrecorded(self.simulator, (source, seed), outcome);
         let has_failed = run.failure().is_some();
-        if has_failed && self.arguments.record_all || self.failures.has_new_cause(&run) {
-            run.record(self.simulator, RecordingLimit::WHOLE_HISTORY);
+        if self.failures.has_new_cause(&run) {
+            run.record(ProcessUse::NewToRecord, RecordingLimit::WHOLE_HISTORY);
+        } else if has_failed && let Outcome::Finished(report) = &run.outcome {
+            let kept = ProcessUse::KeptOutputs { seed, fingerprint: report.fingerprint };
+            run.record(kept, RecordingLimit::WHOLE_HISTORY);
         }
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if has_failed && interrupt::is_terminated() {
