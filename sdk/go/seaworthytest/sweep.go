@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"seaworthy/go/internal/shell"
 )
 
 // Options say what to sweep. The zero value sweeps the package of the test.
@@ -57,9 +59,9 @@ func sweep(options Options) error {
 	if err != nil {
 		return err
 	}
-	command := exec.Command(program, append([]string{"--system", shellLine(system...)}, options.arguments(root)...)...)
+	command := exec.Command(program, append([]string{"--system", shell.Line(system)}, options.arguments(root)...)...)
 	command.Dir = root
-	command.Env = append(command.Environ(), "SEAWORTHY_COMMAND="+shellLine(program))
+	command.Env = append(command.Environ(), "SEAWORTHY_COMMAND="+shell.Line([]string{program}))
 	report, err := command.CombinedOutput()
 	switch command.ProcessState.ExitCode() {
 	case 0:
@@ -67,7 +69,7 @@ func sweep(options Options) error {
 	case 1, 5: // A violation, or two runs of one seed that differ.
 		return errors.New(string(report))
 	}
-	return fmt.Errorf("%s has ended without a verdict (%w):\n%s", shellLine(command.Args...), err, report)
+	return fmt.Errorf("%s has ended without a verdict (%w):\n%s", shell.Line(command.Args), err, report)
 }
 
 // system returns the command of the system. That is `go run`, because a built program would be outdated after a fix.
@@ -182,15 +184,4 @@ func preventCaching(root string) error {
 		return err
 	}
 	return os.Chtimes(path, time.Time{}, time.Now().AddDate(0, 0, 7))
-}
-
-func shellLine(words ...string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@%+=:,./_-"
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		if word == "" || strings.Trim(word, plain) != "" {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
 }

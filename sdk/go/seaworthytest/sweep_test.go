@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"seaworthy/go/internal/shell"
 )
 
 func TestDefaultsGiveWayToOptionsAndFlags(t *testing.T) {
@@ -15,7 +17,7 @@ func TestDefaultsGiveWayToOptionsAndFlags(t *testing.T) {
 		"--for 1s --max-failures=5":                                  {Flags: []string{"--for", "1s", "--max-failures=5"}},
 		"--no-swarm --format=json --max-failures=1 --seeds=1":        {Flags: []string{"--no-swarm", "--format=json"}},
 	} {
-		if got := shellLine(options.arguments(root)[1:]...); got != want {
+		if got := shell.Line(options.arguments(root)[1:]); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"seaworthy/go/internal/shell"
 )
 
 // The solutions are built once. The tests then call the simulator as the command does.
@@ -26,7 +28,7 @@ func TestMaelstromSolutions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		system := []string{"--system", shellLine(o.system(program))}
+		system := []string{"--system", shell.Line(o.system(program))}
 		return start(t, cache, os.Getenv("SEAWORTHY"), append(system, withMaelstromDefaults(o.others, scenarios)...)...)
 	}
 	for workload := range maelstromWorkloads {
@@ -99,7 +101,7 @@ func TestASweepGetsTheScenariosForMaelstrom(t *testing.T) {
 		"sweep --out calm --max-failures 2": "sweep /calm.json --seeds=20 --out calm --max-failures 2",
 		"run --trace calm --seed 1":         "run --trace /calm.json --seed 1",
 	} {
-		if got := shellLine(withMaelstromDefaults(strings.Fields(arguments), []string{"/calm.json"})); got != want {
+		if got := shell.Line(withMaelstromDefaults(strings.Fields(arguments), []string{"/calm.json"})); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

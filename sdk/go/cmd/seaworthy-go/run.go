@@ -7,11 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
 	"seaworthy/go/internal/overlay"
+	"seaworthy/go/internal/shell"
 )
 
 var runCommand = command{
@@ -71,19 +71,8 @@ func execute(program string, arguments []string) error {
 
 // simulate runs seaworthy on a built program. The commands in its reports begin with `seaworthy go` and these words.
 func simulate(system, words, arguments []string) error {
-	if err := os.Setenv("SEAWORTHY_SYSTEM_COMMAND", programName()+" go "+shellLine(words)); err != nil {
+	if err := os.Setenv("SEAWORTHY_SYSTEM_COMMAND", programName()+" go "+shell.Line(words)); err != nil {
 		return err
 	}
-	return execute(cmp.Or(os.Getenv("SEAWORTHY"), "seaworthy"), append([]string{"--system", shellLine(system)}, arguments...))
-}
-
-func shellLine(words []string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@%+=:,./_-"
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		if word == "" || strings.Trim(word, plain) != "" {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
+	return execute(cmp.Or(os.Getenv("SEAWORTHY"), "seaworthy"), append([]string{"--system", shell.Line(system)}, arguments...))
 }
