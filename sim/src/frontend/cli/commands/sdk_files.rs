@@ -20,16 +20,12 @@ pub(super) static GO: SdkFiles = listed_in!("go-files");
 #[cfg(all(unix, feature = "cli"))]
 pub(super) static GO_TOOL: SdkFiles = listed_in!("go-tool-files");
 
-/// Writes each text to its path below `folder`. A script gets the permission to run.
+/// Writes each text to its path below `folder`.
 pub(super) fn write<S: AsRef<str>>(folder: &Path, files: &[(S, S)]) -> io::Result<()> {
     for (path, text) in files {
         let path = folder.join(path.as_ref());
         fs::create_dir_all(path.parent().unwrap_or(folder))?;
         fs::write(&path, text.as_ref())?;
-        #[cfg(unix)]
-        if text.as_ref().starts_with("#!/") {
-            fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
-        }
     }
     Ok(())
 }
