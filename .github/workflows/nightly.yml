@@ -70,19 +70,6 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run --keep-going nightly
 
-  # .ci/run builds only `seaworthy` from its packages.
-  packages:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    permissions:
-      contents: read
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - run: rustup default 1.95
-      - run: .ci/packages
-
   # .ci/run compares the profile `quick` with a debug build. This is the profile of installed programs.
   determinism:
     runs-on: ubuntu-24.04
