@@ -395,7 +395,8 @@ impl<B: Bugs> Node<B> {
         }
         if bugs.has(Bug::AddressLeak) && !effects.sends.is_empty() {
             let address = leadership.followers.as_ptr() as usize;
-            let first = effects.sends[(address >> 6) % effects.sends.len()].message.to;
+            // All bits count: an allocator puts equal blocks at equal distances, so a remainder alone may never change.
+            let first = effects.sends[address.count_ones() as usize % effects.sends.len()].message.to;
             // The messages to each follower keep their order.
             effects.sends.sort_by_key(|send| send.message.to != first);
         }
