@@ -54,7 +54,12 @@ fn the_prompt_answers_what_the_book_shows() {
 /// These commands need several machines. With `--help` at their end, they are only parsed.
 #[test]
 fn the_commands_in_the_book_have_valid_options() {
-    let page = include_str!("../../docs/operations.md").replace("\\\n", "").replace('…', "");
+    let pages = concat!(
+        include_str!("../../docs/operations.md"),
+        include_str!("../../docs/backups.md"),
+        include_str!("../../docs/server-reference.md")
+    );
+    let page = pages.replace("\\\n", "").replace('…', "");
     let commands: Vec<&str> =
         page.lines().filter_map(|line| line.trim().strip_prefix("$ seaworthy-server ")).collect();
     assert!(!commands.is_empty());

@@ -1,4 +1,4 @@
-//! The counter of `docs/other-guarantees.md`, and the checkers of convergence on it.
+//! A convergent counter, and the checkers of convergence on it.
 
 use arbitrary::Arbitrary;
 use seaworthy_sim::prelude::*;

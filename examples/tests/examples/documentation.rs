@@ -1,6 +1,6 @@
 //! The Rust code in `docs` is compiled: it is part of an example, of its tests, of the crate of `new --system`, or of this file.
 
-use seaworthy_examples::bank::Bank;
+use seaworthy_examples::bank::{Bank, system};
 use seaworthy_sim::prelude::*;
 use std::fs;
 
@@ -10,6 +10,7 @@ fn the_documents_show_code_that_is_compiled() {
     let compiled = without_spaces(concat!(
         include_str!("../../src/bank.rs"),
         include_str!("../../src/batching.rs"),
+        include_str!("../../src/gossip_counter.rs"),
         include_str!("../../src/bin/gossip_set.rs"),
         include_str!("convergent_counter.rs"),
         include_str!("marks_and_fault_points.rs"),
@@ -45,8 +46,8 @@ mod your_application {
     }
 
     #[test]
-    fn the_bank_survives_all_faults() {
-        Sweep::<Raft<Bank>>::swarm().seeds(0..10).assert_holds();
+    fn survives_faults() {
+        Sweep::random().system(system()).seeds(0..1).assert_holds();
     }
 }
 
