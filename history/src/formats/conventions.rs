@@ -3,6 +3,7 @@
 use super::event::{Event, EventKind, Function, Visit};
 use super::mistake::Mistake;
 use super::parsed_value::Data;
+use super::role::{IgnoredField, Role};
 use super::{Format, ReadOptions};
 use crate::parse_integer::integer;
 use std::borrow::Cow;
@@ -27,8 +28,25 @@ pub(crate) struct Observed {
     pub(crate) has_equal_times: bool,
     /// Whether an event had an earlier time than the one before it.
     pub(crate) has_unsorted_times: bool,
-    /// The columns or fields that could hold a key or a time, and are ignored.
-    pub(crate) unknown_columns: Vec<String>,
+    /// Whether an operation ended with `fail` or `info`.
+    pub(crate) has_failures: bool,
+    /// Whether some answer could be wrong, other than a read of nil.
+    pub(crate) has_telling_answers: bool,
+    pub(crate) ignored_fields: Vec<IgnoredField>,
+    pub(crate) doubts: Vec<Doubt>,
+}
+
+/// Something in a file that was read in one way, and may be meant in another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// A word in a field was taken for this outcome.
+    Word { field: String, word: String, taken: EventKind },
+    /// This field was taken to say that a read failed. It may say that there was no value.
+    Found(String),
+    /// A field with this role was not taken for the answer of a read.
+    Answer { field: String, role: Role },
+    /// A compare-and-set without success may have found another value.
+    FailedCas,
 }
 
 /// What the first events of a file show about all of them.
@@ -79,6 +97,8 @@ pub(crate) struct Conventions {
     /// See [`ReadOptions::is_nil_unknown`].
     pub(crate) is_nil_unknown: Option<bool>,
     pub(crate) uses_times: bool,
+    /// See [`ReadOptions::orders_same_time`].
+    pub(crate) orders_same_time: bool,
     are_digits_text: bool,
     /// Whether values are put together from texts. Then `1.0` is not the number 1.
     has_appends: bool,
@@ -95,6 +115,7 @@ impl Conventions {
             are_pairs_keys,
             is_nil_unknown: options.is_nil_unknown,
             uses_times: options.uses_times.unwrap_or(format != Format::Edn || needs_times),
+            orders_same_time: options.orders_same_time,
             are_digits_text: options.are_digits_text,
             has_appends: sample.has_appends,
             locks_have_owners: sample.locks_have_owners,
@@ -108,6 +129,10 @@ impl Conventions {
         self.apply(event);
         visit(event)?;
         self.observed.answered += usize::from(event.kind == EventKind::Ok);
+        self.observed.has_failures |= event.kind.is_without_answer();
+        if !self.observed.has_telling_answers {
+            self.observed.has_telling_answers = has_telling_answer(event);
+        }
         Ok(())
     }
 
@@ -144,7 +169,7 @@ impl Conventions {
         match event.function {
             // What is appended is a text in any case.
             Function::Append | Function::Command => return,
-            Function::Read | Function::Write if value.is_transaction() => {
+            Function::Read | Function::Write if hides_transaction(value, event.function, event.kind) => {
                 event.function = Function::Transaction
             }
             Function::Acquire | Function::Release if self.locks_have_owners => {
@@ -160,6 +185,12 @@ impl Conventions {
             _ => {}
         }
         self.apply_to_data(value, is_read);
+        if let (Function::Transaction, None, Data::List(items)) = (event.function, &event.key, value)
+            && matches!(items[..], [Data::Integer(_) | Data::Text(_), Data::List(_) | Data::Nil])
+        {
+            (event.value, event.key) = (items.pop(), items.pop());
+            (event.places.key, self.observed.has_keys) = (event.places.value, true);
+        }
     }
 
     fn apply_to_data(&mut self, data: &mut Data<'_>, is_read: bool) {
@@ -193,4 +224,30 @@ impl Conventions {
 #[inline(always)]
 fn is_answer_of_read(event: &Event<'_>) -> bool {
     event.kind == EventKind::Ok && matches!(event.function, Function::Read | Function::Transaction)
+}
+
+/// Whether the value of a read or write is a transaction. Reads without values look like the map `{:r 1}`.
+fn hides_transaction(value: &Data<'_>, function: Function, kind: EventKind) -> bool {
+    let starts_read = (function, kind) == (Function::Read, EventKind::Invoke);
+    value.accesses().is_some_and(|accesses| starts_read || !accesses.iter().all(Data::is_pair))
+}
+
+/// See [`Observed::has_telling_answers`].
+fn has_telling_answer(event: &Event<'_>) -> bool {
+    match event.function {
+        _ if event.kind != EventKind::Ok => false,
+        _ if event.position.is_some() => true,
+        Function::Write | Function::Append | Function::Delete | Function::Enqueue => false,
+        Function::HashSet | Function::HashDelete => false,
+        Function::Add | Function::Remove => matches!(event.value, Some(Data::Boolean(_))),
+        Function::Read => event.value != Some(Data::Nil),
+        Function::Transaction => {
+            let accesses = event.value.as_ref().and_then(Data::accesses).unwrap_or_default();
+            accesses
+                .iter()
+                .filter_map(Data::to_access)
+                .any(|(function, _, value)| function == Function::Read && *value != Data::Nil)
+        }
+        _ => true,
+    }
 }

@@ -3,12 +3,12 @@
 //! A header may name other columns, in any order. It also decides what is between two cells: a comma, a semicolon, a tab or
 //! a bar. A compare-and-set has two values: `1 2`. A list or a map needs no quotes, even if it has commas.
 
-use super::event::{EventKind, Visit};
+use super::event::{EventKind, Function, Visit};
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop};
 use super::parsed_value::Data;
 use super::record::{Record, RecordReader};
-use super::role::{Names, Role};
+use super::role::{Field, Names, Role};
 use csv_core::{ReadFieldResult, ReaderBuilder};
 use memchr::{memchr2, memchr3};
 use std::borrow::Cow;
@@ -21,6 +21,8 @@ pub(super) const SEPARATORS: [u8; 4] = *b",;\t|";
 pub(super) struct TableReader {
     /// `None` for a column that is ignored.
     pub(super) columns: Vec<Option<Role>>,
+    /// The same with their names. Empty before the first row.
+    fields: Vec<Field>,
     pub(super) cells: CellReader,
     has_header: bool,
     keeps_spaces: bool,
@@ -34,6 +36,7 @@ impl TableReader {
         let columns = [Role::Process, Role::Kind, Role::Function, Role::Value, Role::Time].map(Some).to_vec();
         Self {
             columns,
+            fields: Vec::new(),
             cells: CellReader::new(separator),
             has_header: false,
             keeps_spaces,
@@ -57,8 +60,7 @@ impl TableReader {
             &text[..line_end.or((ends && !text.is_empty()).then_some(text.len())).ok_or(Stop::Incomplete)?];
         let row = self.cells.row(text, ends);
         let cells = row.as_deref().unwrap_or_default();
-        let kind = self.columns.iter().zip(cells).find(|(role, _)| **role == Some(Role::Kind));
-        if kind.is_none_or(|(_, cell)| EventKind::of_name(cell.text.trim_ascii()).is_none()) {
+        if !self.fits(cells, records) {
             let is_data = cells.iter().any(|cell| matches!(cell.data(false), Data::Integer(_)));
             if !is_data && self.adopt_header(line, &mut records.names) {
                 return Ok(behind_line_end(text, line.len()));
@@ -78,26 +80,52 @@ impl TableReader {
         self.refuse_further_cells(&cells)?;
         let mut record = Record::default();
         record.absent_at = end as u32;
-        for (role, cell) in self.columns.iter().zip(&cells) {
-            let Some(role) = *role else { continue };
-            let is_content = matches!(role, Role::Key | Role::Value | Role::Input | Role::Output);
+        if self.fields.is_empty() {
+            let named = ["process", "type", "operation", "value", "time"].into_iter().zip(&self.columns);
+            self.fields =
+                named.map(|(name, role)| Field { role: *role, ..records.names.meet(name) }).collect();
+        }
+        for (field, cell) in self.fields.iter().zip(&cells) {
+            let is_content = matches!(
+                field.role,
+                Some(Role::Key | Role::Value | Role::Input | Role::Output | Role::Expected | Role::New)
+            );
             self.has_spaces |=
                 is_content && !cell.is_quoted && cell.text.trim_ascii().len() < cell.text.len();
-            record.set(
-                (role, 0),
-                cell.data(is_content && (cell.is_quoted || self.keeps_spaces)),
-                cell.at as u32,
-            );
+            let data = cell.data(is_content && (cell.is_quoted || self.keeps_spaces));
+            record.add(*field, data, cell.at as u32, &mut records.names);
         }
         records.read(&mut record, visit)?;
         Ok(behind_line_end(text, end))
     }
 
+    /// Whether a line is a row, whatever it starts with: some cell has what its column must have.
+    fn fits(&self, cells: &[Cell<'_>], records: &RecordReader) -> bool {
+        self.columns.iter().zip(cells).any(|(role, cell)| {
+            let word = cell.text.trim_ascii();
+            let is_whole = self.columns.len() <= cells.len();
+            match role {
+                Some(Role::Kind) if EventKind::of_name(word).is_some() => true,
+                Some(Role::Kind | Role::Function) => {
+                    2 < cells.len()
+                        && records.words.function(word).is_some_and(|function| function != Function::Command)
+                }
+                Some(Role::Time | Role::Start | Role::End) => {
+                    is_whole && word.starts_with(|first: char| first.is_ascii_digit())
+                }
+                _ => false,
+            }
+        })
+    }
+
     /// Cells without a column show that the columns are not those that are assumed.
     fn refuse_further_cells(&self, cells: &[Cell<'_>]) -> Result<(), Mistake> {
         let further = cells.iter().skip(self.columns.len()).find(|cell| !cell.text.trim_ascii().is_empty());
-        // A separator in a last column that is ignored moves no other cell.
-        let Some(cell) = further.filter(|_| self.columns.last() != Some(&None)) else { return Ok(()) };
+        // A separator in a last column that is ignored, or has the text of an error, moves no other cell.
+        let Some(cell) = further.filter(|_| !matches!(self.columns.last(), Some(None | Some(Role::Error))))
+        else {
+            return Ok(());
+        };
         let help = match self.has_header {
             true => "name each column in the header, and put a text with the separator in double quotes",
             false => "write a header that names the columns, such as `process,type,operation,key,value,time`",
@@ -108,14 +136,13 @@ impl TableReader {
     /// Takes the columns and the separator from this line, if it names them.
     fn adopt_header(&mut self, line: &str, names: &mut Names) -> bool {
         let Some((separator, titles)) = header(line, names) else { return false };
-        let roles: Vec<_> = titles.iter().map(|title| names.meet(title)).collect();
-        let column = |(index, role): (usize, &Option<(Role, u8)>)| {
-            let (role, rank) = (*role)?;
-            let mut others = roles.iter().enumerate().filter_map(|(other, role)| Some((other, (*role)?)));
-            let is_beaten = others.any(|(other, found)| found.0 == role && (found.1, other) < (rank, index));
-            (!is_beaten).then_some(role)
-        };
-        self.columns = roles.iter().enumerate().map(column).collect();
+        self.fields = titles.iter().map(|title| names.meet(title)).collect();
+        for index in 0..self.fields.len() {
+            if self.fields[..index].contains(&self.fields[index]) {
+                self.fields[index].role = None;
+            }
+        }
+        self.columns = self.fields.iter().map(|field| field.role).collect();
         (self.cells, self.has_header) = (CellReader::new(separator), true);
         true
     }
@@ -126,9 +153,12 @@ pub(super) fn header(line: &str, names: &Names) -> Option<(u8, Vec<String>)> {
     SEPARATORS.into_iter().filter(|separator| line.as_bytes().contains(separator)).find_map(|separator| {
         let cells = CellReader::new(separator).row(line, true).ok()?;
         let has = |role| cells.iter().any(|cell| names.role(&cell.text).is_some_and(|found| found.0 == role));
-        let has_events = has(Role::Process) && has(Role::Kind);
-        let has_operation = has(Role::Function) || has(Role::Command) || (has_events && has(Role::Value));
-        let is_header = has_operation && (has_events || (has(Role::Start) && has(Role::End)));
+        let has_events = has(Role::Process) && (has(Role::Kind) || has(Role::Outcome));
+        let has_value = has(Role::Value) || has(Role::Input);
+        let has_operation = has(Role::Function) || has(Role::Command) || (has(Role::Kind) && has_value);
+        // If only the times have other names, the first row gets a mistake that says how to name them.
+        let is_header = has_operation
+            && (has_events || (has(Role::Start) && has(Role::End)) || (has(Role::Process) && has_value));
         is_header.then(|| (separator, cells.into_iter().map(|cell| cell.text.into_owned()).collect()))
     })
 }

@@ -1,22 +1,28 @@
 //! Histories in EDN, as Jepsen, Knossos and Porcupine's tests write them, and in JSON.
 //!
 //! The events are maps: `{:process 3, :type :ok, :f :read, :value 7}` or `{"process": 3, "type": "ok", "f": "read",
-//! "value": 7}`. They may be in one list, or one after another.
+//! "value": 7}`. They may be in one list, or one after another. The list may be in an [`Envelope`].
 
 use super::Format;
+use super::envelope::Envelope;
 use super::event::Visit;
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop};
 use super::record::{Record, RecordReader};
 
 /// Reads the events of a file.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct DocumentReader {
     /// Whether the events are in a list, which has not ended.
     is_in_list: bool,
+    envelope: Option<Envelope>,
 }
 
 impl DocumentReader {
+    pub(super) fn new(has_envelope: bool) -> Self {
+        Self { is_in_list: false, envelope: has_envelope.then(Envelope::default) }
+    }
+
     /// Reads the first event of the text, which is the rest of the file if `ends`, or a bracket around the events.
     /// Returns the number of bytes that were read.
     pub(super) fn next(
@@ -34,6 +40,12 @@ impl DocumentReader {
             }
             first => first?,
         };
+        if let Some(envelope) =
+            self.envelope.as_mut().filter(|_| !self.is_in_list && !matches!(first, b'#' | b'/'))
+        {
+            self.is_in_list = envelope.advance(&mut notation, records)?;
+            return Ok(notation.at);
+        }
         match first {
             b'{' => {}
             b'[' | b'(' if !self.is_in_list => {
@@ -63,12 +75,13 @@ impl DocumentReader {
         record.start = notation.at as u32;
         notation.open()?;
         while !notation.closes(b'}')? {
-            let role = records.names.meet(&notation.name()?);
+            let field = records.names.meet(&notation.name()?);
             notation.peek()?;
             let (at, data) = (notation.at as u32, notation.value()?);
-            if let Some(role) = role {
-                record.set(role, data, at);
-            }
+            record.add(field, data, at, &mut records.names);
+        }
+        for (field, data) in self.envelope.iter().flat_map(Envelope::shared) {
+            record.add(*field, data.clone(), record.start, &mut records.names);
         }
         records.read(&mut record, visit)?;
         Ok(notation.at)

@@ -119,6 +119,16 @@ impl EventKind {
         names.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, kind)| kind)
     }
 
+    /// The name that Jepsen uses.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Invoke => "invoke",
+            Self::Ok => "ok",
+            Self::Fail => "fail",
+            Self::Info => "info",
+        }
+    }
+
     /// Whether it is an end that has no answer.
     pub(super) fn is_without_answer(self) -> bool {
         matches!(self, Self::Fail | Self::Info)
@@ -156,14 +166,12 @@ macro_rules! functions {
                 None
             }
 
-            /// Reads the name of a function at this position, in any letter case.
-            pub(super) fn parse(name: &str, at: u32) -> Result<Self, Mistake> {
+            /// The function with this name in any letter case.
+            pub fn of_name(name: &str) -> Option<Self> {
                 match name {
-                    $($($name)|+ => Ok(Self::$function),)+
-                    _ if name.bytes().any(|byte| byte.is_ascii_uppercase()) => {
-                        Self::parse(&name.to_ascii_lowercase(), at)
-                    }
-                    _ => Err(unknown_function(name, at)),
+                    $($($name)|+ => Some(Self::$function),)+
+                    _ if name.bytes().any(|byte| byte.is_ascii_uppercase()) => Self::of_name(&name.to_ascii_lowercase()),
+                    _ => None,
                 }
             }
         }
@@ -210,18 +218,19 @@ functions! {
 }
 
 #[cold]
-fn unknown_kind(name: &str, at: u32) -> Mistake {
-    let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)";
+pub(super) fn unknown_kind(name: &str, at: u32) -> Mistake {
+    let help = "a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown); --outcome TYPE=WORD explains \
+                another word";
     let is_prefix = ["invoke", "ok", "fail", "info"].iter().any(|known| known.starts_with(name));
     Mistake::new(at, "unknown type of an event", help).cut_if(is_prefix)
 }
 
 #[cold]
-fn unknown_function(name: &str, at: u32) -> Mistake {
+pub(super) fn unknown_function(name: &str, at: u32) -> Mistake {
     let is_prefix = Function::NAMES.iter().copied().flatten().any(|known| known.starts_with(name));
     let help = "these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, \
                 remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, \
-                dequeue), transactions and list-append (txn)";
+                dequeue), transactions and list-append (txn); --operation NAME=WORD explains another name";
     Mistake::new(at, "unknown operation: its workload is not supported", help).cut_if(is_prefix)
 }
 
@@ -239,11 +248,16 @@ pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake
 pub(crate) type Visit<'v> = dyn FnMut(&mut Event<'_>) -> Result<(), Mistake> + 'v;
 
 impl Data<'_> {
-    /// The parts of an access of a transaction, such as `[:w x 1]`: function, key and value.
+    /// The parts of an access of a transaction, such as `[:w x 1]`: function, key and value. A read may lack its value.
     pub(crate) fn to_access(&self) -> Option<(Function, &Self, &Self)> {
         let Self::List(parts) = self else { return None };
-        let [Self::Text(function), key, value] = parts.as_slice() else { return None };
-        let function = Function::parse(function.trim_start_matches(':'), 0).ok()?;
+        let [Self::Text(function), key, rest @ ..] = parts.as_slice() else { return None };
+        let function = Function::of_name(function.trim_start_matches(':'))?;
+        let value = match rest {
+            [value] => value,
+            [] if function == Function::Read => &Data::Nil,
+            _ => return None,
+        };
         matches!(function, Function::Read | Function::Write | Function::Append)
             .then_some((function, key, value))
     }

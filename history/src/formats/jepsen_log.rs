@@ -4,11 +4,12 @@
 //! The file `history.txt` of a run has the columns alone. In `jepsen.log` they stand between other messages, some of which
 //! have many lines.
 
-use super::event::{Event, EventKind, Function, Places, Process, Visit};
+use super::event::{Event, EventKind, Function, Places, Process, Visit, unknown_function};
 use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
 use super::parsed_value::Data;
+use super::words::Words;
 use crate::parse_integer::integer;
 use memchr::{memchr, memchr_iter};
 use std::borrow::Cow;
@@ -18,18 +19,24 @@ use std::borrow::Cow;
 pub(super) struct LogReader {
     /// Whether some line had a level and a source. Then a line without them continues a message.
     pub(super) has_prefixes: bool,
-    has_events: bool,
+    /// Whether the next line must be an event. The text of an error, or of a fault, can go on in further lines.
+    expects_event: bool,
     /// See [`ReadOptions::has_failed_cas_compared`](super::ReadOptions::has_failed_cas_compared).
     has_failed_cas_compared: bool,
 }
 
 impl LogReader {
     pub(super) fn new(has_failed_cas_compared: bool) -> Self {
-        Self { has_prefixes: false, has_events: false, has_failed_cas_compared }
+        Self { has_prefixes: false, expects_event: false, has_failed_cas_compared }
     }
 
     /// Reads the first line of the text, which is the rest of the file if `ends`. Returns its length.
-    pub(super) fn next(&mut self, (text, ends): (&str, bool), visit: &mut Visit<'_>) -> Result<usize, Stop> {
+    pub(super) fn next(
+        &mut self,
+        words: &Words,
+        (text, ends): (&str, bool),
+        visit: &mut Visit<'_>,
+    ) -> Result<usize, Stop> {
         let (line, length) = match memchr(b'\n', text.as_bytes()) {
             Some(length) => (&text[..length], length + 1),
             None if ends && !text.is_empty() => (text, text.len()),
@@ -39,9 +46,12 @@ impl LogReader {
         let (mut columns, has_prefix) = message(line);
         self.has_prefixes |= has_prefix;
         let [(process, at), (kind, _), (function, _)] = columns.peek();
-        let is_function = Function::parse(function.trim_start_matches(':'), 0).is_ok();
+        let is_function = words.function(function.trim_start_matches(':')).is_some();
         let is_event = match (integer(process), kind.strip_prefix(':')) {
-            _ if process.trim_start_matches(':').starts_with("nemesis") => return Ok(length),
+            _ if process.trim_start_matches(':').starts_with("nemesis") => {
+                self.expects_event = false;
+                return Ok(length);
+            }
             (Some(_), Some(name)) if has_prefix || !self.has_prefixes => {
                 is_kind(name) || function.is_empty() || function.starts_with(':')
             }
@@ -50,15 +60,15 @@ impl LogReader {
             (_, None) => false,
         };
         if is_event {
-            self.has_events = true;
-            return event(&mut columns, self.has_failed_cas_compared, visit).map(|()| length);
+            self.expects_event = !event(&mut columns, words, self.has_failed_cas_compared, visit)?;
+            return Ok(length);
         }
         let lacks_colon =
             integer(process).is_some() && is_kind(kind) && (is_function || function.starts_with(':'));
         let lacks_process =
             has_prefix && process.strip_prefix(':').is_some_and(is_kind) && kind.starts_with(':');
         let is_remark = process.is_empty() || process.starts_with(['#', ';']);
-        if lacks_colon || lacks_process || (self.has_events && !self.has_prefixes && !is_remark) {
+        if lacks_colon || lacks_process || (self.expects_event && !self.has_prefixes && !is_remark) {
             // The line may end before its process.
             let can_be_cut = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
             return Err(not_an_operation(at).cut_if(can_be_cut).into());
@@ -71,6 +81,12 @@ impl LogReader {
 pub(super) fn is_call(line: &str) -> bool {
     let [(process, _), (kind, _), _] = message(line).0.peek();
     kind.eq_ignore_ascii_case(":invoke") && !process.starts_with([':', '{', '[', '('])
+}
+
+/// Whether a line is a message that a part of Jepsen has logged.
+pub(super) fn is_message_of_jepsen(line: &str) -> bool {
+    let has = |start: &str| line.split_whitespace().any(|word| word.starts_with(start));
+    message(line).1 && has("jepsen.") && ["INFO", "WARN", "ERROR"].into_iter().any(has)
 }
 
 /// The columns of the message in a line, and whether a level or a source stands before it.
@@ -90,12 +106,13 @@ fn message(line: &str) -> (Columns<'_>, bool) {
     (columns, start.is_some())
 }
 
-/// Reads the columns of an event.
+/// Reads the columns of an event. Returns whether it may end with the text of an error.
 fn event(
     columns: &mut Columns<'_>,
+    words: &Words,
     has_failed_cas_compared: bool,
     visit: &mut Visit<'_>,
-) -> Result<(), Stop> {
+) -> Result<bool, Stop> {
     let line = columns.line;
     let (process, process_at) = columns.next();
     let process = Process::parse(Cow::Borrowed(process));
@@ -103,7 +120,8 @@ fn event(
     let kind = kind.strip_prefix(':').unwrap_or(kind);
     let mut kind = EventKind::parse(kind, kind_at).map_err(|mistake| columns.in_last_word(mistake))?;
     let (function, function_at) = columns.next();
-    let function = Function::parse(function.strip_prefix(':').unwrap_or(function), function_at);
+    let name = function.strip_prefix(':').unwrap_or(function);
+    let function = words.function(name).ok_or_else(|| unknown_function(name, function_at));
     let mut notation = Notation::new(line, false, true);
     notation.at = columns.at;
     let has_value = notation.peek().is_ok();
@@ -135,12 +153,13 @@ fn event(
         function,
         key: None,
         value,
-        is_nil_unknown: false,
+        is_nil_unknown: true,
         time: None,
         position: None,
         places,
     };
-    Ok(visit(&mut event)?)
+    visit(&mut event)?;
+    Ok(has_error || kind.is_without_answer())
 }
 
 /// Where the message starts in the layout of the file `jepsen.log`: `INFO [jepsen worker 3] jepsen.util: 3 :ok :read 7`.

@@ -14,11 +14,13 @@ mod parsed_value;
 mod event;
 mod mistake;
 mod options;
+mod words;
 mod role;
 mod time;
 mod find_byte;
 mod notation;
 mod record;
+mod envelope;
 mod document;
 mod jepsen_log;
 mod csv;
@@ -28,9 +30,10 @@ mod conventions;
 mod encoding;
 mod input;
 mod model_commands;
+mod same_time;
 mod operations_from_events;
 
-pub(crate) use conventions::Observed;
+pub(crate) use conventions::{Doubt, Observed};
 pub use encoding::decode_text;
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
@@ -41,6 +44,7 @@ pub(crate) use operations_from_events::{Interpreter, Static, read_history_in_bat
 pub use options::ReadOptions;
 pub use parsed_value::Data;
 pub use role::Role;
+pub(crate) use words::{ANY, for_shell};
 
 use conventions::{Conventions, Sample};
 use csv::TableReader;
@@ -62,7 +66,7 @@ pub enum Format {
     Edn,
     /// Maps in JSON, usually one per line. `seaworthy` writes its histories so.
     Json,
-    /// Lines of a log of Jepsen.
+    /// Lines of a log of Jepsen. A read of nil is as in EDN.
     JepsenLog,
     /// A table with commas, semicolons, tabs or bars.
     Csv,
@@ -157,9 +161,15 @@ impl<R: Read> Events<R> {
         Observed {
             has_spaces: matches!(&self.reader.syntax, Syntax::Table(table) if table.has_spaces),
             has_latin_1: self.input.has_latin_1,
-            unknown_columns: self.reader.records.names.unknown(),
+            ignored_fields: self.reader.records.names.ignored().cloned().collect(),
+            doubts: self.reader.records.doubts.clone(),
             ..self.conventions.observed.clone()
         }
+    }
+
+    /// Whether [`find`](Self::find) sees all events.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.input.is_complete
     }
 
     /// Whether the times of the events order them, if they have some.
@@ -239,7 +249,7 @@ impl<R: Read> Events<R> {
 impl Reader {
     /// The reader for a file that starts with this text, and the length of its title.
     fn new(text: &str, options: &ReadOptions) -> Result<(Self, usize), ReadError> {
-        let found = recognise(text, &role::Names::new(&options.columns));
+        let found = recognise(text, &mut RecordReader::new(Format::Csv, options));
         let layout = match (found, options.format) {
             (Some(layout), format) if format.is_none_or(|format| format == layout.format) => layout,
             (_, Some(format)) => Layout::of(format),
@@ -248,18 +258,20 @@ impl Reader {
             _ => return Err(ReadError::UnknownFormat),
         };
         let syntax = match layout.format {
-            Format::Edn | Format::Json => Syntax::Document(DocumentReader::default()),
+            Format::Edn | Format::Json => Syntax::Document(DocumentReader::new(layout.has_envelope)),
             Format::JepsenLog => Syntax::JepsenLog(LogReader::new(options.has_failed_cas_compared)),
             Format::Csv => Syntax::Table(TableReader::new(layout.separator, options.keeps_spaces)),
         };
         let records = RecordReader::new(layout.format, options);
-        Ok((Self { syntax, records, has_usual_names: options.columns.is_empty() }, layout.title))
+        let has_usual_names = options.columns.is_empty() && records.words.is_empty() && !layout.has_envelope;
+        Ok((Self { syntax, records, has_usual_names }, layout.title))
     }
 
     /// Looks at the first events of a file. The very first one does not tell: many programs write `0` before `0.25`.
     fn prepared(mut self, (text, ends): (&str, bool)) -> (Self, Sample) {
         loop {
             let (mut ahead, mut sample, mut at, mut events) = (self.clone(), Sample::default(), 0, 0);
+            ahead.records.is_learning = true;
             while events < SAMPLE_EVENTS
                 && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
                     sample.add(event);
@@ -270,9 +282,15 @@ impl Reader {
                 at += length;
             }
             self.records.has_operations = ahead.records.has_operations;
-            self.has_usual_names &= ahead.records.has_operations != Some(true);
+            self.has_usual_names &=
+                ahead.records.has_operations != Some(true) && !ahead.records.habits.has_nameless_ends;
+            self.records.names = ahead.records.names;
+            let has_same_habits =
+                std::mem::replace(&mut self.records.habits, ahead.records.habits) == ahead.records.habits;
             // The first fraction changes the unit, and then the times before it are others.
-            if std::mem::replace(&mut self.records.times, ahead.records.times) == ahead.records.times {
+            if std::mem::replace(&mut self.records.times, ahead.records.times) == ahead.records.times
+                && has_same_habits
+            {
                 return (self, sample);
             }
         }
@@ -327,7 +345,7 @@ impl Reader {
         match &mut self.syntax {
             Syntax::Document(reader) => reader.next(&mut self.records, (text, ends), visit),
             Syntax::Table(reader) => reader.next(&mut self.records, (text, ends), visit),
-            Syntax::JepsenLog(reader) => reader.next((text, ends), visit),
+            Syntax::JepsenLog(reader) => reader.next(&self.records.words, (text, ends), visit),
         }
     }
 }

@@ -350,6 +350,9 @@ fn transaction_answers<'a>(
         return if reads.iter().any(Option::is_some) { Err(missing_answer(event)) } else { Ok(None) };
     }
     let accesses = accesses(event)?;
+    if matches!(&event.value, Some(Data::List(accesses)) if accesses.iter().any(Data::is_pair)) {
+        return Err(missing_answer(event));
+    }
     let is_same = |((function, key, _), read): (&AccessParts, &Option<&Value>)| match read {
         Some(read) => *function == Function::Read && key.is(read),
         None => *function != Function::Read,
@@ -438,7 +441,8 @@ fn mixed_transactions(event: &Event<'_>) -> Mistake {
 
 /// A read without an answer fits every state, so a field with a wrong name would hide all violations.
 fn missing_answer(event: &Event<'_>) -> Mistake {
-    let help = "write it in the field or column `value`, or end the operation with `info` if it is not known";
+    let help = "write it in the field or column `value`, name its field with --column output=NAME, or \
+                end the operation with `info` if it is not known";
     Mistake::new(event.places.function, "the answer is missing", help).cut_if(true)
 }
 

@@ -31,7 +31,7 @@ impl From<Mistake> for Stop {
 }
 
 /// Reads values from the start of a text.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Notation<'a> {
     text: &'a str,
     /// The position of the next byte.

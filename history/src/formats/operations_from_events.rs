@@ -3,6 +3,7 @@
 use super::event::{Event, EventKind, Function, Process};
 use super::mistake::{FormatError, Mistake, ReadError};
 use super::parsed_value::Data;
+use super::same_time::order_by_lines;
 use super::{EventSource, Events, Recorded};
 use crate::models::KeyedCommand;
 use crate::{Operation, Outcome, Recorder, Value};
@@ -119,6 +120,10 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     let are_pairs_keys = events.conventions().are_pairs_keys;
     // Knossos takes nil for an unknown answer in registers. In sets and transactions it says that there is nothing.
     let is_nil_unknown = events.conventions().is_nil_unknown.or(model.reads_lists().then_some(false));
+    let orders_same_time = events.conventions().orders_same_time;
+    if orders_same_time {
+        limit = usize::MAX;
+    }
     let cut_off = events.read_all(&mut |event| {
         if event.time.is_some() != *has_times.get_or_insert(event.time.is_some()) {
             let help = "write the time of all events, or of none: then the order of the lines counts";
@@ -156,7 +161,11 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
         recorder.call_at(process, command, event.time).expect("the process has no open operation");
         Ok(())
     })?;
-    Ok(History { operations: recorder.finish(), abandoned, cut_off, names })
+    let mut operations = recorder.finish();
+    if orders_same_time {
+        order_by_lines(&mut operations);
+    }
+    Ok(History { operations, abandoned, cut_off, names })
 }
 
 /// Ends the open operation of a process. After a mistake, the history is as before.
@@ -172,7 +181,13 @@ fn end<M: Interpreter>(
             // A client that reports trouble outside of an operation.
             return Ok(());
         }
-        let help = "write an `invoke` of this process before it; it can do only one operation at a time";
+        let help = match recorder.operations() {
+            [] => {
+                "write an `invoke` before it; if this is a whole operation, name its times with --column start=NAME \
+                   and --column end=NAME"
+            }
+            _ => "write an `invoke` of this process before it; it can do only one operation at a time",
+        };
         return Err(Mistake::new(event.places.process, "this process has no open operation", help));
     };
     if let Some(time) = event.time

@@ -1,6 +1,6 @@
 //! How a file is read where its text leaves a choice.
 
-use super::{Format, Role};
+use super::{EventKind, Format, Function, Role};
 
 /// The conventions by which a file is read. `None` stands for the usual one of its format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -11,7 +11,8 @@ pub struct ReadOptions {
     /// The names of the columns or fields with these roles. An empty name says that there is none. The other roles are
     /// found by their usual names.
     pub columns: Vec<(Role, String)>,
-    /// Whether a read of nil stands for an answer that is not known. Usually only for registers and counters in EDN.
+    /// Whether a read of nil stands for an answer that is not known. Usually only for registers and counters in EDN
+    /// and in logs of Jepsen.
     pub is_nil_unknown: Option<bool>,
     /// Whether the times order the events, and not their lines. Usually they do, but in EDN only if they go back
     /// somewhere: Jepsen writes its events in their exact order.
@@ -20,6 +21,14 @@ pub struct ReadOptions {
     pub are_digits_text: bool,
     /// Whether spaces around a key or a value in a table belong to it.
     pub keeps_spaces: bool,
-    /// Whether a compare-and-set that failed without an error in a log of Jepsen has found another value.
+    /// Whether a compare-and-set that failed without an error in a log of Jepsen, or that a field such as `success`
+    /// denies, has found another value.
     pub has_failed_cas_compared: bool,
+    /// Words of tables and maps that stand for these types. `*` is every word whose meaning is unknown or in doubt.
+    pub outcomes: Vec<(EventKind, String)>,
+    /// Words that stand for these operations.
+    pub operations: Vec<(Function, String)>,
+    /// Whether the lines order the end of an operation and the next start of its client if they have the same time. All
+    /// operations then stay in memory.
+    pub orders_same_time: bool,
 }

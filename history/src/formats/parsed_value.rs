@@ -45,9 +45,57 @@ impl Data<'_> {
         }
     }
 
-    /// Whether it is a list of such accesses.
+    /// Whether it is a list of accesses, which may follow a key.
     pub(super) fn is_transaction(&self) -> bool {
-        matches!(self, Self::List(items) if !items.is_empty() && items.iter().all(|item| item.to_access().is_some()))
+        self.accesses().is_some()
+    }
+
+    /// The accesses, if it is a transaction.
+    pub(super) fn accesses(&self) -> Option<&[Self]> {
+        let Self::List(items) = self else { return None };
+        let items = match &items[..] {
+            [Self::Integer(_) | Self::Text(_), Self::List(items)] => items,
+            _ => items,
+        };
+        (!items.is_empty() && items.iter().all(|item| item.to_access().is_some())).then_some(items)
+    }
+
+    /// Whether it is a list of two.
+    pub(super) fn is_pair(&self) -> bool {
+        matches!(self, Self::List(items) if items.len() == 2)
+    }
+
+    /// The names and values, if it is a map with names.
+    pub(super) fn fields(&self) -> Option<impl Iterator<Item = (&str, &Self)>> {
+        let Self::List(items) = self else { return None };
+        let fields = items.iter().map(|item| {
+            let Self::List(pair) = item else { return None };
+            if let [Self::Text(name), data] = &pair[..] { Some((&**name, data)) } else { None }
+        });
+        fields.clone().all(|field| field.is_some()).then(|| fields.flatten())
+    }
+
+    /// The value as a name. It is empty for nil.
+    pub(super) fn word(&self) -> Cow<'_, str> {
+        match self {
+            Self::Text(text) => Cow::Borrowed(text.trim_ascii().trim_start_matches(':')),
+            Self::Nil => Cow::Borrowed(""),
+            Self::Boolean(flag) => Cow::Borrowed(if *flag { "true" } else { "false" }),
+            other => Cow::Owned(other.to_any_value().to_string()),
+        }
+    }
+
+    /// Yes or no, if it is a way to write one of them.
+    pub(super) fn to_flag(&self) -> Option<bool> {
+        let word = self.word();
+        let is_among = |words: [&str; 5]| words.iter().any(|known| known.eq_ignore_ascii_case(&word));
+        let is_yes = is_among(["true", "1", "yes", "y", "t"]);
+        (is_yes || is_among(["false", "0", "no", "n", "f"])).then_some(is_yes)
+    }
+
+    /// Whether it is more than what programs write for a field that they do not use.
+    pub(super) fn is_filled(&self) -> bool {
+        !matches!(self, Self::Nil | Self::Integer(0)) && !matches!(self, Self::Text(text) if text.is_empty())
     }
 
     /// Whether [`to_any_value`](Self::to_any_value) returns this value. It copies no text if they are equal.

@@ -2,9 +2,11 @@
 
 use super::Format;
 use super::csv::{SEPARATORS, header};
+use super::envelope::{Shape, shape};
 use super::event::EventKind;
-use super::jepsen_log::is_call;
+use super::jepsen_log::{is_call, is_message_of_jepsen};
 use super::notation::{Notation, Stop};
+use super::record::RecordReader;
 use super::role::{Names, Role};
 
 /// The most lines of a title above a table or the first map. A log may have any number of other lines.
@@ -18,36 +20,46 @@ pub(super) struct Layout {
     pub(super) title: usize,
     /// What is between the cells of a table.
     pub(super) separator: u8,
+    /// Whether the operations are in an [envelope](super::envelope).
+    pub(super) has_envelope: bool,
 }
 
 impl Layout {
     pub(super) fn of(format: Format) -> Self {
-        Self { format, title: 0, separator: b',' }
+        Self { format, title: 0, separator: b',', has_envelope: false }
     }
 }
 
 /// The layout of a file that starts with this text.
-pub(super) fn recognise(text: &str, names: &Names) -> Option<Layout> {
+pub(super) fn recognise(text: &str, records: &mut RecordReader) -> Option<Layout> {
     let (mut at, mut title_lines) = (0, 0);
     // The first line that may be a broken event. It is no part of a title, so that it is reported.
     let mut suspect = None;
     for line in text.split_inclusive('\n') {
         let (start, line) = (at, line.trim_ascii());
         at += text[start..].find('\n').map_or(text.len() - start, |length| length + 1);
-        let layout = |format, separator| Some(Layout { format, title: suspect.unwrap_or(start), separator });
+        let layout = |format, separator| {
+            Some(Layout { format, title: suspect.unwrap_or(start), separator, has_envelope: false })
+        };
         let is_comment = line.is_empty() || line.starts_with(';') || line.starts_with("//");
-        if is_comment {
+        let is_table = || line.starts_with("//") && separator_of_row(line, |_| true).is_some();
+        if is_comment && !is_table() {
             continue;
         }
         if is_call(line) {
             return Some(Layout::of(Format::JepsenLog));
         }
         if title_lines <= TITLE_LINES_MAX {
+            let shape = shape_of_document(line, &text[start..], records);
+            if let Some((format, shape)) = shape {
+                return Some(Layout { has_envelope: shape == Shape::Envelope, ..layout(format, b',')? });
+            }
+            let names = &records.names;
             if let Some(format) = document(line, &text[start..], names) {
                 return layout(format, b',');
             }
             if let Some((separator, _)) = header(line, names) {
-                return Some(Layout { format: Format::Csv, title: start, separator });
+                return Some(Layout { format: Format::Csv, title: start, separator, has_envelope: false });
             }
             if let Some(separator) = separator_of_row(line, |kind| kind == EventKind::Invoke) {
                 return layout(Format::Csv, separator);
@@ -60,7 +72,16 @@ pub(super) fn recognise(text: &str, names: &Names) -> Option<Layout> {
         title_lines +=
             if line.starts_with(['{', '(']) || line.starts_with("[{") { TITLE_LINES_MAX + 1 } else { 1 };
     }
-    None
+    // A run may end, or fill the text, before its first operation.
+    text.lines().take(TITLE_LINES_MAX).any(is_message_of_jepsen).then(|| Layout::of(Format::JepsenLog))
+}
+
+/// The format and the shape of a text that starts with this line, if it has operations.
+fn shape_of_document(line: &str, text: &str, records: &mut RecordReader) -> Option<(Format, Shape)> {
+    let (_, map) = text.split_once('{').filter(|_| line.starts_with(['{', '[', '(']))?;
+    let is_json = map.trim_ascii_start().starts_with('"');
+    let shape = shape(&mut Notation::new(text, is_json, false), records).ok()?;
+    (shape != Shape::Other).then_some((if is_json { Format::Json } else { Format::Edn }, shape))
 }
 
 /// The separator, if the second cell of this line is such a type of an event.
@@ -92,7 +113,10 @@ fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
     let has = |role| roles.iter().any(|(found, _)| *found == role);
     let has_operation = [Role::Function, Role::Input, Role::Value].into_iter().any(has);
     let is_event = roles.contains(&(Role::Process, 0))
-        || (has_operation && has(Role::Kind) && (has(Role::Process) || has(Role::Function)))
+        || (has_operation
+            && (has(Role::Kind) || has(Role::Outcome))
+            && (has(Role::Process) || has(Role::Function)))
+        || (!is_json && has(Role::Kind) && has(Role::Value))
         || (has_operation && has(Role::Start) && has(Role::End))
         || (!is_whole && map[..map.floor_char_boundary(4_096)].contains("process"));
     is_event.then_some(if is_json { Format::Json } else { Format::Edn })

@@ -59,6 +59,7 @@ pub(super) fn map<'a, const IS_JSON: bool>(
 
 /// Reads a line of a log of Jepsen.
 pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize> {
+    event.is_nil_unknown = true;
     let (mut cursor, places) = (Cursor::new(text), &mut event.places);
     cursor.skip("INFO  jepsen.util - ")?;
     (places.process, event.process) = (cursor.at(), cursor.process()?);

@@ -8,6 +8,7 @@ use crate::formats::{
 };
 use crate::models::{Counter, Hash, Keyed, Lists, Lock, Queue, Register, Set, Transactions};
 use crate::{Budget, Value};
+use std::collections::BTreeSet;
 use std::io::Read;
 
 /// A model of this crate, for histories in files. [`Workload`] has all of them.
@@ -96,7 +97,11 @@ impl Workload {
                 .find(|event| answer_of_read(event, has_pairs).map(|answer| matches!(answer, Data::List(_))))
         };
         match model {
-            StandardModel::Set if reads_list() == Some(false) => Self::Counter,
+            StandardModel::Set
+                if reads_list().map_or_else(|| only_adds_numbers_again(events), |is_list| !is_list) =>
+            {
+                Self::Counter
+            }
             StandardModel::Transactions if events.find(first_change) == Some(Function::Append) => {
                 Self::ListAppend
             }
@@ -106,6 +111,22 @@ impl Workload {
             _ => Self::Standard(model),
         }
     }
+}
+
+/// Whether a file without the answer of a read adds some number twice, and does nothing that only a set can do.
+fn only_adds_numbers_again<R: Read>(events: &Events<R>) -> bool {
+    let (mut numbers, mut repeats) = (BTreeSet::new(), false);
+    let other = events.find(|event| match (event.function, event.kind, &event.value) {
+        (Function::Add, EventKind::Invoke, Some(Data::Integer(number))) => {
+            repeats |= !numbers.insert(*number);
+            None
+        }
+        (Function::Add, EventKind::Ok, None | Some(Data::Nil | Data::Integer(_))) => None,
+        (Function::Read, EventKind::Invoke, _) | (_, EventKind::Fail | EventKind::Info, _) => None,
+        _ => Some(()),
+    });
+    // Reads further on in a long file could still return a set.
+    repeats && other.is_none() && events.is_in_memory()
 }
 
 fn is_list(value: &Option<Data<'_>>) -> bool {

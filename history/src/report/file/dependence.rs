@@ -1,12 +1,12 @@
 //! The conventions on which a verdict can depend, and the other way to read a file for each of them.
 
 use super::{FileOptions, Pass};
-use crate::formats::{Format, Role};
+use crate::formats::{ANY, Doubt, EventKind, Format, Role, for_shell};
 use crate::report::{StandardModel, Workload};
 use crate::{Budget, Value};
 use std::fmt;
 
-/// The most columns that are tried as the key, and as the time.
+/// The most columns that are tried in each role.
 const COLUMNS_MAX: usize = 8;
 
 /// The most bytes of a value that is tried as the initial one. A longer one comes from a write.
@@ -40,6 +40,8 @@ pub(super) struct OtherReading {
     pub(super) options: FileOptions,
     /// The column that it takes as the key.
     pub(super) key: Option<String>,
+    /// Whether the file may be meant so even if it has a mistake then.
+    pub(super) is_plausible: bool,
 }
 
 /// Collects other readings of one file.
@@ -58,6 +60,8 @@ pub(super) fn other_readings(pass: &Pass, options: &FileOptions, are_times_open:
         return Vec::new();
     };
     let mut readings = Readings { pass, options, is_linearizable, found: Vec::new() };
+    pass.observed.doubts.iter().for_each(|doubt| readings.of_doubt(doubt));
+    readings.of_ignored_outcomes();
     readings.of_columns(are_times_open);
     readings.of_initial_value(workload);
     readings.of_values(workload);
@@ -75,28 +79,106 @@ impl Readings<'_> {
             Dependence { convention, flag, is_certain: false, would_pass: !self.is_linearizable };
         let budget = Budget { steps: self.options.budget.steps.min(Budget::default().steps / 10) };
         let options = FileOptions { budget, workload: self.pass.workload, ..self.options.clone() };
-        self.found.push(OtherReading { dependence, options, key: None });
+        self.found.push(OtherReading { dependence, options, key: None, is_plausible: false });
         self.found.last_mut().expect("it was added")
     }
 
-    fn of_columns(&mut self, are_times_open: bool) {
-        for (role, name) in [(Role::Key, "key"), (Role::Time, "time")] {
-            if !self.pass.lacks(role, self.options) || (role == Role::Time && !are_times_open) {
-                continue;
+    /// Adds the reading in which a field has this role.
+    fn add_column(&mut self, convention: String, role: Role, field: &str) -> &mut OtherReading {
+        let name = Role::named().find(|(named, _)| *named == role).map_or("", |(_, name)| name);
+        let other = self.add(convention, format!("--column {name}={}", for_shell(field)));
+        other.options.reading.columns.push((role, field.to_owned()));
+        other
+    }
+
+    fn is_open(&self, role: Role) -> bool {
+        self.options.reading.columns.iter().all(|(chosen, _)| *chosen != role)
+    }
+
+    fn of_doubt(&mut self, doubt: &Doubt) {
+        match doubt {
+            Doubt::Word { field, word, taken } => {
+                // An unknown outcome allows all that the other two allow.
+                let other = if self.is_linearizable { EventKind::Fail } else { EventKind::Info };
+                let others =
+                    [Some(other), (self.is_linearizable && word.is_empty()).then_some(EventKind::Ok)];
+                for other in others.into_iter().flatten().filter(|other| other != taken) {
+                    let subject =
+                        if word == ANY { "an unknown word".to_owned() } else { format!("{word:?}") };
+                    let convention = format!("{subject} in the field {field:?} counts as `{}`", taken.name());
+                    let flag = format!("--outcome {}={}", other.name(), for_shell(word));
+                    self.add(convention, flag).options.reading.outcomes.push((other, word.clone()));
+                }
             }
-            for column in self.pass.observed.unknown_columns.iter().take(COLUMNS_MAX) {
-                let other = self.add(format!("{column:?} is ignored"), format!("--column {name}={column:?}"));
-                other.options.reading.columns.push((role, column.clone()));
+            Doubt::Found(field) => {
+                let denies_writes =
+                    |other: &Doubt| matches!(other, Doubt::Word { field: same, .. } if same == field);
+                if self.is_linearizable && !self.pass.observed.doubts.iter().any(denies_writes) {
+                    self.add_column(
+                        format!("a read whose {field:?} is false has failed"),
+                        Role::Found,
+                        field,
+                    );
+                }
+            }
+            Doubt::Answer { field, role } => {
+                let output = if *role == Role::Output { field } else { "" };
+                self.add_column(format!("{field:?} is not the answer of a read"), Role::Output, output);
+            }
+            Doubt::FailedCas if self.is_linearizable => {
+                let other = self.add("a cas without success has compared nothing", "--failed-cas compared");
+                other.options.reading.has_failed_cas_compared = true;
+            }
+            Doubt::FailedCas => {}
+        }
+    }
+
+    fn of_ignored_outcomes(&mut self) {
+        let observed = &self.pass.observed;
+        // The types of Jepsen say it all.
+        if !self.is_open(Role::Outcome) || (self.pass.format == Format::Edn && observed.has_failures) {
+            return;
+        }
+        let fields = observed.ignored_fields.iter().filter(|field| !field.outcome_roles().is_empty());
+        for field in fields.take(COLUMNS_MAX) {
+            let name = field.name.trim();
+            for role in field.outcome_roles() {
+                self.add_column(format!("{name:?} is ignored"), *role, name).is_plausible = true;
+            }
+        }
+    }
+
+    fn of_columns(&mut self, are_times_open: bool) {
+        let Pass { observed, first_read, workload, .. } = self.pass;
+        let is_register = *workload == Some(Workload::Standard(StandardModel::Register));
+        let reads_nothing = first_read.as_ref().is_none_or(|value| matches!(&*value.text(), "" | "0"));
+        for role in [Role::Key, Role::Time, Role::Output, Role::Value, Role::Input] {
+            let is_wanted = match role {
+                _ if !self.is_open(role) => continue,
+                Role::Key => self.pass.lacks(role, self.options),
+                Role::Time => self.pass.lacks(role, self.options) && are_times_open,
+                Role::Output => is_register && reads_nothing,
+                _ => false,
+            };
+            let fields = observed.ignored_fields.iter().filter(|field| match field.role {
+                Some(lost) if lost == role => role != Role::Time && !self.is_linearizable,
+                Some(_) => is_wanted && role == Role::Output,
+                None => is_wanted && !field.is_remark,
+            });
+            for field in fields.take(COLUMNS_MAX).collect::<Vec<_>>() {
+                let name = field.name.trim();
+                let other = self.add_column(format!("{name:?} is ignored"), role, name);
                 match role {
-                    Role::Key => other.key = Some(column.clone()),
-                    _ => other.options.reading.uses_times = Some(true),
+                    Role::Key if is_wanted => other.key = Some(name.to_owned()),
+                    Role::Time => other.options.reading.uses_times = Some(true),
+                    _ => {}
                 }
             }
         }
     }
 
     fn of_initial_value(&mut self, workload: Workload) {
-        let Pass { initial, first_read, has_appends, .. } = self.pass;
+        let Pass { initial, first_read, has_appends, reads_empty_text, .. } = self.pass;
         let convention = match workload {
             _ if self.options.initial.is_some() => return,
             Workload::Counter => "counters start at 0",
@@ -109,25 +191,29 @@ impl Readings<'_> {
         let mut others = match self.is_linearizable {
             true => vec![Value::Nil],
             false if workload == Workload::Counter => first_read.iter().cloned().collect(),
-            false => [Some(0.into()), first_read.clone(), has_appends.then(|| "".into())]
-                .into_iter()
-                .flatten()
-                .collect(),
+            false => {
+                [Some(0.into()), first_read.clone(), (*has_appends || *reads_empty_text).then(|| "".into())]
+                    .into_iter()
+                    .flatten()
+                    .collect()
+            }
         };
         others.dedup();
         for other in others.into_iter().filter(|other| other != initial && other.text().len() <= INITIAL_MAX)
         {
-            let flag = format!("--initial {other}");
+            let flag = match &other {
+                Value::Text(text) => format!("--initial {}", for_shell(text)),
+                _ => format!("--initial {other}"),
+            };
             self.add(convention, flag).options.initial = Some(other);
         }
     }
 
     fn of_values(&mut self, workload: Workload) {
         let (observed, reading) = (&self.pass.observed, &self.options.reading);
-        if observed.has_nil_reads && reading.is_nil_unknown.is_none() {
-            let has_single_values =
-                matches!(workload, Workload::Standard(StandardModel::Register) | Workload::Counter);
-            match (self.pass.format == Format::Edn && has_single_values, self.is_linearizable) {
+        // For Elle, nil is the empty list.
+        if observed.has_nil_reads && reading.is_nil_unknown.is_none() && workload != Workload::ListAppend {
+            match (self.pass.is_nil_unknown(self.options), self.is_linearizable) {
                 (true, true) => {
                     let other = self
                         .add("a read of nil counts as one whose answer is not known", "--nil-read absent");
@@ -154,6 +240,12 @@ impl Readings<'_> {
 
     fn of_order(&mut self) {
         let observed = &self.pass.observed;
+        let is_open = self.pass.has_same_time && !self.options.reading.orders_same_time;
+        if is_open && self.is_linearizable && observed.has_unsorted_times {
+            let convention =
+                "operations of one client that end and start at the same time count as concurrent";
+            self.add(convention, "--same-time lines").options.reading.orders_same_time = true;
+        }
         let (convention, flag) = match (self.pass.uses_times, observed.has_unsorted_times) {
             (true, true) if self.pass.format == Format::Edn => {
                 ("the times order the events", "--order lines")

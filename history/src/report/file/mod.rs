@@ -4,9 +4,10 @@ pub(super) mod dependence;
 
 use super::long_history::Reading;
 use super::standard_model::{answer_of_read, check_workload, usual_initial};
-use super::{CheckOptions, Detail, Report, ReportedVerdict, Workload};
+use super::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use crate::formats::{
-    Data, Event, EventKind, Events, Format, Function, Observed, ReadError, ReadOptions, Role,
+    Data, Event, EventKind, Events, Format, Function, Observed, Process, ReadError, ReadOptions, Role,
+    for_shell,
 };
 use crate::{Budget, Value};
 use dependence::{Dependence, OtherReading, other_readings};
@@ -56,6 +57,8 @@ pub struct FileReport {
     pub report: Report,
     /// The number of operations that ended with `ok`.
     pub answered: usize,
+    /// Whether some answer could have been wrong. Otherwise every system passes, as when all reads time out.
+    pub is_constraining: bool,
     /// Whether bytes that are not UTF-8 were read as Latin-1.
     pub has_latin_1: bool,
     /// The conventions on which the verdict depends, or may depend.
@@ -77,8 +80,9 @@ pub enum FileError {
     TooLong(usize),
     /// It has a violation, unless the column with this name has the keys.
     #[error(
-        "the history is linearizable only if {0:?} is the key; say so with --column key={0:?}, or that there is no \
-         key with --column key="
+        "the history is linearizable only if {0:?} is the key; say so with --column key={name}, or that there is no \
+         key with --column key=",
+        name = for_shell(.0)
     )]
     KeyUnclear(String),
 }
@@ -137,9 +141,11 @@ fn judge(
     }
     let dependences =
         dependences(open, can_be_opened_again, &pass, other_readings(&pass, &options, are_times_open))?;
+    let is_constraining =
+        pass.observed.has_telling_answers || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
     let Pass { format, workload, report, observed, .. } = pass;
     let (answered, has_latin_1) = (observed.answered, observed.has_latin_1);
-    Ok(FileReport { format, workload, report, answered, has_latin_1, dependences })
+    Ok(FileReport { format, workload, report, answered, is_constraining, has_latin_1, dependences })
 }
 
 /// The conventions on which the verdict of a pass depends: those of the other readings that have another one.
@@ -150,13 +156,19 @@ fn dependences(
     readings: Vec<OtherReading>,
 ) -> Result<Vec<Dependence>, FileError> {
     let mut dependences: Vec<Dependence> = Vec::new();
-    for OtherReading { mut dependence, options, key } in readings {
+    for OtherReading { mut dependence, options, key, is_plausible } in readings {
         if dependences.iter().any(|known| known.convention == dependence.convention) {
             continue;
         }
         if can_be_opened_again && pass.report.operations <= RECHECKED_MAX {
-            // After an error it is clear that the file is not meant so.
-            let Ok(other) = Pass::over(open, &options, Detail::Verdict) else { continue };
+            // After an error it is clear that the file is not meant so, unless only a word has to be explained.
+            let Ok(other) = Pass::over(open, &options, Detail::Verdict) else {
+                dependences.extend(is_plausible.then_some(dependence));
+                continue;
+            };
+            if other.observed.answered == 0 {
+                continue;
+            }
             // A column with another value for each operation is more likely its number than its key.
             let is_unlikely = key.is_some() && !other.repeats_a_key;
             if other.is_linearizable() == pass.is_linearizable() || (is_unlikely && !dependence.would_pass) {
@@ -185,6 +197,10 @@ pub(super) struct Pass {
     pub(super) has_appends: bool,
     /// Whether two operations have the same key in a column or field.
     repeats_a_key: bool,
+    /// Whether a read returned the empty text.
+    pub(super) reads_empty_text: bool,
+    /// Whether a client started an operation at the time at which another one of it ended.
+    pub(super) has_same_time: bool,
 }
 
 impl Pass {
@@ -206,6 +222,20 @@ impl Pass {
             None => (event.kind == EventKind::Invoke).then_some(false),
         };
         let repeats_a_key = events.find(is_repeated) == Some(true);
+        let (mut reads_empty_text, mut has_same_time, mut ends) = (false, false, FxHashSet::default());
+        events.find(|event| {
+            reads_empty_text |=
+                matches!(answer_of_read(event, true), Some(Data::Text(text)) if text.is_empty());
+            let client = match &event.process {
+                Process::Number(number) => Value::Integer(*number as i64),
+                Process::Name(name) => Value::from(&**name),
+            };
+            match event.kind {
+                EventKind::Invoke => has_same_time |= ends.contains(&(client, event.time?)),
+                _ => _ = ends.insert((client, event.time?)),
+            }
+            None::<()>
+        });
         let (workload, report) = match options.commands.filter(|_| has_commands && options.workload.is_none())
         {
             Some(check) => (None, check(&mut events, options.budget, in_memory_max)?),
@@ -226,6 +256,8 @@ impl Pass {
             first_read,
             has_appends,
             repeats_a_key,
+            reads_empty_text,
+            has_same_time,
         })
     }
 
@@ -236,6 +268,14 @@ impl Pass {
             ReportedVerdict::NotLinearizable(_) => Some(false),
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => None,
         }
+    }
+
+    /// Whether a read of nil counts as one whose answer is not known.
+    pub(super) fn is_nil_unknown(&self, options: &FileOptions) -> bool {
+        let has_single_values =
+            matches!(self.workload, Some(Workload::Standard(StandardModel::Register) | Workload::Counter));
+        let is_of_jepsen = matches!(self.format, Format::Edn | Format::JepsenLog);
+        options.reading.is_nil_unknown.unwrap_or(is_of_jepsen && has_single_values)
     }
 
     /// Whether no column has this role, and the user has not said so.

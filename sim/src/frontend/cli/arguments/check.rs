@@ -2,7 +2,7 @@
 
 use super::values::positive;
 use clap::{Args, ValueEnum};
-use seaworthy_history::formats::{Data, Format, Role};
+use seaworthy_history::formats::{Data, EventKind, Format, Function, Role};
 use seaworthy_history::report::{FileOptions, StandardModel, Workload};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
@@ -26,7 +26,7 @@ a whole operation. Files may be compressed (gzip or zstd).
 
 Examples:
   seaworthy check history.csv
-  seaworthy check history.csv --column key=account
+  seaworthy check history.csv --column key=account --outcome fail=busy
   seaworthy check histories/ --format json
   seaworthy check history.edn --html history.html";
 
@@ -45,13 +45,23 @@ pub(crate) struct CheckArguments {
     /// Value of all registers or counters at the start [default: nil, or 0]
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
     pub(crate) initial: Option<String>,
-    /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input or output
+    /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input, output, outcome,
+    /// error, failed, unknown, found, expected, new, swapped or operations
     #[arg(long, value_name = "ROLE=NAME", value_parser = column)]
     column: Vec<(Role, String)>,
+    /// Word of the files that means invoke, ok, fail or info; * is every word in doubt
+    #[arg(long, value_name = "TYPE=WORD", value_parser = outcome)]
+    outcome: Vec<(EventKind, String)>,
+    /// Word of the files that means read, write or another operation
+    #[arg(long, value_name = "NAME=WORD", value_parser = operation)]
+    operation: Vec<(Function, String)>,
+    /// Order of an end and a start of one client at the same time
+    #[arg(long, value_name = "HOW", default_value = "concurrent")]
+    same_time: SameTime,
     /// What orders the events [default: time; in EDN only if times go back]
     #[arg(long, value_name = "BY")]
     order: Option<Order>,
-    /// What a read of nil has found [default: absent; for registers in EDN unknown]
+    /// What a read of nil has found; logs of Jepsen are read like EDN [default: absent; for registers in EDN unknown]
     #[arg(long, value_name = "AS")]
     nil_read: Option<NilRead>,
     /// What the text "4" is
@@ -60,7 +70,7 @@ pub(crate) struct CheckArguments {
     /// What happens to spaces around a cell
     #[arg(long, value_name = "HOW", default_value = "trim")]
     spaces: Spaces,
-    /// What a failed cas in a log of Jepsen did
+    /// What a cas did that failed in a log of Jepsen, or had no success
     #[arg(long, value_name = "AS", default_value = "nothing")]
     failed_cas: FailedCas,
     /// Maximum number of steps for each key, before the result is "undecided"
@@ -99,6 +109,7 @@ choices! {
     /// The values of `--model`.
     ModelName: Register, Lock, Set, Hash, Queue, Transactions, Counter, ListAppend;
     Order: Time, Lines;
+    SameTime: Concurrent, Lines;
     NilRead: Absent, Unknown;
     Digits: Number, Text;
     Spaces: Trim, Keep;
@@ -116,6 +127,9 @@ impl CheckArguments {
             InputFormat::JepsenLog => Format::JepsenLog,
         });
         options.reading.columns.clone_from(&self.column);
+        options.reading.outcomes.clone_from(&self.outcome);
+        options.reading.operations.clone_from(&self.operation);
+        options.reading.orders_same_time = self.same_time == SameTime::Lines;
         let names_time = self.column.iter().any(|(role, _)| *role == Role::Time);
         options.reading.uses_times =
             self.order.map(|order| order == Order::Time).or(names_time.then_some(true));
@@ -147,5 +161,25 @@ fn column(text: &str) -> Result<(Role, String), String> {
     text.split_once('=').and_then(find).ok_or_else(|| {
         let roles: Vec<&str> = Role::named().map(|(_, name)| name).collect();
         format!("write ROLE=NAME, such as key=account; the roles are {}", roles.join(", "))
+    })
+}
+
+/// Reads a value of `--outcome`.
+fn outcome(text: &str) -> Result<(EventKind, String), &'static str> {
+    let kinds = [EventKind::Invoke, EventKind::Ok, EventKind::Fail, EventKind::Info];
+    let find = |(name, word): (&str, &str)| {
+        Some((kinds.into_iter().find(|kind| kind.name() == name)?, word.to_owned()))
+    };
+    text.split_once('=')
+        .and_then(find)
+        .ok_or("write TYPE=WORD, such as fail=busy; the types are invoke, ok, fail, info")
+}
+
+/// Reads a value of `--operation`.
+fn operation(text: &str) -> Result<(Function, String), String> {
+    let find = |(name, word): (&str, &str)| Some((Function::of_name(name)?, word.to_owned()));
+    text.split_once('=').and_then(find).ok_or_else(|| {
+        let names: Vec<&str> = Function::NAMES.iter().map(|names| names[0]).collect();
+        format!("write NAME=WORD, such as read=fetch; the names are {}", names.join(", "))
     })
 }

@@ -13,13 +13,13 @@ use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::viewer;
 use crate::scenario::Diagnostics;
-use seaworthy_history::formats::ReadError;
+use seaworthy_history::formats::{Events, ReadError};
 use seaworthy_history::report::{FileError, ReportedVerdict, check_file, check_while_reading};
 
 /// Checks each file. A mistake in one does not keep the others from being checked.
 pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<Exit, Error> {
     let files = find_histories(&arguments.files)?;
-    if arguments.html.is_some() && files.iter().filter(|file| !file.is_beside_history).count() != 1 {
+    if arguments.html.is_some() && files.iter().filter(|file| may_be_history(arguments, file)).count() > 1 {
         return Err(Error::Input("--html shows a single history: name only one file".to_owned()));
     }
     let mut tally = Tally::default();
@@ -49,6 +49,15 @@ pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<E
     }
     output.flush()?;
     Ok(Exit::from(&tally))
+}
+
+/// Whether a file was named itself, or has events that no other file repeats.
+fn may_be_history(arguments: &CheckArguments, file: &InputFile) -> bool {
+    let is_known = |reader| {
+        Events::with_options(reader, &arguments.options().reading)
+            .is_ok_and(|events| events.find(|_| Some(())).is_some())
+    };
+    !file.is_beside_history && (!file.is_in_folder || file.open().is_ok_and(is_known))
 }
 
 /// Checks a file; `None` if it is in a folder and no history.
@@ -83,7 +92,10 @@ fn name_skipped(file: &InputFile) {
     let uncompressed = lower_case.trim_end_matches(".gz").trim_end_matches(".zst");
     if file.is_beside_history {
         note(format_args!("skipped {name}: another file has the history of this run"));
-    } else if [".csv", ".tsv", ".edn", ".jsonl"].iter().any(|extension| uncompressed.ends_with(extension)) {
+    } else if [".csv", ".tsv", ".edn", ".jsonl", ".ndjson"]
+        .iter()
+        .any(|extension| uncompressed.ends_with(extension))
+    {
         anstream::eprintln!(
             "{}warning:{:#} {name} is not a history in a known format and was skipped",
             output::UNSURE,
@@ -104,7 +116,7 @@ fn report_error(name: &str, error: FileError) {
             anstream::eprint!("{}", diagnostics.render(output::stderr_is_styled()));
         }
         FileError::Read(ReadError::UnknownFormat) => anstream::eprintln!(
-            "{}error:{:#} {name} is not a history in a known format: `seaworthy check --help` shows them",
+            "{}error:{:#} {name} is not a history in a known format: `seaworthy check --help` shows them, and --column names other fields",
             output::BAD,
             output::BAD
         ),

@@ -50,14 +50,32 @@ impl CheckedHistory {
     fn assumptions(&self) -> Vec<String> {
         let encoding =
             self.result.has_latin_1.then(|| "the file is not UTF-8 and was read as Latin-1".to_owned());
-        encoding.into_iter().chain(self.result.dependences.iter().map(ToString::to_string)).collect()
+        let extent = match self.verdict() {
+            HistoryVerdict::Ok if !self.result.is_constraining => {
+                Some("no read was answered, so any system would pass")
+            }
+            HistoryVerdict::Undecided
+                if self.result.workload == Some(Workload::Counter)
+                    && matches!(self.result.report.verdict, ReportedVerdict::Undecided(_)) =>
+            {
+                Some(
+                    "only the bounds were checked, as Jepsen does: each read is between the least and the greatest possible sum",
+                )
+            }
+            _ => None,
+        };
+        encoding
+            .into_iter()
+            .chain(extent.map(str::to_owned))
+            .chain(self.result.dependences.iter().map(ToString::to_string))
+            .collect()
     }
 }
 
 /// Prints the verdict of a history, and the conventions on which it depends.
 pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
-    warnings(output, history)?;
     verdict(output, history)?;
+    warnings(output, history)?;
     for assumption in history.assumptions() {
         output.line(format_args!("{UNSURE}warning:{UNSURE:#} {}: {assumption}", history.file))?;
     }
@@ -123,7 +141,7 @@ fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
 }
 
 fn violation(output: &mut Output, counterexample: &Counterexample) -> io::Result<()> {
-    for line in wrapped(&counterexample.reason, WIDTH - 2) {
+    for line in counterexample.reason.lines().flat_map(|line| wrapped(line, WIDTH - 2)) {
         output.line(format_args!("  {line}"))?;
     }
     output.line("")?;

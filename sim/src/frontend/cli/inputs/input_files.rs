@@ -51,7 +51,8 @@ const RUN_HISTORIES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];
 /// The other files that only such a run has.
 const RUN_RESULTS: [&str; 3] = ["results.edn", "test.fressian", "test.jepsen"];
 
-/// Like [`find_files`]. The folder of a run of Jepsen is one history: its other files repeat that, or parts of it.
+/// Like [`find_files`]. A run of Jepsen has its history in several files, and parts of it in the folder `independent`.
+/// Only one of them counts. Files with other names may be histories of their own.
 pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Error> {
     let mut files = find_files(arguments)?;
     let in_folders = files.iter().filter(|file| file.is_in_folder).filter_map(|file| file.path.clone());
@@ -63,12 +64,18 @@ pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Err
                 .find_map(|ending| paths.get(&folder.join([name, ending].concat())))
         };
         let is_run = 1 < RUN_HISTORIES.into_iter().chain(RUN_RESULTS).filter_map(find).count();
-        RUN_HISTORIES.into_iter().find_map(find).filter(|_| is_run)
+        let is_empty = |path: &&PathBuf| fs::metadata(path).is_ok_and(|file| file.len() == 0);
+        RUN_HISTORIES.into_iter().filter_map(find).min_by_key(is_empty).filter(|_| is_run)
     };
     for file in files.iter_mut().filter(|file| file.is_in_folder) {
         let Some(path) = &file.path else { continue };
-        let outermost = path.ancestors().skip(1).filter_map(history_of_run).last();
-        file.is_beside_history = outermost.is_some_and(|history| history != path);
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let name = name.trim_end_matches(".gz").trim_end_matches(".zst");
+        let is_other =
+            |folder: Option<&Path>| folder.and_then(history_of_run).is_some_and(|history| history != path);
+        let parts = path.ancestors().nth(2).filter(|folder| folder.ends_with("independent"));
+        file.is_beside_history = (RUN_HISTORIES.contains(&name) || RUN_RESULTS.contains(&name))
+            && (is_other(path.parent()) || is_other(parts.and_then(Path::parent)));
     }
     Ok(files)
 }

@@ -1,0 +1,145 @@
+//! The maps and lists around the operations of a document, as in `{"version": 1, "ops": [...]}`.
+
+use super::mistake::Mistake;
+use super::notation::{Notation, Stop};
+use super::parsed_value::Data;
+use super::record::RecordReader;
+use super::role::{Field, Role};
+use super::words::{ANY, Meaning, for_shell};
+
+/// What a value in a document is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// A map that is a call or a whole operation.
+    Record,
+    /// A list that starts with one.
+    Operations,
+    /// A map or a list with such a list somewhere inside.
+    Envelope,
+    Other,
+}
+
+/// Reads the next value as far as is needed to tell its shape.
+pub(super) fn shape(notation: &mut Notation<'_>, records: &mut RecordReader) -> Result<Shape, Stop> {
+    let end = match notation.peek_behind_tag()? {
+        b'{' => return shape_of_map(notation, records),
+        b'[' => b']',
+        b'(' => b')',
+        _ => return notation.value().map(|_| Shape::Other),
+    };
+    notation.open()?;
+    while !notation.closes(end)? {
+        match shape(notation, records)? {
+            Shape::Record => return Ok(Shape::Operations),
+            Shape::Operations | Shape::Envelope => return Ok(Shape::Envelope),
+            Shape::Other => {}
+        }
+    }
+    Ok(Shape::Other)
+}
+
+fn shape_of_map(notation: &mut Notation<'_>, records: &mut RecordReader) -> Result<Shape, Stop> {
+    let (mut is_named, mut starts, mut has_client, mut has_content) = (false, false, false, false);
+    notation.open()?;
+    while !notation.closes(b'}')? {
+        let role = records.names.peek(&notation.name()?);
+        if matches!(notation.peek_behind_tag()?, b'{' | b'[' | b'(') {
+            if matches!(shape(notation, records)?, Shape::Operations | Shape::Envelope) {
+                return Ok(Shape::Envelope);
+            }
+        } else if let (data, Some(Role::Function | Role::Kind | Role::Outcome)) = (notation.value()?, role) {
+            let word = data.word();
+            is_named |= records.words.function(&word).is_some();
+            starts |= records.words.chosen(&word).or(Meaning::of(&word)) == Some(Meaning::Invoke);
+        }
+        starts |= role == Some(Role::Start);
+        has_client |= role == Some(Role::Process);
+        has_content |= matches!(role, Some(Role::Function | Role::Input | Role::Value));
+    }
+    let is_record = (is_named && (starts || has_client)) || (starts && has_client && has_content);
+    Ok(if is_record { Shape::Record } else { Shape::Other })
+}
+
+/// The place of a reader outside of the lists of operations.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Envelope {
+    /// The maps and lists that are open, the outermost one first.
+    levels: Vec<Level>,
+    /// The name of the first list of operations.
+    first: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+struct Level {
+    /// The name of the field in which it stands.
+    name: String,
+    is_map: bool,
+    /// The process or the key of all operations inside.
+    shared: Vec<(Field, Data<'static>)>,
+}
+
+impl Envelope {
+    /// The fields that hold for all operations of the current list.
+    pub(super) fn shared(&self) -> impl Iterator<Item = &(Field, Data<'static>)> {
+        self.levels.iter().flat_map(|level| &level.shared)
+    }
+
+    /// Reads one bracket, or one value without operations. Returns whether a list of operations has begun.
+    pub(super) fn advance(
+        &mut self,
+        notation: &mut Notation<'_>,
+        records: &mut RecordReader,
+    ) -> Result<bool, Stop> {
+        if matches!(notation.peek()?, b'}' | b']' | b')') && self.levels.pop().is_some() {
+            notation.at += 1;
+            return Ok(false);
+        }
+        let name = match self.levels.last() {
+            Some(level) if level.is_map => notation.name()?.into_owned(),
+            level => level.map(|level| level.name.clone()).unwrap_or_default(),
+        };
+        let is_map = notation.peek_behind_tag()? == b'{';
+        let shape = shape(&mut notation.clone(), records)?;
+        if shape == Shape::Operations && self.takes(&name, notation.at as u32, records)? {
+            notation.at += 1;
+            return Ok(true);
+        }
+        if shape == Shape::Record && self.levels.is_empty() {
+            let help = "write all operations in one list";
+            return Err(
+                Mistake::new(notation.at as u32, "this operation is outside of the list", help).into()
+            );
+        }
+        if matches!(shape, Shape::Envelope | Shape::Operations) {
+            notation.at += 1;
+            self.levels.push(Level { name, is_map, shared: Vec::new() });
+            return Ok(false);
+        }
+        let data = notation.value()?;
+        if let (Some(level), Some(Role::Process | Role::Key)) =
+            (self.levels.last_mut(), records.names.peek(&name))
+        {
+            level.shared.push((Field { rank: u8::MAX, ..records.names.meet(&name) }, data.into_owned()));
+        }
+        Ok(false)
+    }
+
+    /// Whether a list of operations belongs to the history. A second one may also be another run, or an excerpt.
+    fn takes(&mut self, name: &str, at: u32, records: &RecordReader) -> Result<bool, Mistake> {
+        if records.names.is_chosen(Role::Operations) {
+            return Ok([name, ANY]
+                .iter()
+                .any(|name| matches!(records.names.role(name), Some((Role::Operations, _)))));
+        }
+        match self.first.replace(name.to_owned()) {
+            Some(first) if first != name || self.shared().next().is_none() => {
+                let help = format!(
+                    "choose one, such as --column operations={}, or take all as one history with --column operations='*'",
+                    for_shell(&first)
+                );
+                Err(Mistake::new(at, format!("{name:?} is a second list of operations"), help))
+            }
+            _ => Ok(true),
+        }
+    }
+}

@@ -1,0 +1,312 @@
+//! Turns a row of a table, or a map, into events. A record is one event, or a whole operation with its start and end.
+
+mod parts;
+mod outcome;
+mod values;
+
+pub(super) use parts::Record;
+
+use super::conventions::Doubt;
+use super::event::{
+    Event, EventKind, Function, Places, Process, Visit, parse_position, unknown_function, unknown_kind,
+};
+use super::mistake::Mistake;
+use super::parsed_value::Data;
+use super::role::{Field, Names, Role};
+use super::time::TimeUnit;
+use super::words::{Meaning, Words, for_shell};
+use super::{Format, ReadOptions};
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use values::Content;
+
+/// What the readers of tables and of maps know about their file.
+#[derive(Clone, Debug)]
+pub(super) struct RecordReader {
+    pub(super) format: Format,
+    pub(super) names: Names,
+    pub(super) words: Words,
+    pub(super) times: TimeUnit,
+    /// Whether each record is a whole operation. The first one decides.
+    pub(super) has_operations: Option<bool>,
+    pub(super) habits: Habits,
+    pub(super) doubts: Vec<Doubt>,
+    /// Whether it only learns the habits. It then passes over mistakes, which a later record may resolve.
+    pub(super) is_learning: bool,
+    /// The open operation of each process, if [`Habits::has_nameless_ends`].
+    open: BTreeMap<String, Function>,
+    ignores_times: bool,
+    has_failed_cas_compared: bool,
+}
+
+/// What some records of a file have shown about its recorder. It decides how those are read that leave a choice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Habits {
+    /// For each function the field that has said that it succeeded.
+    success_fields: [Option<Field>; Function::NAMES.len()],
+    /// Whether the end of an operation does not repeat its name.
+    pub(super) has_nameless_ends: bool,
+    answers_in_value: bool,
+    answers_in_output: bool,
+    /// Whether the output of a read is a map around its answer.
+    packs_answers: bool,
+    /// Whether the output of a read says how it ended.
+    has_outcome_in_output: bool,
+    /// Whether the output of a write says that it succeeded.
+    confirms_writes: bool,
+    writes_maps: bool,
+    /// Whether a word such as `ok` or `pending` is written as a value.
+    writes_outcome_words: bool,
+}
+
+impl RecordReader {
+    pub(super) fn new(format: Format, options: &ReadOptions) -> Self {
+        Self {
+            format,
+            names: Names::new(&options.columns),
+            words: Words::new(options),
+            times: TimeUnit::default(),
+            has_operations: None,
+            habits: Habits::default(),
+            doubts: Vec::new(),
+            is_learning: false,
+            open: BTreeMap::new(),
+            ignores_times: options.uses_times == Some(false),
+            has_failed_cas_compared: options.has_failed_cas_compared,
+        }
+    }
+
+    /// Passes the events of a record to `visit`, if a client caused them.
+    pub(super) fn read(&mut self, record: &mut Record<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        let process = match record.get(Role::Process) {
+            Some(Data::Integer(number @ 0..)) => Process::Number(*number as u64),
+            _ => Process::parse(Cow::Owned(record.word(Role::Process).into_owned())),
+        };
+        if process.is_nemesis() {
+            return Ok(());
+        }
+        self.unpack_request(record);
+        let is_call = self.is_call(record);
+        let event = Event { process, is_nil_unknown: self.format == Format::Edn, ..Event::blank() };
+        let result = match *self.has_operations.get_or_insert(record.has(Role::Start) && !is_call) {
+            true => self.operation(record, event, visit),
+            false => self.event(record, event, is_call, visit),
+        };
+        if self.is_learning { Ok(()) } else { result }
+    }
+
+    /// Passes on a record that is the start or the end of an operation.
+    fn event<'a>(
+        &mut self,
+        record: &mut Record<'a>,
+        mut event: Event<'a>,
+        is_call: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), Mistake> {
+        self.require_event(record)?;
+        event.function = self.function_of_event(record, is_call)?;
+        let content;
+        if event.function == Function::Command && record.has(Role::Command) {
+            if record.word(Role::ReadMode) == "stale" {
+                return Ok(());
+            }
+            if !is_call {
+                event.kind = kind_of(self.outcome(record, event.function)?);
+            }
+            // Seaworthy's own events are in their order, and several can happen at the same virtual time.
+            let role = record.either(Role::Output, Role::Command);
+            content = (record.take(role), role);
+        } else {
+            (event.kind, content) = match is_call {
+                true => (EventKind::Invoke, self.argument(record, event.function)),
+                false => self.end(record, event.function, true)?,
+            };
+            let own_time = if is_call { Role::Start } else { Role::End };
+            let has_own_times = self.names.has_met(Role::Start) && self.names.has_met(Role::End);
+            let time = if has_own_times { record.either(Role::Time, own_time) } else { Role::Time };
+            event.time = match self.time(record, time) {
+                _ if self.ignores_times => None,
+                // In EDN the lines order the events if the times cannot.
+                Err(_) if self.format == Format::Edn => None,
+                time => time?,
+            };
+        }
+        fill(&mut event, record, content, Role::Time)?;
+        event.key = self.key(record);
+        visit(&mut event)
+    }
+
+    /// Passes on the start and the end of a record that is a whole operation.
+    fn operation<'a>(
+        &mut self,
+        record: &mut Record<'a>,
+        mut call: Event<'a>,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), Mistake> {
+        let start = self.time(record, Role::Start)?;
+        let end = match record.get(Role::End) {
+            // What programs write for a time that they have not set.
+            Some(Data::Integer(-1 | i64::MAX)) => None,
+            Some(Data::Integer(0)) if Some(0) < start => None,
+            Some(Data::Text(text)) if text.is_empty() || text.starts_with("0001-01-01") => None,
+            _ => self.time(record, Role::End)?,
+        };
+        let is_row_cut = self.format == Format::Csv && !record.has(Role::End) && record.labels.is_empty();
+        if start.is_none() || is_row_cut || !self.names.has_met(Role::End) {
+            let help = "write both times, and an empty `end` if there was no answer; --column start=NAME and --column \
+                        end=NAME say which is which";
+            return Err(Mistake::new(record.start, "the operation lacks its start or its end", help));
+        }
+        call.function = self.function(record)?;
+        let (kind, answer) = self.end(record, call.function, end.is_some())?;
+        if kind == EventKind::Invoke || (kind == EventKind::Ok && end.is_none()) {
+            let help = "write `ok` with the time of the answer, `fail`, or `info` if the outcome is unknown";
+            return Err(Mistake::new(record.at(Role::Kind), "the operation has no end", help));
+        }
+        (call.key, call.time) = (self.key(record), start);
+        let mut last = Event { kind, time: end.or(start), ..call.clone() };
+        let argument = self.argument(record, call.function);
+        fill(&mut call, record, argument, Role::Start)?;
+        fill(&mut last, record, answer, Role::End)?;
+        visit(&mut call)?;
+        visit(&mut last)
+    }
+
+    /// How an operation ended, and its answer.
+    fn end<'a>(
+        &mut self,
+        record: &mut Record<'a>,
+        function: Function,
+        has_returned: bool,
+    ) -> Result<(EventKind, Content<'a>), Mistake> {
+        self.unpack_response(record, function);
+        let answered = |answer| Ok((EventKind::Ok, (Some(answer), Role::Kind)));
+        let kind = match (self.outcome(record, function)?, function) {
+            (Meaning::Return | Meaning::Refused, _) if !has_returned => EventKind::Info,
+            (Meaning::Absent, Function::Read | Function::Dequeue | Function::HashGet | Function::Delete) => {
+                return answered(Data::Nil);
+            }
+            (Meaning::Absent, Function::Contains | Function::Remove) => {
+                return answered(Data::Boolean(false));
+            }
+            (Meaning::Refused, Function::CompareAndSet) if self.has_failed_cas_compared => {
+                return answered(Data::Boolean(false));
+            }
+            (meaning, _) => kind_of(meaning),
+        };
+        if kind == EventKind::Ok {
+            return Ok((kind, self.answer(record, function)));
+        }
+        Ok((kind, (self.with_pair(record.get(Role::Value).cloned(), function), Role::Value)))
+    }
+
+    fn function_of_event(&mut self, record: &Record<'_>, is_call: bool) -> Result<Function, Mistake> {
+        let function = self.function(record);
+        let is_nameless = function.is_err() && !is_call && record.word(Role::Function).is_empty();
+        // A row without the cell is cut off.
+        let is_nameless = is_nameless && (self.format != Format::Csv || record.has(Role::Function));
+        self.habits.has_nameless_ends |= is_nameless && self.is_learning;
+        if self.habits.has_nameless_ends {
+            let process = record.word(Role::Process);
+            match (&function, self.open.remove(&*process)) {
+                (Ok(function), _) if is_call => _ = self.open.insert(process.into_owned(), *function),
+                (_, Some(started)) if is_nameless => return Ok(started),
+                _ => {}
+            }
+        }
+        // A wrong type comes first in the line, and an end without an answer needs no name.
+        if function.is_err()
+            && !is_call
+            && kind_of(self.outcome(record, Function::Transaction)?).is_without_answer()
+            && is_nameless
+        {
+            return Ok(Function::Transaction);
+        }
+        function
+    }
+
+    fn function(&self, record: &Record<'_>) -> Result<Function, Mistake> {
+        let name = record.either(Role::Function, Role::Command);
+        let word = record.word(name);
+        let is_named = matches!(record.get(Role::Function), Some(Data::Text(_)));
+        let is_own = !is_named && record.has(Role::Command) && !record.has(Role::Value);
+        let is_transaction = |role| record.get(role).is_some_and(Data::is_transaction);
+        match (self.words.function(&word), record.get(name)) {
+            (Some(function), _) => Ok(function),
+            _ if is_own && self.format != Format::Csv => Ok(Function::Command),
+            _ if [Role::Value, Role::Input, Role::Output].into_iter().any(is_transaction) => {
+                Ok(Function::Transaction)
+            }
+            (_, Some(Data::Integer(_) | Data::Boolean(_))) => {
+                let help =
+                    format!("say what each number stands for, such as --operation read={}", for_shell(&word));
+                Err(Mistake::new(record.at(name), "the operation is a number", help))
+            }
+            (_, None) if self.format != Format::Csv || self.has_operations == Some(true) => {
+                let help = "name the field that has the operation with --column operation=NAME, and explain its words \
+                            with --operation, such as read=fetch";
+                Err(Mistake::new(record.start, "the field `f` is missing", help))
+            }
+            _ => Err(unknown_function(&word, record.at(name))),
+        }
+    }
+
+    fn key<'a>(&self, record: &mut Record<'a>) -> Option<Data<'a>> {
+        record.take(Role::Key).filter(|key| self.format != Format::Csv || *key != Data::Nil)
+    }
+
+    fn time(&mut self, record: &Record<'_>, role: Role) -> Result<Option<u64>, Mistake> {
+        let time = record.get(role).filter(|time| **time != Data::Nil);
+        time.map(|time| self.times.read(time, record.at(role))).transpose()
+    }
+
+    /// An event has a process and a type. A row that lacks a cell has an empty one.
+    fn require_event(&self, record: &Record<'_>) -> Result<(), Mistake> {
+        let is_table = self.format == Format::Csv;
+        let missing = match record.get(Role::Process) {
+            None if !is_table && !record.has(Role::Function) => "the fields `process` and `f` are",
+            None if !is_table => "the field `process` is",
+            None | Some(Data::Nil | Data::Text(_)) if record.word(Role::Process).is_empty() => {
+                let help = "write the number or name of the client";
+                return Err(Mistake::new(record.at(Role::Process), "the process is missing", help));
+            }
+            _ if record.labels.iter().any(|label| !label.data.word().is_empty()) => return Ok(()),
+            _ if is_table && self.names.has_met(Role::Kind) => {
+                return Err(unknown_kind("", record.at(Role::Kind)));
+            }
+            _ => "the field `type` is",
+        };
+        let mut help = "an event has a `process`, a `type` and an operation `f`".to_owned();
+        let ignored: Vec<_> = self.names.ignored().map(|field| format!("{:?}", field.name)).collect();
+        if !ignored.is_empty() {
+            let ignored = ignored.join(", ");
+            help += &format!(
+                ", and a whole operation a `start` and an `end`; --column ROLE=NAME gives a role to {ignored}"
+            );
+        }
+        Err(Mistake::new(record.start, format!("{missing} missing"), help))
+    }
+}
+
+fn kind_of(meaning: Meaning) -> EventKind {
+    match meaning {
+        Meaning::Return | Meaning::Ok => EventKind::Ok,
+        Meaning::Absent | Meaning::Refused | Meaning::Fail => EventKind::Fail,
+        Meaning::Error | Meaning::Info => EventKind::Info,
+        Meaning::Invoke => EventKind::Invoke,
+    }
+}
+
+/// Sets the value and the position of an event, and the places of its parts.
+fn fill<'a>(
+    event: &mut Event<'a>,
+    record: &Record<'_>,
+    (data, value): Content<'a>,
+    time: Role,
+) -> Result<(), Mistake> {
+    let [process, kind, function, key, value, time] =
+        [Role::Process, Role::Kind, Role::Function, Role::Key, value, time].map(|role| record.at(role));
+    (event.value, event.places) = (data, Places { process, kind, function, key, value, time });
+    event.position = parse_position(&record.word(Role::Position), record.at(Role::Position))?;
+    Ok(())
+}

@@ -1,0 +1,150 @@
+//! Finds out from all fields of a record whether its operation starts, or how it ends.
+
+use super::RecordReader;
+use super::parts::{Part, Record};
+use crate::formats::Format;
+use crate::formats::conventions::Doubt;
+use crate::formats::event::{EventKind, Function, unknown_kind};
+use crate::formats::mistake::Mistake;
+use crate::formats::parsed_value::Data;
+use crate::formats::role::{Field, Role};
+use crate::formats::words::{ANY, Meaning, for_shell, letters};
+
+/// The most words in doubt that are remembered one by one.
+const DOUBTS_MAX: usize = 4;
+
+impl RecordReader {
+    /// The type of a record, if it has one of the four of Jepsen. Other fields are then remarks, unless they deny an `ok`.
+    fn stated_type(&self, record: &Record<'_>) -> Option<Meaning> {
+        let types = record.labels.iter().filter(|label| label.field.role == Some(Role::Kind));
+        let word = types.min_by_key(|label| label.field.rank)?.data.word();
+        let usual = EventKind::of_name(&word).and_then(|_| Meaning::of(&word));
+        usual.filter(|meaning| *meaning != Meaning::Return && self.words.chosen(&word).is_none())
+    }
+
+    /// Whether a record is the start of an operation.
+    pub(super) fn is_call(&self, record: &Record<'_>) -> bool {
+        match self.stated_type(record) {
+            Some(meaning) => meaning == Meaning::Invoke,
+            None => record.labels.iter().any(|label| self.meaning(label) == Some(Meaning::Invoke)),
+        }
+    }
+
+    /// What a label says; `None` if its word is unknown.
+    fn meaning(&self, label: &Part<'_>) -> Option<Meaning> {
+        let word = label.data.word();
+        let is_code =
+            || ["status", "code"].iter().any(|part| letters(self.names.name(label.field)).contains(part));
+        let usual = match (label.field.role, label.data.to_flag()) {
+            _ if word.is_empty() => return Some(Meaning::Return),
+            (Some(Role::Failed), Some(true)) => Some(Meaning::Refused),
+            (Some(Role::Unknown), Some(true)) => Some(Meaning::Info),
+            (Some(Role::Failed | Role::Error), Some(false)) | (Some(Role::Unknown), _) => {
+                return Some(Meaning::Return);
+            }
+            (Some(Role::Error), Some(true)) => Some(Meaning::Error),
+            (Some(Role::Error), None)
+                if matches!(&*letters(&word), "" | "nil" | "null" | "none" | "noerror") =>
+            {
+                Some(Meaning::Return)
+            }
+            (Some(Role::Error), None) => Meaning::of_status(&word).or(Some(Meaning::Error)),
+            (Some(Role::Kind), Some(_)) => None,
+            // As a code, 0 is a success in some programs, and a failure in others.
+            (_, Some(_)) if matches!(label.data, Data::Integer(_)) && is_code() => None,
+            (_, Some(is_ok)) => Some(if is_ok { Meaning::Ok } else { Meaning::Refused }),
+            (_, None) => Meaning::of_status(&word),
+        };
+        let is_open = matches!(usual, None | Some(Meaning::Error | Meaning::Refused));
+        self.words.chosen(&word).or_else(|| self.words.chosen(ANY).filter(|_| is_open)).or(usual)
+    }
+
+    /// What the labels of a record that is no call say together.
+    pub(super) fn outcome(&mut self, record: &Record<'_>, function: Function) -> Result<Meaning, Mistake> {
+        let stated = self.stated_type(record);
+        if let Some(meaning @ (Meaning::Fail | Meaning::Info)) = stated {
+            return Ok(meaning);
+        }
+        let says_ok =
+            stated.is_some() || record.labels.iter().any(|label| self.meaning(label) == Some(Meaning::Ok));
+        let (mut outcome, mut source) = (Meaning::Return, None);
+        for label in &record.labels {
+            let is_error = label.field.role == Some(Role::Error);
+            let meaning = match self.meaning(label) {
+                Some(meaning) if self.words.chosen(&label.data.word()).is_some() => meaning,
+                // Jepsen notes errors that its client has handled.
+                _ if is_error && stated.is_some() && self.format == Format::Edn => continue,
+                Some(meaning) if !(is_error && says_ok && Meaning::Absent < meaning) => meaning,
+                _ if says_ok => {
+                    self.doubt_word(label.field, &label.data.word(), EventKind::Ok);
+                    continue;
+                }
+                _ => return Err(self.unknown_word(label)),
+            };
+            if outcome < meaning {
+                (outcome, source) = (meaning, Some(label));
+            }
+        }
+        let Some(label) = source else { return Ok(self.unstated_outcome(function)) };
+        match outcome {
+            Meaning::Ok if label.field.role == Some(Role::Outcome) => {
+                self.habits.success_fields[function as usize].get_or_insert(label.field);
+            }
+            Meaning::Error => self.doubt_word(label.field, &label.data.word(), EventKind::Info),
+            Meaning::Refused => self.doubt_refusal(record, label, function),
+            _ => {}
+        }
+        Ok(outcome)
+    }
+
+    /// If other operations of its kind say that they succeeded, one that says nothing may not have: Go leaves out `false`.
+    fn unstated_outcome(&mut self, function: Function) -> Meaning {
+        let Some(field) = self.habits.success_fields[function as usize] else { return Meaning::Return };
+        self.words.chosen("").or(self.words.chosen(ANY)).unwrap_or_else(|| {
+            self.doubt_word(field, "", EventKind::Info);
+            Meaning::Error
+        })
+    }
+
+    fn doubt_refusal(&mut self, record: &Record<'_>, label: &Part<'_>, function: Function) {
+        let is_bare = record
+            .labels
+            .iter()
+            .all(|other| other.field.role != Some(Role::Error) || !other.data.is_filled());
+        if function != Function::Read {
+            self.doubt_word(label.field, &label.data.word(), EventKind::Fail);
+        } else if is_bare && label.data.to_flag() == Some(false) && !self.names.is_chosen(Role::Outcome) {
+            self.doubt(Doubt::Found(self.names.name(label.field).to_owned()));
+        }
+        if function == Function::CompareAndSet && !self.has_failed_cas_compared {
+            self.doubt(Doubt::FailedCas);
+        }
+    }
+
+    /// Notes that a word was taken for an outcome, and may stand for another one.
+    pub(super) fn doubt_word(&mut self, field: Field, word: &str, taken: EventKind) {
+        let word = if self.doubts.len() < DOUBTS_MAX { word } else { ANY };
+        self.doubt(Doubt::Word { field: self.names.name(field).to_owned(), word: word.to_owned(), taken });
+    }
+
+    pub(super) fn doubt(&mut self, doubt: Doubt) {
+        if !self.doubts.contains(&doubt) {
+            self.doubts.push(doubt);
+        }
+    }
+
+    fn unknown_word(&self, label: &Part<'_>) -> Mistake {
+        let (name, word) = (self.names.name(label.field), label.data.word());
+        let usual = unknown_kind(&word, label.at);
+        if label.field.role == Some(Role::Kind) && self.has_operations != Some(true) {
+            return usual;
+        }
+        let help = format!(
+            "say what it means, such as --outcome ok={}, with `fail` for no effect and `info` if that is unknown; or \
+             give the field another role with --column",
+            for_shell(&word)
+        );
+        Mistake::new(label.at, format!("unknown outcome in the field {name:?}"), help)
+            .cut_if(usual.can_be_cut)
+    }
+}

@@ -1,0 +1,114 @@
+//! The cells of a row, or the fields of a map, by their roles.
+
+use crate::formats::parsed_value::Data;
+use crate::formats::role::{Field, Names, ROLES, Role};
+use std::borrow::Cow;
+
+/// A row or a map.
+#[derive(Default)]
+pub(in crate::formats) struct Record<'a> {
+    parts: [Option<Part<'a>>; ROLES],
+    /// The parts that may say how the operation ended. All of them count.
+    pub(super) labels: Vec<Part<'a>>,
+    /// Where it starts.
+    pub(in crate::formats) start: u32,
+    /// The place of the parts that it lacks.
+    pub(in crate::formats) absent_at: u32,
+}
+
+/// A cell or a field.
+pub(super) struct Part<'a> {
+    pub(super) data: Data<'a>,
+    pub(super) at: u32,
+    pub(super) field: Field,
+}
+
+impl<'a> Record<'a> {
+    /// Adds a part. Of two with one role, that with the lower rank stays, and `names` note the other one as ignored.
+    pub(in crate::formats) fn add(&mut self, field: Field, data: Data<'a>, at: u32, names: &mut Names) {
+        let mut part = Part { data, at, field };
+        match field.role {
+            Some(Role::Kind | Role::Outcome | Role::Error | Role::Failed | Role::Unknown) => {
+                return self.labels.push(part);
+            }
+            Some(role) => match &mut self.parts[role as usize] {
+                Some(other) if field.rank < other.field.rank || field == other.field => {
+                    std::mem::swap(other, &mut part)
+                }
+                Some(_) => {}
+                free => return *free = Some(part),
+            },
+            None => {}
+        }
+        names.ignore(part.field, &part.data);
+    }
+
+    pub(super) fn part(&self, role: Role) -> Option<&Part<'a>> {
+        self.parts[role as usize].as_ref()
+    }
+
+    pub(super) fn slot(&mut self, role: Role) -> &mut Option<Part<'a>> {
+        &mut self.parts[role as usize]
+    }
+
+    pub(super) fn get(&self, role: Role) -> Option<&Data<'a>> {
+        self.part(role).map(|part| &part.data)
+    }
+
+    pub(super) fn has(&self, role: Role) -> bool {
+        self.part(role).is_some()
+    }
+
+    /// Whether a part has more than what programs write for a field that they do not use.
+    pub(super) fn is_filled(&self, role: Role) -> bool {
+        self.get(role).is_some_and(Data::is_filled)
+    }
+
+    pub(super) fn take(&mut self, role: Role) -> Option<Data<'a>> {
+        self.slot(role).as_mut().map(|part| std::mem::replace(&mut part.data, Data::Nil))
+    }
+
+    pub(super) fn at(&self, role: Role) -> u32 {
+        let part = if role == Role::Kind { self.labels.first() } else { self.part(role) };
+        part.map_or(self.absent_at, |part| part.at)
+    }
+
+    /// The first of these roles that it has, or else the last one.
+    pub(super) fn either(&self, first: Role, second: Role) -> Role {
+        if self.has(first) { first } else { second }
+    }
+
+    /// A part as a name. It is empty if the part is missing.
+    pub(super) fn word(&self, role: Role) -> Cow<'_, str> {
+        self.get(role).map_or(Cow::Borrowed(""), Data::word)
+    }
+
+    /// Whether a part is a map, and one of its fields has one of these roles.
+    pub(super) fn has_inside(&self, outer: Role, roles: &[Role], names: &mut Names) -> bool {
+        let mut fields = self.get(outer).and_then(Data::fields).into_iter().flatten();
+        fields.any(|(name, _)| names.peek(name).is_some_and(|role| roles.contains(&role)))
+    }
+
+    /// Replaces a part that is a map by its fields. The value among them gets the role `value`.
+    pub(super) fn unpack(&mut self, outer: Role, value: Role, names: &mut Names) {
+        let Some(Part { data, at, .. }) = self.slot(outer).take_if(|part| part.data.fields().is_some())
+        else {
+            return;
+        };
+        for (name, data) in data.fields().into_iter().flatten() {
+            let mut field = names.meet(name);
+            match field.role {
+                Some(Role::Value) => field.role = Some(value),
+                // Rust writes a result as `{"Ok": 7}`.
+                Some(Role::Outcome) if name == "Ok" && !matches!(data, Data::Boolean(_)) => {
+                    field.role = Some(value)
+                }
+                // An answer may repeat the key or leave it empty, and its revision may be that of the last write.
+                Some(Role::Key | Role::Function) if outer == Role::Output => continue,
+                Some(Role::Position | Role::Time | Role::Start | Role::End) => field.role = None,
+                _ => {}
+            }
+            self.add(field, data.clone(), at, names);
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! Finds the argument and the answer of an operation among the fields of a record.
+
+use super::RecordReader;
+use super::parts::Record;
+use crate::formats::Format;
+use crate::formats::conventions::Doubt;
+use crate::formats::event::{EventKind, Function};
+use crate::formats::parsed_value::{Data, pair};
+use crate::formats::role::Role;
+use crate::formats::words::Meaning;
+
+/// An argument or an answer, and the role of the part in which it stands.
+pub(super) type Content<'a> = (Option<Data<'a>>, Role);
+
+/// Whether an operation has an answer and no argument.
+fn is_read(function: Function) -> bool {
+    matches!(function, Function::Read | Function::Dequeue | Function::HashGetAll)
+}
+
+/// Whether an operation has an argument and no answer.
+fn is_write(function: Function) -> bool {
+    matches!(function, Function::Write | Function::Append | Function::Enqueue)
+}
+
+impl RecordReader {
+    /// Unpacks the maps that hold a request, and finds the name of the operation if it stands in `type` or `kind`.
+    pub(super) fn unpack_request(&mut self, record: &mut Record<'_>) {
+        const NAMING: [Role; 2] = [Role::Function, Role::Kind];
+        const CONTENT: [Role; 5] = [Role::Function, Role::Value, Role::Key, Role::Expected, Role::New];
+        self.find_name_in_labels(record);
+        for outer in [Role::Function, Role::Command, Role::Input, Role::Value] {
+            let is_named = outer != Role::Function && record.has(Role::Function);
+            let names = &mut self.names;
+            if (!is_named && record.has_inside(outer, &NAMING, names))
+                || ((outer == Role::Input || !is_named) && record.has_inside(outer, &CONTENT, names))
+            {
+                record.unpack(outer, if outer == Role::Value { outer } else { Role::Input }, names);
+                self.find_name_in_labels(record);
+            }
+        }
+    }
+
+    fn find_name_in_labels(&self, record: &mut Record<'_>) {
+        let is_name = |word: &str| EventKind::of_name(word).is_none() && self.words.function(word).is_some();
+        let is_named = || is_name(&record.word(Role::Function));
+        let position = record.labels.iter().position(|label| {
+            label.field.role == Some(Role::Kind)
+                && self.words.chosen(&label.data.word()).is_none()
+                && is_name(&label.data.word())
+        });
+        let Some((position, is_named)) = position.map(|position| (position, is_named())) else { return };
+        let label = record.labels.remove(position);
+        if !is_named {
+            // A field such as `action` may have the type of the event instead.
+            let other = record.slot(Role::Function).replace(label);
+            record.labels.extend(other.filter(|other| Meaning::of(&other.data.word()).is_some()));
+        }
+    }
+
+    /// Unpacks an output that is a map, and makes one that says how the operation ended a label.
+    pub(super) fn unpack_response(&mut self, record: &mut Record<'_>, function: Function) {
+        const CONTENT: [Role; 7] = [
+            Role::Value,
+            Role::Output,
+            Role::Found,
+            Role::Outcome,
+            Role::Error,
+            Role::Unknown,
+            Role::Swapped,
+        ];
+        let may_be_value = function == Function::HashGetAll || (is_read(function) && self.habits.writes_maps);
+        if !may_be_value && record.has_inside(Role::Output, &CONTENT, &mut self.names) {
+            self.habits.packs_answers |= is_read(function);
+            record.unpack(Role::Output, Role::Output, &mut self.names);
+        } else if self.habits.packs_answers {
+            record.unpack(Role::Output, Role::Output, &mut self.names);
+        }
+        if self.is_output_an_outcome(record, function) {
+            let output = record.slot(Role::Output).take();
+            record.labels.extend(output);
+        }
+    }
+
+    fn is_output_an_outcome(&mut self, record: &Record<'_>, function: Function) -> bool {
+        let Some(output) = record.part(Role::Output) else { return false };
+        let word = output.data.word();
+        let is_echo = [Role::Value, Role::Input].iter().any(|role| record.get(*role) == Some(&output.data));
+        match &output.data {
+            Data::Nil | Data::List(_) => false,
+            _ if word.is_empty() => false,
+            _ if self.words.chosen(&word).is_some() => true,
+            _ if self.habits.has_outcome_in_output && is_read(function) => true,
+            Data::Integer(_) => false,
+            _ if is_echo => false,
+            _ if is_read(function) || function == Function::HashGet => {
+                let has_value = record.is_filled(Role::Value) && is_read(function);
+                match Meaning::of(&word) {
+                    _ if self.names.is_chosen(Role::Output)
+                        || (self.habits.writes_outcome_words && !has_value) =>
+                    {
+                        false
+                    }
+                    Some(Meaning::Ok | Meaning::Return) => {
+                        self.habits.has_outcome_in_output |= has_value;
+                        record.has(Role::Value)
+                    }
+                    Some(Meaning::Invoke) | None => false,
+                    Some(_) => true,
+                }
+            }
+            Data::Boolean(_) => is_write(function),
+            Data::Text(_) => {
+                let meaning = Meaning::of_status(&word).filter(|_| word.parse::<u16>().is_err());
+                self.habits.confirms_writes |= meaning == Some(Meaning::Ok);
+                // A write may also return the value before it.
+                let is_outcome = self.habits.has_outcome_in_output
+                    || (meaning.is_some()
+                        && (self.habits.confirms_writes || !self.habits.writes_outcome_words));
+                if !is_outcome && self.habits.confirms_writes {
+                    self.doubt_word(output.field, &word, EventKind::Ok);
+                }
+                is_outcome
+            }
+        }
+    }
+
+    /// The argument of an operation. It is taken out of the record.
+    pub(super) fn argument<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
+        let roles = match self.has_operations {
+            Some(true) => [Role::Input, Role::Value, Role::New],
+            _ => [Role::Value, Role::Input, Role::New],
+        };
+        let filled = roles.into_iter().find(|role| record.is_filled(*role));
+        let role = filled.or(roles.into_iter().find(|role| record.has(*role))).unwrap_or(Role::Value);
+        let has_pair = matches!(record.get(role), Some(Data::List(_)));
+        if function == Function::CompareAndSet && !has_pair && self.names.has_met(Role::Expected) {
+            let new = record.either(Role::New, role);
+            let values = [Role::Expected, new].map(|role| record.take(role).unwrap_or(Data::Nil));
+            return (Some(Data::List(values.into())), new);
+        }
+        let argument = record.take(role);
+        if let Some(written) = argument.as_ref().filter(|_| is_write(function)) {
+            self.habits.writes_maps |= written.fields().is_some_and(|mut fields| fields.next().is_some());
+            self.habits.writes_outcome_words |= matches!(written, Data::Text(_) | Data::Boolean(_))
+                && self.names.has_met(Role::Output)
+                && Meaning::of(&written.word()).is_some();
+        }
+        (self.with_pair(argument, function), role)
+    }
+
+    /// The answer of an operation that took effect.
+    pub(super) fn answer<'a>(&mut self, record: &mut Record<'a>, function: Function) -> Content<'a> {
+        let is_whole = self.has_operations == Some(true);
+        let found = record.get(Role::Found).and_then(Data::to_flag);
+        let output = record.get(Role::Output);
+        let is_apart = match function {
+            Function::Read | Function::Dequeue | Function::HashGet if found == Some(false) => {
+                return (Some(Data::Nil), Role::Found);
+            }
+            Function::Contains if found.is_some() => return (found.map(Data::Boolean), Role::Found),
+            Function::CompareAndSet if self.names.has_met(Role::Swapped) => {
+                let is_swapped = record.get(Role::Swapped).and_then(Data::to_flag) == Some(true);
+                return (Some(Data::Boolean(is_swapped)), Role::Swapped);
+            }
+            Function::CompareAndSet if self.names.has_met(Role::Expected) => {
+                let is_unused = |output: &&Data<'_>| output.word().is_empty();
+                let answer = output.filter(|output| !is_unused(output));
+                let flag =
+                    record.get(Role::Value).filter(|value| !is_whole && matches!(value, Data::Boolean(_)));
+                return (answer.or(flag).cloned(), Role::Output);
+            }
+            _ if is_read(function) => return self.answer_of_read(record),
+            // These have an argument and an answer, which one value cannot both be.
+            Function::HashGet | Function::Contains => {
+                output.is_some() || (is_whole && !record.has(Role::Input))
+            }
+            _ if !record.has(Role::Value) => true,
+            Function::Transaction => output.is_some_and(Data::is_transaction),
+            _ if is_whole => output.is_some(),
+            Function::CompareAndSet | Function::Acquire | Function::Release => {
+                output.is_some_and(|output| *output != Data::Nil)
+            }
+            _ => matches!(output, Some(Data::Boolean(_))),
+        };
+        let role = if is_apart { Role::Output } else { Role::Value };
+        let answer = if is_whole { record.get(role).cloned() } else { record.take(role) };
+        (self.with_pair(answer, function), role)
+    }
+
+    fn answer_of_read<'a>(&mut self, record: &mut Record<'a>) -> Content<'a> {
+        let (habits, is_whole) = (&mut self.habits, self.has_operations == Some(true));
+        habits.answers_in_value |= record.is_filled(Role::Value);
+        habits.answers_in_output |= record.is_filled(Role::Output);
+        let role = match (habits.answers_in_value, habits.answers_in_output) {
+            _ if self.names.is_chosen(Role::Output) && self.names.has_met(Role::Output) => Role::Output,
+            (true, false) => Role::Value,
+            (false, true) => Role::Output,
+            _ if is_whole || record.get(Role::Value) == Some(&Data::Nil) => {
+                record.either(Role::Output, Role::Value)
+            }
+            _ => record.either(Role::Value, Role::Output),
+        };
+        let other = if role == Role::Value { Role::Output } else { Role::Value };
+        // Many programs leave out a field that is empty.
+        let may_be_omitted = self.format != Format::Csv
+            && (habits.answers_in_value || habits.answers_in_output || self.names.has_met(Role::Found))
+            && (is_whole || habits.packs_answers || record.has(other) || self.names.has_met(Role::Found));
+        if let Some(part) = record.part(other)
+            && part.data.is_filled()
+            && record.get(role) != Some(&part.data)
+            && !self.names.is_chosen(Role::Output)
+        {
+            self.doubt(Doubt::Answer { field: self.names.name(part.field).to_owned(), role: other });
+        }
+        let zero = record.get(other).filter(|zero| **zero == Data::Integer(0)).cloned();
+        let answer = if is_whole { record.get(role).cloned() } else { record.take(role) };
+        (answer.or_else(|| may_be_omitted.then(|| zero.unwrap_or(Data::Nil))), role)
+    }
+
+    pub(super) fn with_pair<'a>(&self, value: Option<Data<'a>>, function: Function) -> Option<Data<'a>> {
+        match (self.format, function) {
+            (Format::Csv, Function::CompareAndSet | Function::HashSet) => value.map(pair),
+            _ => value,
+        }
+    }
+}

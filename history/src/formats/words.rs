@@ -1,0 +1,141 @@
+//! The words with which recorders name operations, and say how they ended.
+
+use super::ReadOptions;
+use super::event::{EventKind, Function};
+
+/// What a word says about an operation. If the fields of a record say several things, the greatest one counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Meaning {
+    /// It has ended.
+    Return,
+    Ok,
+    /// Its key has no value.
+    Absent,
+    /// It ended with an error that does not tell whether it took effect.
+    Error,
+    /// It did not succeed. Some recorders also say that after a timeout.
+    Refused,
+    Fail,
+    Info,
+    Invoke,
+}
+
+/// Whole words, beside those of [`EventKind::of_name`].
+const WORDS: [(Meaning, &str); 7] = [
+    (Meaning::Invoke, "invoked invocation inv start request"),
+    (Meaning::Return, "returned ret response reply complete completed completion end finish finished"),
+    (Meaning::Ok, "true yes success succeeded successful done committed applied ack acked accepted found"),
+    (Meaning::Absent, "missing absent miss"),
+    (Meaning::Error, "err"),
+    (Meaning::Refused, "false no failed failure nack nok notok"),
+    (Meaning::Info, "pending maybe errmaybe incomplete crashed lost eof"),
+];
+
+/// Parts of the text of an error. The first row that has one counts.
+const PARTS: [(Meaning, &str); 4] = [
+    (
+        Meaning::Info,
+        "timeout timedout deadline indeterminate ambiguous uncertain unknown unavailable cancel connectionreset \
+         connectionlost connectionclosed connectionaborted brokenpipe",
+    ),
+    (Meaning::Absent, "keynotfound nokey nosuchkey keydoesnotexist"),
+    (Meaning::Refused, "refused rejected aborted denied conflict mismatch precondition"),
+    (Meaning::Error, "error exception fail notleader noleader wrongleader"),
+];
+
+impl Meaning {
+    /// The usual meaning of a word in any spelling.
+    pub(super) fn of(word: &str) -> Option<Self> {
+        if let Some(kind) = EventKind::of_name(word) {
+            return Some(if word.eq_ignore_ascii_case("return") { Self::Return } else { kind.into() });
+        }
+        let word = letters(word);
+        if word.trim_start_matches("err") == "notfound" {
+            return Some(Self::Absent);
+        }
+        let mut rows = WORDS.iter().chain(&PARTS);
+        let is_listed = |words: &str| words.contains(&word) && words.split(' ').any(|known| known == word);
+        rows.find(|(_, words)| is_listed(words)).map(|(meaning, _)| *meaning)
+    }
+
+    /// The same for a text that is no value, so that it may also be a message or a status of HTTP.
+    pub(super) fn of_status(text: &str) -> Option<Self> {
+        Self::of(text).or_else(|| match text.parse::<u16>() {
+            Ok(200 | 201 | 204) => Some(Self::Ok),
+            Ok(404) => Some(Self::Absent),
+            Ok(408 | 504) => Some(Self::Info),
+            Ok(400..430) => Some(Self::Refused),
+            Ok(500..504) => Some(Self::Error),
+            _ => {
+                let text = letters(text);
+                let row = PARTS.iter().find(|(_, parts)| parts.split(' ').any(|part| text.contains(part)));
+                row.map(|(meaning, _)| *meaning).or(text.starts_with("err").then_some(Self::Error))
+            }
+        })
+    }
+}
+
+impl From<EventKind> for Meaning {
+    fn from(kind: EventKind) -> Self {
+        match kind {
+            EventKind::Invoke => Self::Invoke,
+            EventKind::Ok => Self::Ok,
+            EventKind::Fail => Self::Fail,
+            EventKind::Info => Self::Info,
+        }
+    }
+}
+
+/// Stands for all words whose meaning is unknown or in doubt, and for all lists of operations.
+pub(crate) const ANY: &str = "*";
+
+/// The words that a user has explained.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Words {
+    outcomes: Vec<(EventKind, String)>,
+    operations: Vec<(Function, String)>,
+}
+
+impl Words {
+    pub(super) fn new(options: &ReadOptions) -> Self {
+        Self { outcomes: options.outcomes.clone(), operations: options.operations.clone() }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.outcomes.is_empty() && self.operations.is_empty()
+    }
+
+    /// The meaning that the user has given to a word.
+    pub(super) fn chosen(&self, word: &str) -> Option<Meaning> {
+        self.outcomes
+            .iter()
+            .find(|(_, chosen)| chosen.eq_ignore_ascii_case(word))
+            .map(|(kind, _)| (*kind).into())
+    }
+
+    /// The operation with this name, be it a usual one or not.
+    pub(super) fn function(&self, word: &str) -> Option<Function> {
+        let chosen = self.operations.iter().find(|(_, chosen)| chosen.eq_ignore_ascii_case(word));
+        chosen.map(|(function, _)| *function).or_else(|| Function::of_name(word)).or_else(|| {
+            match letters(word).trim_start_matches("op") {
+                "compareandset" | "compareandswap" => Some(Function::CompareAndSet),
+                "transaction" => Some(Function::Transaction),
+                word => Function::of_name(word),
+            }
+        })
+    }
+}
+
+/// The letters and digits of a name in lower case: `Client ID` and `client_id` are the same name.
+pub(super) fn letters(name: &str) -> String {
+    name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// A text in quotes, so that a shell takes it as it is.
+pub(crate) fn for_shell(text: &str) -> String {
+    if text.chars().all(|letter| letter.is_alphanumeric() || " _-.".contains(letter)) {
+        format!("\"{text}\"")
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
