@@ -188,6 +188,11 @@ impl<C, A> Recorder<C, A> {
         &self.operations
     }
 
+    /// The same, to change how their answers are stored.
+    pub(crate) fn operations_mut(&mut self) -> &mut [Operation<C, A>] {
+        &mut self.operations
+    }
+
     /// Removes the operations that ended up to this time, which is less than [`u64::MAX`]. Returns their number.
     pub(crate) fn remove_ended(&mut self, until: u64) -> usize {
         let (mut before, mut after) = (0, 0);

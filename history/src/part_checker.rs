@@ -35,6 +35,9 @@ enum Start {
 /// The steps that it counts to prepare an operation.
 const LOAD_STEPS: u64 = 2;
 
+/// The steps that it counts to prepare the fields of an operation.
+const FIELD_STEPS: u64 = 32;
+
 impl<S: Clone + Eq + Hash> PartChecker<S> {
     pub(crate) fn new() -> Self {
         Self {
@@ -135,6 +138,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
             // A model does not say which fields a state has.
             Start::State => return None,
         });
+        self.steps += FIELD_STEPS * part.items.len() as u64;
         for item in &mut part.items {
             item.effect = if item.effect.is_read() { NumberedEffect::ReadAny } else { NumberedEffect::Any };
         }

@@ -12,7 +12,8 @@ use crate::check::{Budget, Violation};
 use crate::model::Model;
 use crate::operation::{Operation, Outcome};
 use crate::part_checker::PartChecker;
-use crate::selected_operations::Selection;
+use crate::search::Found;
+use crate::selected_operations::{Role, Selection};
 use crate::split_by_key::Parts;
 use counting::Shortage;
 use shortest_prefix::UnderWay;
@@ -83,7 +84,35 @@ pub(crate) fn explain_earliest<'a, M: Model>(
     (earliest, explanation)
 }
 
+/// The most operations of a part for which [`Explanation::of_known`] looks for orders, and the steps that this may take.
+const ORDERED_MAX: usize = 2_000;
+const ORDER_STEPS: u64 = 2_000_000;
+
 impl Explanation {
+    /// For operations of a part that are known to have no order. The first one is [`last`](Self::last).
+    pub(crate) fn of_known<M: Model>(selection: Selection<'_, M>, mut operations: Vec<usize>) -> Self {
+        let (history, last) = (selection.history, operations[0]);
+        let certain = operations
+            .iter()
+            .map(|index| &history[*index])
+            .filter(|operation| operation.outcome.is_certain());
+        let prefix_end = certain.map(|operation| operation.end).max().unwrap_or(history[last].call);
+        operations.sort_by_key(|index| (history[*index].call, *index));
+        let (suspect, end) = (Suspect { selection, checkpoint: None }, (history[last].end, last as u32));
+        let (prefix, mut checker, mut orders) = (suspect.called_until(end.0), PartChecker::new(), Vec::new());
+        let role = |index| suspect.role(index, end, UnderWay::AsRecorded);
+        let without_last = |index| if index == end.1 { Role::Open } else { role(index) };
+        if prefix.indices.len() <= ORDERED_MAX
+            && checker.decide(&prefix, &without_last, ORDER_STEPS) == Found::Order
+        {
+            let roles: Vec<Role> = (0..history.len() as u32).map(role).collect();
+            let order: Vec<usize> = checker.order().map(|index| index as usize).collect();
+            orders = failed_orders::failed_orders(&prefix, &roles, &order, last);
+        }
+        let (counted, contradicting, origin, shortage) = Default::default();
+        Self { prefix_end, last, operations, counted, orders, contradicting, origin, shortage }
+    }
+
     /// One sentence that says what contradicts what. `name` returns the words for an operation, such as those of
     /// [`Model::describe`].
     pub fn reason<C, A>(

@@ -6,7 +6,8 @@ use super::parsed_value::Data;
 use crate::models::{
     Access, Counter, CounterCommand, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, ListAccess, Lists,
     ListsAnswer, Lock, LockAnswer, LockCommand, Queue, QueueAnswer, QueueCommand, Register, RegisterAnswer,
-    RegisterCommand, Set, SetAnswer, SetCommand, Transaction, TransactionAnswer, Transactions,
+    RegisterCommand, Set, SetAnswer, SetCommand, SharedAnswer, SharedLists, Transaction, TransactionAnswer,
+    Transactions,
 };
 use crate::{Model, Value};
 
@@ -294,6 +295,19 @@ impl Recorded for Lists {
             }
         };
         answers.map(|answers| answers.into_iter().map(elements).collect()).transpose()
+    }
+}
+
+impl Recorded for SharedLists {
+    const READS_LISTS: bool = true;
+
+    fn command(event: &Event<'_>) -> Result<Vec<ListAccess>, Mistake> {
+        // A copy has no spare capacity.
+        Lists::command(event).map(|accesses| accesses.as_slice().into())
+    }
+
+    fn answer(command: &Vec<ListAccess>, event: &Event<'_>) -> Result<Option<SharedAnswer>, Mistake> {
+        Ok(Lists::answer(command, event)?.map(Self::answer_from))
     }
 }
 

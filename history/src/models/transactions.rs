@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 /// Many registers with names. A transaction reads and writes some of them at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transactions {
-    initial: Value,
+    pub(crate) initial: Value,
     /// For each register the number of the group in which it is checked. Empty if all are checked together.
     groups: BTreeMap<Value, u64>,
 }

@@ -1,9 +1,11 @@
 //! All standard models but the register as one type. The search, its explanation and the reading of a file are compiled
 //! once for all of them.
 
+use super::contradiction::{Contradiction, among_lists, among_registers, in_counter, in_set};
 use crate::formats::{Event, Interpreter, Mistake, Recorded, key_of, require_key};
-use crate::models::{Counter, Hash, Keyed, KeyedCommand, Lists, Lock, Queue, Set, Transactions};
-use crate::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView};
+use crate::models::{Counter, Hash, Keyed, KeyedCommand, Lock, Queue, Set, SharedLists, Transactions};
+use crate::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView, Outcome};
+use rustc_hash::FxHashMap;
 
 /// The content of a variant that belongs to the model at hand.
 macro_rules! inner {
@@ -139,9 +141,50 @@ macro_rules! any_model {
     };
 }
 
-any_model!(Lock, Set, Hash, Queue, Transactions, Lists, Counter);
+any_model!(Lock, Set, Hash, Queue, Transactions, SharedLists, Counter);
+
+/// Lets the reads of each list share their memory.
+pub(super) fn share_lists(operations: &mut [Operation<KeyedCommand<Command>, Answer>]) {
+    let mut longest = FxHashMap::default();
+    for Operation { command: KeyedCommand { key, command }, outcome, .. } in operations.iter_mut().rev() {
+        let (Command::SharedLists(accesses), Outcome::Ok(Answer::SharedLists(reads))) = (&*command, outcome)
+        else {
+            continue;
+        };
+        for (access, read) in accesses.iter().filter(|access| access.is_read()).zip(reads) {
+            let Some(read) = read else { continue };
+            let other = longest.entry((&*key, access.list())).or_insert_with(|| read.clone());
+            read.share(other);
+        }
+    }
+}
 
 impl AnyModel {
+    /// Looks for a contradiction among these operations of one part. They are sorted by call, and none has failed.
+    pub(super) fn contradiction(
+        &self,
+        operations: &[&Operation<KeyedCommand<Command>, Answer>],
+    ) -> Option<Contradiction> {
+        macro_rules! views {
+            ($model:ident) => {
+                &Vec::from_iter(operations.iter().map(|operation| OperationView {
+                    command: inner!(Command::$model, &operation.command.command),
+                    answer: operation.outcome.answer().map(|answer| inner!(Answer::$model, answer)),
+                    call: operation.call,
+                    end: if operation.outcome.is_certain() { operation.end } else { u64::MAX },
+                    is_required: operation.outcome.is_certain(),
+                }))
+            };
+        }
+        match self {
+            Self::SharedLists(_) => among_lists(views!(SharedLists)),
+            Self::Transactions(model) => among_registers(&model.initial, views!(Transactions)),
+            Self::Counter(model) => in_counter(model.initial(), views!(Counter)),
+            Self::Set(_) => in_set(views!(Set)),
+            Self::Lock(_) | Self::Hash(_) | Self::Queue(_) => None,
+        }
+    }
+
     /// The model for this history, which checks it faster: see [`Set::of`] and [`Transactions::of`].
     pub(super) fn made_for(self, history: &[Operation<KeyedCommand<Command>, Answer>]) -> Self {
         let commands = history.iter().map(|operation| &operation.command.command);

@@ -3,6 +3,8 @@
 mod file;
 mod standard_model;
 mod any_model;
+mod whole_history;
+mod contradiction;
 mod long_history;
 mod timeline;
 
@@ -46,7 +48,7 @@ pub enum ReportedVerdict {
 /// Operations that cannot be ordered.
 #[derive(Clone, Debug)]
 pub struct Counterexample {
-    /// Why they cannot be ordered, as a sentence.
+    /// Why they cannot be ordered, as a sentence. A cycle of transactions has further lines, one for each step.
     pub reason: String,
     /// The number of operations that had started when the history was no longer linearizable.
     pub started: usize,
@@ -121,8 +123,18 @@ fn report<M: Model>(
     budget: Budget,
     detail: Detail,
 ) -> Result<Report, InvalidHistory> {
+    Ok(report_verdict(model, history, check(model, &history.operations, budget)?, detail))
+}
+
+/// Proves or explains the verdict about a history.
+fn report_verdict<M: Model>(
+    model: &M,
+    history: &History<M::Command, M::Answer>,
+    verdict: Verdict,
+    detail: Detail,
+) -> Report {
     let operations = &history.operations;
-    let verdict = match check(model, operations, budget)? {
+    let verdict = match verdict {
         Verdict::Linearizable(order) => {
             let proof = order.verify(model, operations);
             proof.expect("the order that the checker found gives all answers");
@@ -152,7 +164,7 @@ fn report<M: Model>(
             ))
         }
     };
-    Ok(Report::new(history, verdict))
+    Report::new(history, verdict)
 }
 
 /// The text for an explanation of `operations`. `history` has the names of their processes.
@@ -183,8 +195,9 @@ fn counterexample<M: Model>(
         format!("{} of process {process}", shortened(&text, TEXT_MAX))
     });
     let last = &operations[explanation.last];
+    let until = explanation.operations.iter().map(|index| operations[*index].call).fold(last.end, u64::max);
     let is_context = |operation: &Operation<_, _>| {
-        operation.call <= last.end
+        operation.call <= until
             && operation.outcome != Outcome::Failed
             && model.key(&operation.command) == model.key(&last.command)
     };

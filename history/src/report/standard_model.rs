@@ -1,12 +1,13 @@
 //! Chooses a model for a file, and checks the file with it.
 
-use super::any_model::AnyModel;
+use super::any_model::{AnyModel, share_lists};
 use super::long_history::{Reading, check_in_batches};
-use super::{Detail, Report, ReportedVerdict, report};
+use super::whole_history::report_whole;
+use super::{Detail, Report, ReportedVerdict};
 use crate::formats::{
     Data, Event, EventKind, EventSource, Events, Format, Function, ReadError, Static, read_history_in_batches,
 };
-use crate::models::{Counter, Hash, Keyed, Lists, Lock, Queue, Register, Set, Transactions};
+use crate::models::{Counter, Hash, Keyed, Lock, Queue, Register, Set, SharedLists, Transactions};
 use crate::{Budget, Value};
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -36,7 +37,7 @@ pub enum Workload {
     Standard(StandardModel),
     /// [`Counter`].
     Counter,
-    /// Transactions on [`Lists`].
+    /// Transactions on [`Lists`](crate::models::Lists).
     ListAppend,
 }
 
@@ -201,6 +202,9 @@ pub(super) fn usual_initial<R: Read>(events: &Events<R>) -> Value {
     }
 }
 
+/// The number of operations whose reads of lists share their memory.
+const BATCH: usize = 1 << 13;
+
 /// It is not generic, so that the models are compiled only once, and in this crate.
 pub(super) fn check_workload(
     events: &mut dyn EventSource,
@@ -221,14 +225,19 @@ pub(super) fn check_workload(
         Workload::Standard(StandardModel::Hash) => AnyModel::Hash(Hash),
         Workload::Standard(StandardModel::Queue) => AnyModel::Queue(Queue),
         Workload::Standard(StandardModel::Transactions) => AnyModel::Transactions(Transactions::new(initial)),
-        Workload::ListAppend => AnyModel::Lists(Lists),
+        Workload::ListAppend => AnyModel::SharedLists(SharedLists),
         Workload::Counter => {
             AnyModel::Counter(Counter::new(if let Value::Integer(sum) = initial { sum } else { 0 }))
         }
     };
     let (model, mut removed) = (Keyed(model), 0);
-    // Too many operations are only counted.
-    let history = read_history_in_batches(&model, events, reading.kept_max, &mut |recorder| {
+    let history = read_history_in_batches(&model, events, BATCH, &mut |recorder| {
+        let count = recorder.operations().len();
+        if removed == 0 && count < reading.kept_max {
+            share_lists(&mut recorder.operations_mut()[count - BATCH..]);
+            return reading.kept_max.min(count + BATCH);
+        }
+        // Too many operations are only counted.
         removed += recorder.remove_ended(u64::MAX - 1);
         2 * recorder.operations().len() + (1 << 16)
     })?;
@@ -236,5 +245,5 @@ pub(super) fn check_workload(
         let report = Report::new(&history, ReportedVerdict::NeedsWholeHistory);
         return Ok(Report { operations: removed + report.operations, ..report });
     }
-    Ok(report(&Keyed(model.0.made_for(&history.operations)), &history, reading.budget, reading.detail)?)
+    Ok(report_whole(&Keyed(model.0.made_for(&history.operations)), &history, reading.budget, reading.detail)?)
 }

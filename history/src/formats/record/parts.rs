@@ -29,6 +29,7 @@ impl<'a> Record<'a> {
         let mut part = Part { data, at, field };
         match field.role {
             Some(Role::Kind | Role::Outcome | Role::Error | Role::Failed | Role::Unknown) => {
+                self.labels.retain(|other| other.field != field);
                 return self.labels.push(part);
             }
             Some(role) => match &mut self.parts[role as usize] {

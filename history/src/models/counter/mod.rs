@@ -1,6 +1,14 @@
 //! A counter.
 
+mod schedule;
+mod likely_order;
+mod refutation;
+
+pub(crate) use refutation::Refutation;
+
 use crate::{Decision, Effect, Model, OperationView};
+use likely_order::likely_order;
+use schedule::{Schedule, View};
 
 /// A number to which clients add.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -55,33 +63,15 @@ impl Model for Counter {
         (*left == CounterCommand::Read) == (*right == CounterCommand::Read)
     }
 
-    /// Finds a read that is below or above every sum of the additions that it can have seen.
     fn decide<'a>(
         &self,
         start: &'a i64,
         operations: impl Iterator<Item = OperationView<'a, CounterCommand, Option<i64>>>,
     ) -> Option<Decision> {
-        // From its call on, an addition can be in a sum. After its end it must be.
-        let (mut may, mut must, mut reads) = (Vec::new(), Vec::new(), Vec::new());
-        for OperationView { command, answer, call, end, is_required } in operations {
-            match (command, answer) {
-                (CounterCommand::Add(number), _) => {
-                    may.push((call, *number));
-                    must.extend(is_required.then_some((end, *number)));
-                }
-                (CounterCommand::Read, Some(Some(sum))) if is_required => reads.push((call, end, *sum)),
-                (CounterCommand::Read, _) => {}
-            }
-        }
-        let (may, must) = (Totals::of(may), Totals::of(must));
-        let is_impossible = |(call, end, sum): (u64, u64, i64)| {
-            let (may, must) = (may.while_time(|time| time <= end), must.while_time(|time| time < call));
-            let [least, most] = [may.negative + must.positive, may.positive + must.negative]
-                .map(|total| i64::try_from(i128::from(*start) + total));
-            // A sum that wraps around has no such bounds.
-            matches!((least, most), (Ok(least), Ok(most)) if sum < least || most < sum)
-        };
-        reads.into_iter().any(is_impossible).then_some(Decision::NoOrder)
+        Some(
+            decide_counter(*start, &operations.collect::<Vec<_>>())?
+                .map_or(Decision::NoOrder, Decision::Order),
+        )
     }
 
     fn describe(&self, command: &CounterCommand, answer: Option<&Option<i64>>) -> String {
@@ -93,29 +83,18 @@ impl Model for Counter {
     }
 }
 
-/// The sum of the negative numbers among some, and that of the positive ones.
-#[derive(Clone, Copy, Default)]
-struct Total {
-    negative: i128,
-    positive: i128,
-}
-
-/// The total of the numbers up to each time, in the order of time.
-struct Totals(Vec<(u64, Total)>);
-
-impl Totals {
-    fn of(mut numbers: Vec<(u64, i64)>) -> Self {
-        numbers.sort_unstable();
-        let mut total = Total::default();
-        let add = |(time, number): (u64, i64)| {
-            *if number < 0 { &mut total.negative } else { &mut total.positive } += i128::from(number);
-            (time, total)
-        };
-        Self(numbers.into_iter().map(add).collect())
+/// An order that gives all answers, or why there is none. `None` if neither was found: then all reads are within their bounds.
+pub(crate) fn decide_counter(start: i64, operations: &[View<'_>]) -> Option<Result<Vec<u32>, Refutation>> {
+    if let Some(refutation) = refutation::by_bounds(start, operations) {
+        return Some(Err(refutation));
     }
-
-    fn while_time(&self, is_included: impl Fn(u64) -> bool) -> Total {
-        let count = self.0.partition_point(|(time, _)| is_included(*time));
-        self.0[..count].last().map_or_else(Total::default, |(_, total)| *total)
+    // Only the explanation of a violation leaves out additions that have ended. It asks too often for these searches.
+    if operations.iter().any(|view| !view.is_required && view.end != u64::MAX) {
+        return None;
+    }
+    let schedule = Schedule::new(start, operations)?;
+    match likely_order(&schedule, start, operations) {
+        Ok(order) => Some(Ok(order)),
+        Err(suspect) => refutation::by_window(&schedule, operations, suspect).map(Err),
     }
 }

@@ -5,14 +5,32 @@
 //! read lies between two of these appends. Every order of the transactions must follow these dependencies and the times,
 //! and all orders that do give the same answers. So it suffices to try one of them.
 
-use crate::models::{ListAccess, Lists, ListsAnswer};
+use crate::models::{ListAccess, Lists};
 use crate::{Decision, Model, OperationView, Value};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Deref;
 
-type Transaction<'a> = OperationView<'a, Vec<ListAccess>, ListsAnswer>;
+type Transaction<'a, A> = OperationView<'a, Vec<ListAccess>, A>;
+
+/// The answer of a transaction, however its lists are stored.
+pub(super) trait Reads {
+    fn reads(&self) -> impl ExactSizeIterator<Item = Option<&[Value]>>;
+}
+
+impl<A: Deref<Target = [Option<E>]>, E: Deref<Target = [Value]> + 'static> Reads for A {
+    fn reads(&self) -> impl ExactSizeIterator<Item = Option<&[Value]>> {
+        self.iter().map(Option::as_deref)
+    }
+}
+
+/// See [`Model::fits`].
+pub(super) fn fits(seen: &impl Reads, given: &impl Reads) -> bool {
+    seen.reads().len() == given.reads().len()
+        && seen.reads().zip(given.reads()).all(|(seen, given)| seen.is_none() || seen == given)
+}
 
 /// The transaction that appends each element to each list.
 type Writers<'a> = FxHashMap<(&'a Value, &'a Value), u32>;
@@ -30,7 +48,7 @@ struct List<'a> {
 }
 
 /// `None` if an element that is read is appended twice, or there are too many dependencies.
-pub(super) fn decide(transactions: &[Transaction<'_>]) -> Option<Decision> {
+pub(super) fn decide(transactions: &[Transaction<'_, impl Reads>]) -> Option<Decision> {
     let (mut writers, mut repeated) = (Writers::default(), FxHashSet::default());
     for (number, transaction) in (0..).zip(transactions) {
         for access in transaction.command {
@@ -50,26 +68,27 @@ pub(super) fn decide(transactions: &[Transaction<'_>]) -> Option<Decision> {
         return Some(Decision::NoOrder);
     };
     let successors = successors(transactions.len(), &lists, &writers)?;
+    drop((lists, writers));
     let order = sorted(transactions, &has_effect, &successors).filter(|order| {
         let mut state = Lists.initial();
         order.iter().map(|number| &transactions[*number as usize]).all(|transaction| {
             let given = Lists.apply(&mut state, transaction.command);
-            transaction.answer.is_none_or(|seen| Lists.fits(seen, &given))
+            transaction.answer.is_none_or(|seen| fits(seen, &given))
         })
     });
     Some(order.map_or(Decision::NoOrder, Decision::Order))
 }
 
 /// Each element that a transaction has read, after the name of its list.
-fn read_elements<'a>(
-    transaction: &Transaction<'a>,
-) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a> {
+fn read_elements<'a, A: Reads>(
+    transaction: &Transaction<'a, A>,
+) -> impl Iterator<Item = (&'a Value, &'a Value)> + use<'a, A> {
     let names = transaction.command.iter().filter_map(|access| match access {
         ListAccess::Read(name) => Some(name),
         ListAccess::Append(..) => None,
     });
-    let reads = names.zip(transaction.answer.into_iter().flatten());
-    reads.flat_map(|(name, elements)| elements.iter().flatten().map(move |element| (name, element)))
+    let reads = names.zip(transaction.answer.into_iter().flat_map(Reads::reads));
+    reads.flat_map(|(name, elements)| elements.into_iter().flatten().map(move |element| (name, element)))
 }
 
 type ByName<'a> = IndexMap<&'a Value, List<'a>, FxBuildHasher>;
@@ -77,7 +96,7 @@ type ByName<'a> = IndexMap<&'a Value, List<'a>, FxBuildHasher>;
 /// Which transactions must take effect: the required ones, and those whose appends these have read. The others are of no
 /// use to an order. `None` if a read is impossible in every order.
 fn with_effect<'a>(
-    transactions: &[Transaction<'a>],
+    transactions: &[Transaction<'a, impl Reads>],
     writers: &Writers<'a>,
 ) -> Option<(Vec<bool>, ByName<'a>)> {
     let mut has_effect: Vec<bool> = transactions.iter().map(|transaction| transaction.is_required).collect();
@@ -86,7 +105,7 @@ fn with_effect<'a>(
     let mut lists = ByName::default();
     while let Some(number) = open.pop() {
         let Transaction { command, answer, .. } = transactions[number as usize];
-        let mut answers = answer.into_iter().flatten();
+        let mut answers = answer.into_iter().flat_map(Reads::reads);
         for access in command {
             let name = match access {
                 ListAccess::Read(name) => name,
@@ -147,7 +166,7 @@ fn successors(count: usize, lists: &ByName<'_>, writers: &Writers<'_>) -> Option
 
 /// An order of the transactions with an effect that follows their dependencies and times, if there is one.
 fn sorted(
-    transactions: &[Transaction<'_>],
+    transactions: &[Transaction<'_, impl Reads>],
     has_effect: &[bool],
     successors: &[Vec<u32>],
 ) -> Option<Vec<u32>> {

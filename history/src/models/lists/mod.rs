@@ -1,6 +1,9 @@
 //! Lists that transactions append to and read.
 
 mod list_linearization;
+mod shared_lists;
+
+pub(crate) use shared_lists::{SharedAnswer, SharedLists};
 
 use super::apply_to_copy;
 use crate::{Decision, Effect, Model, OperationView, Value};
@@ -26,13 +29,13 @@ pub enum ListAccess {
 pub type ListsAnswer = Vec<Option<Vec<Value>>>;
 
 impl ListAccess {
-    fn list(&self) -> &Value {
+    pub(crate) fn list(&self) -> &Value {
         match self {
             Self::Read(list) | Self::Append(list, _) => list,
         }
     }
 
-    fn is_read(&self) -> bool {
+    pub(crate) fn is_read(&self) -> bool {
         matches!(self, Self::Read(_))
     }
 }
@@ -65,8 +68,7 @@ impl Model for Lists {
     }
 
     fn fits(&self, seen: &ListsAnswer, given: &ListsAnswer) -> bool {
-        seen.len() == given.len()
-            && seen.iter().zip(given).all(|(seen, given)| seen.is_none() || seen == given)
+        list_linearization::fits(seen, given)
     }
 
     fn effect(&self, command: &Vec<ListAccess>, answer: Option<&ListsAnswer>) -> Effect<Self::State> {

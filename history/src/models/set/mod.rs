@@ -1,7 +1,9 @@
 //! A set of values.
 
+mod growing_set;
+
 use super::apply_to_copy;
-use crate::{Effect, FieldEffect, Key, Model, Operation, Value};
+use crate::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView, Value};
 use std::collections::BTreeSet;
 
 /// A set, which is empty at the start.
@@ -139,6 +141,14 @@ impl Model for Set {
             None if is_read => Effect::ReadAny,
             None => Effect::Write(state(with)),
         }
+    }
+
+    fn decide<'a>(
+        &self,
+        start: &'a BTreeSet<Value>,
+        operations: impl Iterator<Item = OperationView<'a, SetCommand, SetAnswer>>,
+    ) -> Option<Decision> {
+        if start.is_empty() { growing_set::decide(&operations.collect::<Vec<_>>()) } else { None }
     }
 
     fn describe(&self, command: &SetCommand, answer: Option<&SetAnswer>) -> String {

@@ -1,0 +1,174 @@
+//! Finds a short cycle of transactions of which each must come before the next one (Adya 1999).
+
+use super::Contradiction;
+use crate::OperationView;
+use rustc_hash::FxHashMap;
+use std::collections::VecDeque;
+
+/// The most transactions of the first cycle through which a shorter one is looked for.
+const STARTS_MAX: usize = 32;
+
+/// Returns the label of a transaction, which becomes a part of the explanation.
+pub(super) type Label<'a> = dyn FnMut(u32) -> String + 'a;
+
+/// Why one transaction must come before another one.
+pub(super) trait Reason: Copy {
+    /// A clause about the transactions with these labels.
+    fn text(self, before: &str, after: &str, label: &mut Label<'_>) -> String;
+}
+
+/// Each transaction of a cycle, and why it comes before the next one; `None` if it ended before that began.
+pub(super) type Cycle<R> = Vec<(u32, Option<R>)>;
+
+/// The dependencies between transactions. Those of time are not stored.
+pub(super) struct Graph<R> {
+    /// The call and the end of each transaction.
+    times: Vec<(u64, u64)>,
+    /// The transactions that certainly took effect, sorted by end.
+    pub(super) by_end: Vec<u32>,
+    /// For each transaction those that must come before it. All of these took effect.
+    earlier: Vec<Vec<(u32, R)>>,
+    /// Whether a transaction is known to be in no cycle.
+    is_ordered: Vec<bool>,
+    /// The first answer that is impossible without a cycle.
+    anomaly: Option<Contradiction>,
+}
+
+impl<R: Reason> Graph<R> {
+    pub(super) fn new<C, A>(transactions: &[OperationView<'_, C, A>]) -> Self {
+        let count = transactions.len();
+        let mut by_end: Vec<u32> =
+            (0..count as u32).filter(|number| transactions[*number as usize].is_required).collect();
+        by_end.sort_by_key(|number| transactions[*number as usize].end);
+        let times = transactions.iter().map(|transaction| (transaction.call, transaction.end)).collect();
+        Self {
+            times,
+            by_end,
+            earlier: vec![Vec::new(); count],
+            is_ordered: vec![false; count],
+            anomaly: None,
+        }
+    }
+
+    pub(super) fn call(&self, transaction: u32) -> u64 {
+        self.times[transaction as usize].0
+    }
+
+    pub(super) fn end(&self, transaction: u32) -> u64 {
+        self.times[transaction as usize].1
+    }
+
+    pub(super) fn add(&mut self, before: u32, after: u32, reason: R) {
+        if before != after && self.call(after) <= self.end(before) {
+            self.earlier[after as usize].push((before, reason));
+        }
+    }
+
+    /// Notes an impossible answer of the first of these transactions.
+    pub(super) fn add_anomaly(&mut self, transactions: &[u32], reason: String) {
+        if self.anomaly.as_ref().is_none_or(|known| self.end(transactions[0]) < self.end(known.operations[0]))
+        {
+            self.anomaly = Some(Contradiction::new(transactions, reason));
+        }
+    }
+
+    /// Searches backwards from each transaction in the order of their ends, so that the cycle is an early one.
+    fn first_cycle(&mut self) -> Option<Vec<u32>> {
+        let mut is_met = self.is_ordered.clone();
+        let mut way: Vec<(u32, usize)> = Vec::new();
+        for &root in &self.by_end {
+            way.extend((!std::mem::replace(&mut is_met[root as usize], true)).then_some((root, 0)));
+            while let Some((current, tried)) = way.last_mut() {
+                // All transactions that ended before the root are ordered.
+                let by_time = (self.end(root) < self.call(*current)).then_some(root);
+                let before = by_time.or(self.earlier[*current as usize].get(*tried).map(|edge| edge.0));
+                *tried += 1;
+                match before {
+                    None => {
+                        self.is_ordered[*current as usize] = true;
+                        way.pop();
+                    }
+                    Some(before) if self.is_ordered[before as usize] => {}
+                    Some(before) if std::mem::replace(&mut is_met[before as usize], true) => {
+                        return Some(
+                            way.iter().map(|step| step.0).skip_while(|step| *step != before).collect(),
+                        );
+                    }
+                    Some(before) => way.push((before, 0)),
+                }
+            }
+        }
+        None
+    }
+
+    /// The shortest cycle through a transaction. `by_end` has those that are not ordered.
+    fn cycle_through(&self, start: u32, mut by_end: &[u32]) -> Option<Cycle<R>> {
+        let (mut next, mut queue) = (FxHashMap::default(), VecDeque::from([start]));
+        while !next.contains_key(&start) {
+            let after = queue.pop_front()?;
+            let ended;
+            (ended, by_end) =
+                by_end.split_at(by_end.partition_point(|other| self.end(*other) < self.call(after)));
+            let edges = self.earlier[after as usize].iter().map(|(before, reason)| (*before, Some(*reason)));
+            for (before, reason) in edges.chain(ended.iter().map(|before| (*before, None))) {
+                if !self.is_ordered[before as usize] {
+                    next.entry(before).or_insert_with(|| {
+                        queue.push_back(before);
+                        (after, reason)
+                    });
+                }
+            }
+        }
+        let members =
+            std::iter::successors(Some(start), |member| Some(next[member].0).filter(|after| *after != start));
+        Some(members.map(|member| (member, next[&member].1)).collect())
+    }
+
+    /// The earliest contradiction. `shortcut` knows dependencies between two transactions that were too many to add.
+    pub(super) fn contradiction(mut self, shortcut: impl Fn(u32, u32) -> Option<R>) -> Option<Contradiction> {
+        let Some(mut members) = self.first_cycle() else { return self.anomaly };
+        members.drain(..members.len().saturating_sub(STARTS_MAX));
+        for (before, after) in members.iter().flat_map(|before| members.iter().map(|after| (*before, *after)))
+        {
+            if let Some(reason) = shortcut(before, after) {
+                self.add(before, after, reason);
+            }
+        }
+        let by_end: Vec<u32> =
+            self.by_end.iter().copied().filter(|other| !self.is_ordered[*other as usize]).collect();
+        let known_end = |member: u32| Some(self.end(member)).filter(|end| *end != u64::MAX);
+        let cycles = members.iter().filter_map(|start| self.cycle_through(*start, &by_end));
+        let explained = cycles.map(|mut cycle| {
+            // The answer that completes the contradiction may be that of a read which only shows an order.
+            let involved = explained(&cycle, cycle[0].0).operations;
+            let last = involved.into_iter().max_by_key(|member| known_end(*member)).unwrap_or(cycle[0].0);
+            let place = cycle.iter().position(|(member, _)| *member == last);
+            cycle.rotate_left(place.unwrap_or(0));
+            explained(&cycle, last)
+        });
+        let best = explained.min_by_key(|found| (found.operations.len(), self.end(found.operations[0])));
+        let times = self.times;
+        self.anomaly.into_iter().chain(best).min_by_key(|found| times[found.operations[0] as usize].1)
+    }
+}
+
+fn explained<R: Reason>(cycle: &Cycle<R>, last: u32) -> Contradiction {
+    let others = cycle.iter().map(|(member, _)| *member).filter(|member| *member != last);
+    let mut operations: Vec<u32> = [last].into_iter().chain(others).collect();
+    let mut label = |transaction: u32| {
+        let place = operations.iter().position(|known| *known == transaction).unwrap_or(operations.len());
+        operations.extend((place == operations.len()).then_some(transaction));
+        format!("T{}", place + 1)
+    };
+    let part = if cycle[0].0 == last { " in" } else { ", and shows" };
+    let mut reason = format!("it is T1{part} a cycle of {} transactions.", cycle.len());
+    for (place, (member, edge)) in cycle.iter().enumerate() {
+        let (before, after) = (label(*member), label(cycle[(place + 1) % cycle.len()].0));
+        let why = match edge {
+            Some(edge) => edge.text(&before, &after, &mut label),
+            None => format!("{before} ended before {after} began"),
+        };
+        reason += &format!("\n{before} must come before {after}: {why}.");
+    }
+    Contradiction { operations, reason, has_labels: true }
+}

@@ -1,0 +1,37 @@
+//! Explains a violation from what is known about one model, in about the time that its verdict takes.
+//!
+//! The [general explanation](crate::Explanation) decides hundreds of variants of a history, and cannot say why one
+//! transaction must come before another one. It remains for the violations that are not found here.
+
+mod cycle;
+mod lists;
+mod registers;
+mod totals;
+
+pub(super) use lists::among_lists;
+pub(super) use registers::among_registers;
+pub(super) use totals::{in_counter, in_set};
+
+use super::timeline::shortened;
+use crate::Value;
+
+/// Operations that have no order, whatever the others did.
+pub(super) struct Contradiction {
+    /// The first one is that whose answer is called impossible.
+    pub(super) operations: Vec<u32>,
+    /// Why it is. It may have several lines.
+    pub(super) reason: String,
+    /// Whether the reason calls the operations T1, T2 and so on.
+    pub(super) has_labels: bool,
+}
+
+impl Contradiction {
+    fn new(operations: impl Into<Vec<u32>>, reason: String) -> Self {
+        Self { operations: operations.into(), reason, has_labels: false }
+    }
+}
+
+/// A key or a value in a sentence.
+fn shown(value: &Value) -> String {
+    shortened(&value.to_string(), 40)
+}
