@@ -305,3 +305,25 @@ fn a_write_that_stands_much_too_late_in_a_long_file_is_no_violation() {
         assert_eq!(verdict(&history.concat(), usize::MAX), "Linearizable: 3000");
     }
 }
+
+#[test]
+fn write_skew_is_explained_by_its_cycle() {
+    let history = "process,f,value,start,end\n1,txn,[[w x 1] [w y 1]],1,2\n2,txn,[[r x 1] [w y 2]],3,5\n3,txn,[[r y 1] [w x 2]],4,6\n";
+    insta::assert_snapshot!(verdict(history, usize::MAX), @r#"
+        violation after 3 of 3: read "y" 1, write "x" 2 of process 3 is impossible: it is T1 in a cycle of 2 transactions.
+        T1 must come before T2: T1 read 1 from the register "y", which T2 overwrote (T3 wrote it, and T2 read from T3).
+        T2 must come before T1: T2 read 1 from the register "x", which T1 overwrote (T3 wrote it, and T1 read from T3).
+        T2 is read "x" 1, write "y" 2 of process 2.
+        T3 is write "x" 1, write "y" 1 of process 1.
+    "#);
+}
+
+#[test]
+fn the_member_that_a_large_set_has_lost_is_named() {
+    let additions =
+        (1..=9).map(|member| format!("1,invoke,add,{member}\n1,ok,add,\n")).collect::<Vec<_>>().concat();
+    for (members, reason) in [("1 2 3 5 6 7 8 9", "it lacks 4,"), ("0 1 2 3 4 5 6 7 8 9", "it has 0,")] {
+        let verdict = verdict(&format!("{additions}1,invoke,read,\n1,ok,read,[{members}]\n"), usize::MAX);
+        assert!(verdict.contains(reason), "{verdict}");
+    }
+}

@@ -241,9 +241,9 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
     }
     insta::assert_snapshot!(text, @r#"
         this is not a history in a known format
-        1:32: unknown operation: its workload is not supported [these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn)]
+        1:32: unknown operation: its workload is not supported [these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn); --operation NAME=WORD explains another name]
           {:process 0, :type :invoke, :f «:raed», :value nil}
-        1:20: unknown type of an event [a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown)]
+        1:20: unknown type of an event [a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown); --outcome TYPE=WORD explains another word]
           {:process 0, :type «:begin», :f :read}
         1:1: the field `type` is missing [an event has a `process`, a `type` and an operation `f`]
           «{:process 0, :f :read}»
@@ -251,7 +251,7 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           «{:type :invoke, :f :read}»
         3:13: this process has no open operation [write an `invoke` of this process before it; it can do only one operation at a time]
             {:process «1», :type :ok, :f :read, :value 1}
-        1:11: this process has no open operation [write an `invoke` of this process before it; it can do only one operation at a time]
+        1:11: this process has no open operation [write an `invoke` before it; if this is a whole operation, name its times with --column start=NAME and --column end=NAME]
           {:process «0», :type :ok, :f :read, :value 1}
         2:28: the process has started another operation [the end of an operation names the same operation as its start]
           {:process 0, :type :ok, :f «:write», :value 1}

@@ -1,5 +1,7 @@
 //! A file has the same verdict however it is saved, and a verdict that depends on a convention says so.
 
+mod recorders;
+
 use seaworthy_history::formats::Role;
 use seaworthy_history::report::{FileOptions, ReportedVerdict, check_file};
 use std::io::Cursor;
@@ -77,9 +79,9 @@ fn a_read_of_nil_hides_no_lost_write() {
     assert_in_each_format("violation set --nil-read unknown", &[["add", "1", "1"], read]);
     let lost = [["txn", "[[:w 1 2]]", "[[:w 1 2]]"], ["txn", "[[:r 1 nil]]", "[[:r 1 nil]]"]];
     assert_in_each_format("violation transactions --nil-read unknown", &lost);
-    let [edn, others @ ..] = in_each_format(&[["write", "1", "1"], read]);
-    assert_eq!(result(edn), "ok register --nil-read absent");
-    assert_eq!(others.map(result), ["violation register --nil-read unknown"; 3]);
+    let [edn, json, log, table] = in_each_format(&[["write", "1", "1"], read]);
+    assert_eq!([edn, log].map(result), ["ok register --nil-read absent"; 2]);
+    assert_eq!([json, table].map(result), ["violation register --nil-read unknown"; 2]);
     assert_in_each_format("ok register", &[read, ["write", "1", "1"], ["read", "nil", "1"]]);
 }
 

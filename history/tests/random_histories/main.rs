@@ -4,6 +4,7 @@
 
 mod erased;
 mod explanation;
+mod files;
 mod generator;
 mod metamorphic;
 mod online;
@@ -240,6 +241,41 @@ fn counters() {
         0 => CounterCommand::Read,
         _ => CounterCommand::Add(random.below(4) as i64 - 1),
     });
+}
+
+#[test]
+fn counters_that_only_grow() {
+    agree(&Counter::new(5), &|random, _, _| match random.below(2) {
+        0 => CounterCommand::Read,
+        _ => CounterCommand::Add(1 + random.below(5) as i64),
+    });
+}
+
+/// Most tests do not record whether a member was new.
+#[test]
+fn sets_that_only_grow() {
+    let command = |random: &mut Random, _, _| {
+        if random.one_in(2) { SetCommand::Read } else { SetCommand::Add((random.below(6) as i64).into()) }
+    };
+    let model = Set::default();
+    agree(&model, &command);
+    for seed in 0..rounds() {
+        let mut history = history(
+            &model,
+            &mut Random(seed as u64),
+            &Workload { processes: 3, operations: 8, command: &command },
+        );
+        for operation in &mut history {
+            if matches!(operation.outcome.answer(), Some(SetAnswer::Bool(_))) {
+                operation.outcome = seaworthy_history::Outcome::Done;
+            }
+        }
+        assert_eq!(
+            is_linearizable(&model, &history),
+            brute_force::is_linearizable(&model, &history),
+            "seed {seed}"
+        );
+    }
 }
 
 #[test]

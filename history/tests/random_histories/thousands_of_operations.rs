@@ -120,6 +120,27 @@ fn sets() {
 }
 
 #[test]
+fn counters_and_growing_sets_need_no_general_search() {
+    fn assert_needs_no_steps<M: Model>(model: &M, command: fn(&mut Random, Value) -> M::Command) {
+        for loses_writes in [false, true] {
+            let history = record(model, 10, loses_writes, command);
+            match check(model, &history, Budget { steps: 0 }).unwrap() {
+                Verdict::Linearizable(order) if !loses_writes => order.verify(model, &history).unwrap(),
+                verdict => {
+                    assert!(loses_writes && matches!(verdict, Verdict::NotLinearizable(_)), "{verdict:?}")
+                }
+            }
+        }
+    }
+    assert_needs_no_steps(&Counter::default(), |random, _| {
+        if random.one_in(2) { CounterCommand::Read } else { CounterCommand::Add(1 + random.below(5) as i64) }
+    });
+    assert_needs_no_steps(&Set::default(), |random, unique| {
+        if random.one_in(100) { SetCommand::Read } else { SetCommand::Add(unique) }
+    });
+}
+
+#[test]
 fn hashes() {
     assert_decided(&Hash, 10, hash_command);
 }

@@ -65,10 +65,11 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
           process 1  "x": write "b"                  ├───────┤
           process 3  "x": read "a"                                   ├───────┤
 
-        warning: all/cut.edn:2: the last event is cut off and was left out
         EMPTY all/cut.edn: 1 operation without an answer, so nothing was checked
+        warning: all/cut.edn:2: the last event is cut off and was left out
         EMPTY all/empty.log: no operations
         ok all/good.jsonl: 1 operation (set)
+        warning: all/good.jsonl: no read was answered, so any system would pass
         1 VIOLATION: 5 histories: 1 ok, 1 not linearizable, 1 unreadable, 2 empty; 1 other file skipped
         error[E0301]: unknown operation: its workload is not supported
          --> all/broken.csv:2:6
@@ -76,7 +77,7 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
         2 | 1,ok,writ,
           |      ^^^^
           |
-          = help: these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn)
+          = help: these workloads are: register (read, write, cas, append, delete), lock (acquire, release), set (add, remove, contains, read), counter (add, read), hash (hset, hget, hdel, hgetall), queue (enqueue, dequeue), transactions and list-append (txn); --operation NAME=WORD explains another name
         skipped all/notes/README.md: not a history in a known format
     "#);
     for (file, code) in
@@ -88,7 +89,7 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
     let output = seaworthy(folder.path()).args(["check", "all/notes/README.md"]).output().unwrap();
     insta::assert_snapshot!(as_text(&output), @r#"
         exit 2
-        error: all/notes/README.md is not a history in a known format: `seaworthy check --help` shows them
+        error: all/notes/README.md is not a history in a known format: `seaworthy check --help` shows them, and --column names other fields
     "#);
 }
 
@@ -111,7 +112,7 @@ fn a_skipped_file_is_named() {
 }
 
 /// The files in `saved-files`, each with its exit code and a part of its output.
-const SAVED_FILES: [(&str, i32, &str); 32] = [
+const SAVED_FILES: [(&str, i32, &str); 39] = [
     ("edn-initial.edn", 1, "`--initial 0` would make it pass"),
     ("txn-nil.edn", 1, "read 4 nil of process 1 is impossible"),
     ("set-nil.csv", 1, "read [] of process 1 is impossible"),
@@ -144,6 +145,13 @@ const SAVED_FILES: [(&str, i32, &str); 32] = [
     ("edn-syntax.edn", 0, "2 operations (register)"),
     ("csv-quoting.csv", 1, "\"k\": read 2"),
     ("nil-read.edn", 0, "`--nil-read absent` would make it fail"),
+    ("outcome-ignored.csv", 1, "in the field \"success\""),
+    ("folder-hides", 1, "2 histories: 1 ok, 1 not linearizable"),
+    ("error-text-lines.txt", 0, "3 operations (register)"),
+    ("nothing-constrains.edn", 0, "any system would pass"),
+    ("same-time.csv", 0, "`--same-time lines` would make it fail"),
+    ("log-without-operations.log", 4, "no operations"),
+    ("unconnected-explanation.edn", 1, "\n  T2 is append \"x\" 1"),
 ];
 
 #[test]
@@ -171,6 +179,9 @@ fn each_flag_changes_the_verdict_that_depends_on_it() {
         ("time-ignored.csv --order lines", 0),
         ("key-ignored.csv --column key=", 1),
         ("failed-cas.txt --failed-cas compared", 1),
+        ("outcome-ignored.csv --outcome info=false", 0),
+        ("outcome-ignored.csv --operation write=get", 0),
+        ("same-time.csv --same-time lines", 1),
         ("counter.edn --model set", 2),
     ];
     for (arguments, code) in cases {

@@ -11,7 +11,8 @@ const CHECK_EXAMPLES: &str = "\
 A history lists what clients asked for and which answers they got. It is
 linearizable if the answers could come from a system that carries out one
 operation after another. For a violation, the command prints the operations that
-contradict each other. docs/check.md shows how to record a history.
+contradict each other. docs/check.md shows how to record a history, and
+docs/history-formats.md has the names of fields and the words of outcomes.
 
 The format of a file is recognised. An operation is two events:
   csv         3,invoke,write,7,1250
