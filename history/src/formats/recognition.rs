@@ -69,8 +69,12 @@ pub(super) fn recognise(text: &str, records: &mut RecordReader) -> Option<Layout
             suspect = suspect.or(Some(start));
         }
         // The maps inside another one are not the events of the file.
-        title_lines +=
-            if line.starts_with(['{', '(']) || line.starts_with("[{") { TITLE_LINES_MAX + 1 } else { 1 };
+        let is_map = line.starts_with(['{', '(']) || line.starts_with("[{");
+        title_lines += if is_map && !(title_lines <= TITLE_LINES_MAX && is_title(line, &records.names)) {
+            TITLE_LINES_MAX + 1
+        } else {
+            1
+        };
     }
     // A run may end, or fill the text, before its first operation.
     text.lines().take(TITLE_LINES_MAX).any(is_message_of_jepsen).then(|| Layout::of(Format::JepsenLog))
@@ -82,6 +86,13 @@ fn shape_of_document(line: &str, text: &str, records: &mut RecordReader) -> Opti
     let is_json = map.trim_ascii_start().starts_with('"');
     let shape = shape(&mut Notation::new(text, is_json, false), records).ok()?;
     (shape != Shape::Other).then_some((if is_json { Format::Json } else { Format::Edn }, shape))
+}
+
+/// Whether a line is a whole map that has nothing of an operation, such as `{"version": 1}`.
+fn is_title(line: &str, names: &Names) -> bool {
+    let (mut roles, is_json) = (Vec::new(), line[1..].trim_ascii_start().starts_with('"'));
+    roles_of_map(Notation::new(line, is_json, true), names, &mut roles).is_ok()
+        && roles.iter().all(|(role, _)| matches!(role, Role::Kind | Role::Time | Role::Start | Role::End))
 }
 
 /// The separator, if the second cell of this line is such a type of an event.

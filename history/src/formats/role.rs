@@ -165,6 +165,7 @@ impl IgnoredField {
         let words =
             values().filter(|value| self.values.len() < VALUES_MAX || !matches!(value, Data::Integer(_)));
         let meanings: Vec<_> = words.map(|value| Meaning::of_status(&value.word())).collect();
+        let is_named = |parts: &[&str]| parts.iter().any(|part| letters(&self.name).contains(part));
         if values().all(|value| value.to_flag().is_some()) {
             let is_constant_number = matches!(self.values[..], [Data::Integer(_)]);
             if self.is_remark || meanings.is_empty() || is_constant_number {
@@ -176,8 +177,10 @@ impl IgnoredField {
             &[]
         } else if meanings.contains(&Some(Meaning::Ok)) {
             if meanings.len() == 1 { &[] } else { &[Role::Outcome] }
-        } else if meanings.iter().any(Option::is_some) {
+        } else if meanings.iter().any(Option::is_some) || is_named(&["err", "fail", "reason", "problem"]) {
             &[Role::Error]
+        } else if 1 < meanings.len() && is_named(&["stat", "result", "outcome", "verdict", "code", "succe"]) {
+            &[Role::Outcome]
         } else {
             &[]
         }

@@ -62,6 +62,8 @@ impl Meaning {
     pub(super) fn of_status(text: &str) -> Option<Self> {
         Self::of(text).or_else(|| match text.parse::<u16>() {
             Ok(200 | 201 | 204) => Some(Self::Ok),
+            _ if text.eq_ignore_ascii_case("value") => Some(Self::Ok),
+            _ if text.eq_ignore_ascii_case("nil") => Some(Self::Absent),
             Ok(404) => Some(Self::Absent),
             Ok(408 | 504) => Some(Self::Info),
             Ok(400..430) => Some(Self::Refused),
@@ -120,7 +122,8 @@ impl Words {
             match letters(word).trim_start_matches("op") {
                 "compareandset" | "compareandswap" => Some(Function::CompareAndSet),
                 "transaction" => Some(Function::Transaction),
-                word => Function::of_name(word),
+                // With a space it is a command and its argument, such as `HGET all`.
+                name => Function::of_name(name).filter(|_| !word.contains(' ')),
             }
         })
     }
@@ -135,6 +138,16 @@ pub(super) fn letters(name: &str) -> String {
 pub(crate) fn for_shell(text: &str) -> String {
     if text.chars().all(|letter| letter.is_alphanumeric() || " _-.".contains(letter)) {
         format!("\"{text}\"")
+    } else if text
+        .chars()
+        .any(|letter| matches!(letter, '\t' | '\n' | '\r' | '\0') || 2 < letter.escape_debug().len())
+    {
+        // Such a character must not be printed. A shell without these quotes still runs nothing.
+        let escaped = |byte: u8| match byte {
+            b' ' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
+            _ => format!("\\{byte:03o}"),
+        };
+        format!("$'{}'", text.bytes().map(escaped).collect::<String>())
     } else {
         format!("'{}'", text.replace('\'', r"'\''"))
     }

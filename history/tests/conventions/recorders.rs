@@ -57,12 +57,17 @@ fn an_outcome_counts_in_any_field() {
         ("error", "", "context deadline exceeded", "ok register"),
         ("error", "", "write refused", r#"violation register --outcome info="write refused""#),
         ("Err", "OK", "ErrWrongLeader", r#"ok register --outcome fail="ErrWrongLeader""#),
+        ("result", "", "BUSY", r#"ok register --outcome fail="BUSY""#),
         ("indeterminate", "false", "true", "ok register"),
     ];
     for (field, good, bad, expected) in cases {
         for (read, expected) in [("b", expected), ("a", "ok register")] {
             let rows = [format!("put,a,{good}"), format!("put,b,{bad}"), format!("get,{read},{good}")];
-            let expected = if (bad, read) == ("", "a") { r#"ok register --outcome ok="""# } else { expected };
+            let expected = match (bad, read) {
+                ("", "a") => r#"ok register --outcome ok="""#,
+                ("BUSY", "a") => r#"violation register --outcome info="BUSY""#,
+                _ => expected,
+            };
             assert_in_each_layout(
                 expected,
                 &format!("op,value,{field}"),
@@ -86,6 +91,16 @@ fn a_field_or_word_in_doubt_is_named_with_the_flag_that_settles_it() {
         assert_error(r#"--outcome ok="busy""#, &file);
         assert_eq!(result_with(file.as_bytes(), &options), "violation register", "{file}");
     }
+    let rows = ["put,a,", "put,b,disk full", "get,b,"];
+    assert_in_each_layout(
+        r#"ok register --column error="reason" --outcome 'fail=*'"#,
+        "op,value,reason",
+        &rows,
+    );
+    let nested = r#"{"version": 1}
+        {"op": "put", "value": 1, "start": 1, "end": 2, "meta": {"ok": false}}
+        {"op": "get", "value": 1, "start": 3, "end": 4, "meta": {"ok": true}}"#;
+    assert_eq!(result(nested), r#"ok register --column outcome="meta.ok""#);
     assert_error("--column", "client,op,value,from,until\n1,put,a,1,2\n");
     assert_error("`process` and `f`", "{:type :invoke, :value [[:append 1 2]]}\n");
 }
@@ -174,6 +189,7 @@ fn a_history_without_the_answer_of_a_read_constrains_nothing() {
 
 #[test]
 fn a_suggested_flag_is_safe_to_paste() {
+    assert_eq!(result("1,invoke,read,\n1,ok,read,\"a\n'\"\n"), r"violation register --initial $'a\012\047'");
     assert_eq!(result("1,invoke,read,\n1,ok,read,$(a)'`b`\n"), r"violation register --initial '$(a)'\''`b`'");
     assert_error(
         "--column key='$k!y'",

@@ -33,6 +33,9 @@ impl RecordReader {
     /// What a label says; `None` if its word is unknown.
     fn meaning(&self, label: &Part<'_>) -> Option<Meaning> {
         let word = label.data.word();
+        if word == "ok" && self.words.is_empty() {
+            return Some(Meaning::Ok);
+        }
         let is_code =
             || ["status", "code"].iter().any(|part| letters(self.names.name(label.field)).contains(part));
         let usual = match (label.field.role, label.data.to_flag()) {
@@ -42,6 +45,8 @@ impl RecordReader {
             (Some(Role::Failed | Role::Error), Some(false)) | (Some(Role::Unknown), _) => {
                 return Some(Meaning::Return);
             }
+            // Go writes most errors as an empty map.
+            (Some(Role::Error), None) if word == "[]" => Some(Meaning::Error),
             (Some(Role::Error), Some(true)) => Some(Meaning::Error),
             (Some(Role::Error), None)
                 if matches!(&*letters(&word), "" | "nil" | "null" | "none" | "noerror") =>

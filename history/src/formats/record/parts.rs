@@ -4,6 +4,9 @@ use crate::formats::parsed_value::Data;
 use crate::formats::role::{Field, Names, ROLES, Role};
 use std::borrow::Cow;
 
+/// The longest name of a map whose fields are looked at. It is copied for each of them.
+const PATH_MAX: usize = 64;
+
 /// A row or a map.
 #[derive(Default)]
 pub(in crate::formats) struct Record<'a> {
@@ -39,6 +42,15 @@ impl<'a> Record<'a> {
                 Some(_) => {}
                 free => return *free = Some(part),
             },
+            // The fields of another map have names such as `meta.ok`.
+            None if (1..=PATH_MAX).contains(&names.name(field).len()) => {
+                for (name, data) in part.data.fields().into_iter().flatten() {
+                    let path = format!("{}.{name}", names.name(field));
+                    if names.peek(name).or_else(|| names.peek(&path)).is_some() {
+                        self.add(names.meet(&path), data.clone(), at, names);
+                    }
+                }
+            }
             None => {}
         }
         names.ignore(part.field, &part.data);

@@ -7,7 +7,7 @@ use crate::formats::conventions::Doubt;
 use crate::formats::event::{EventKind, Function};
 use crate::formats::parsed_value::{Data, pair};
 use crate::formats::role::Role;
-use crate::formats::words::Meaning;
+use crate::formats::words::{ANY, Meaning};
 
 /// An argument or an answer, and the role of the part in which it stands.
 pub(super) type Content<'a> = (Option<Data<'a>>, Role);
@@ -59,7 +59,8 @@ impl RecordReader {
 
     /// Unpacks an output that is a map, and makes one that says how the operation ended a label.
     pub(super) fn unpack_response(&mut self, record: &mut Record<'_>, function: Function) {
-        const CONTENT: [Role; 7] = [
+        const CONTENT: [Role; 8] = [
+            Role::Kind,
             Role::Value,
             Role::Output,
             Role::Found,
@@ -68,6 +69,9 @@ impl RecordReader {
             Role::Unknown,
             Role::Swapped,
         ];
+        if is_read(function) && !record.has(Role::Output) && !record.has(Role::Value) {
+            *record.slot(Role::Output) = record.slot(Role::ReadMode).take();
+        }
         let may_be_value = function == Function::HashGetAll || (is_read(function) && self.habits.writes_maps);
         if !may_be_value && record.has_inside(Role::Output, &CONTENT, &mut self.names) {
             self.habits.packs_answers |= is_read(function);
@@ -108,15 +112,18 @@ impl RecordReader {
                     Some(_) => true,
                 }
             }
-            Data::Boolean(_) => is_write(function),
+            Data::Boolean(_) => {
+                is_write(function) || (function == Function::Delete && self.habits.has_outcome_in_output)
+            }
             Data::Text(_) => {
                 let meaning = Meaning::of_status(&word).filter(|_| word.parse::<u16>().is_err());
                 self.habits.confirms_writes |= meaning == Some(Meaning::Ok);
                 // A write may also return the value before it.
                 let is_outcome = self.habits.has_outcome_in_output
+                    || self.words.chosen(ANY).is_some()
                     || (meaning.is_some()
                         && (self.habits.confirms_writes || !self.habits.writes_outcome_words));
-                if !is_outcome && self.habits.confirms_writes {
+                if !is_outcome && meaning.is_none() {
                     self.doubt_word(output.field, &word, EventKind::Ok);
                 }
                 is_outcome
@@ -203,7 +210,9 @@ impl RecordReader {
         let other = if role == Role::Value { Role::Output } else { Role::Value };
         // Many programs leave out a field that is empty.
         let may_be_omitted = self.format != Format::Csv
-            && (habits.answers_in_value || habits.answers_in_output || self.names.has_met(Role::Found))
+            && (habits.answers_in_value
+                || habits.answers_in_output
+                || (self.names.has_met(Role::Found) && !record.has(Role::Found)))
             && (is_whole || habits.packs_answers || record.has(other) || self.names.has_met(Role::Found));
         if let Some(part) = record.part(other)
             && part.data.is_filled()

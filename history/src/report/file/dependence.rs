@@ -143,7 +143,13 @@ impl Readings<'_> {
         for field in fields.take(COLUMNS_MAX) {
             let name = field.name.trim();
             for role in field.outcome_roles() {
-                self.add_column(format!("{name:?} is ignored"), *role, name).is_plausible = true;
+                let other = self.add_column(format!("{name:?} is ignored"), *role, name);
+                other.is_plausible = true;
+                // An error alone makes the outcome unknown, which no history fails by.
+                if *role == Role::Error && !other.dependence.would_pass {
+                    other.dependence.flag += " --outcome 'fail=*'";
+                    other.options.reading.outcomes.push((EventKind::Fail, ANY.to_owned()));
+                }
             }
         }
     }
