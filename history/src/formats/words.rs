@@ -1,6 +1,5 @@
 //! The words with which recorders name operations, and say how they ended.
 
-use super::ReadOptions;
 use super::event::{EventKind, Function};
 
 /// What a word says about an operation. If the fields of a record say several things, the greatest one counts.
@@ -94,15 +93,11 @@ pub(crate) const ANY: &str = "*";
 /// The words that a user has explained.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Words {
-    outcomes: Vec<(EventKind, String)>,
-    operations: Vec<(Function, String)>,
+    pub(super) outcomes: Vec<(EventKind, String)>,
+    pub(super) operations: Vec<(Function, String)>,
 }
 
 impl Words {
-    pub(super) fn new(options: &ReadOptions) -> Self {
-        Self { outcomes: options.outcomes.clone(), operations: options.operations.clone() }
-    }
-
     pub(super) fn is_empty(&self) -> bool {
         self.outcomes.is_empty() && self.operations.is_empty()
     }

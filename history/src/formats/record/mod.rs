@@ -64,7 +64,7 @@ impl RecordReader {
         Self {
             format,
             names: Names::new(&options.columns),
-            words: Words::new(options),
+            words: Words { outcomes: options.outcomes.clone(), operations: options.operations.clone() },
             times: TimeUnit::default(),
             has_operations: None,
             habits: Habits::default(),
