@@ -25,6 +25,8 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::num::NonZeroU64;
 
+const PENDING_READS: &str = "pending reads";
+
 /// The limits that each node must keep; the same for all nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
@@ -114,7 +116,13 @@ pub(crate) fn on_step(
     };
     check_waiting(limits, view, failure)?;
     if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
-        let detail = format!("reports {reported} {what}, but has at least {held}");
+        let detail = if what == PENDING_READS {
+            format!(
+                "has dropped a read without an answer, or does not count it: it has left {held} unanswered, but reports {reported} {what}"
+            )
+        } else {
+            format!("reports {reported} {what}, but has at least {held}")
+        };
         failure(
             rule::TRUE_USAGE,
             match node.last_view.snapshot.zip(view.snapshot) {
@@ -169,7 +177,7 @@ fn check_waiting(
 ) -> Result<(), Violation> {
     within(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
         .or_else(|detail| failure(rule::INFLIGHT_MESSAGES, detail))?;
-    within(view.usage.pending_reads, limits.pending_reads, "pending reads")
+    within(view.usage.pending_reads, limits.pending_reads, PENDING_READS)
         .or_else(|detail| failure(rule::PENDING_READS, detail))
 }
 
@@ -212,7 +220,7 @@ fn underreported_usage(
     let more = || inflight.count_if_more_than(reported, view, |node| !observed.node(node).has_lost_disk());
     let sent = if reported < window { more().unwrap_or(0).min(window) } else { 0 };
     less(usage.uncommitted_bytes, uncommitted, "uncommitted bytes")
-        .or_else(|| less(usage.pending_reads, reads as u64, "pending reads"))
+        .or_else(|| less(usage.pending_reads, reads as u64, PENDING_READS))
         .or_else(|| less(usage.inflight_messages, sent as u64, "messages in flight"))
 }
 

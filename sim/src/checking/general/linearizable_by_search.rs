@@ -48,7 +48,7 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
         let open = self.open.remove(&operation).expect("an operation ends once, after it has begun");
         self.checker.end(open, outcome, self.events);
         self.checker.check().map_err(|found| {
-            self.contradiction = Some(Contradiction::of(&found));
+            let wrong = self.contradiction.insert(Contradiction::of(&found)).wrong;
             let reason = found.explanation.reason(&found.history, |other| {
                 format!(
                     "{} of client {}",
@@ -57,7 +57,7 @@ impl<M: Model + Clone> LinearizableBySearch<M> {
                 )
             });
             let detail =
-                format!("no order of the operations gives the result of operation {}\n{reason}", operation.0);
+                format!("no order of the operations gives the result of operation {}\n{reason}", wrong.0);
             Violation::new(Property::Linearizability, detail)
         })
     }

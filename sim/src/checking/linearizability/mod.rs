@@ -227,6 +227,13 @@ impl NotLinearizable {
         let OnlineViolation { history, explanation } = violation;
         let short = |text: String| shortened(&text, TEXT_MAX);
         let ended = history.iter().find(|other| other.end == end).expect("it ended on this key");
+        // The answer to a correct write can be what rules out the last order for an earlier read.
+        let (number, ended) = match (&ended.outcome, &history[explanation.last]) {
+            (Outcome::Ok(_), wrong) if wrong.outcome.answer().is_some() => {
+                (Contradiction::of(violation).wrong.0, wrong)
+            }
+            _ => (operation.0, ended),
+        };
         let finding = match &ended.outcome {
             Outcome::Ok(answer) => {
                 format!(
@@ -247,8 +254,7 @@ impl NotLinearizable {
                 client_number(other.process)
             )
         });
-        let (number, client, command) =
-            (operation.0, client_number(ended.process), short(ended.command.to_string()));
+        let (client, command) = (client_number(ended.process), short(ended.command.to_string()));
         Self {
             operation,
             explanation: format!("operation {number} of client {client}: {command} {finding}\n{reason}"),

@@ -129,7 +129,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         let bugs = F::from_injected(boot.bugs);
         let raft = Raft::with_bugs(boot.config.clone(), durable, now, WithMarks(bugs));
         Self {
-            raft: raft.expect("a valid scenario makes valid settings"),
+            raft: raft.unwrap_or_else(|error| panic!("{} cannot start: {error}", boot.config.id)),
             bugs,
             effects: raft::Effects::default(),
             finished_work: SortedMap::new(),

@@ -421,3 +421,10 @@ fn an_answer_without_an_open_operation_is_refused() {
     let violation = Checker::default().observe(&ended).expect_err("the operation is not open");
     assert_eq!(violation.to_string(), "operation 7 ends but is not open");
 }
+
+#[test]
+fn a_stale_read_is_named_although_the_answer_to_a_write_shows_it() {
+    let history = "1 > SET k a\n1 < OK\n1 > SET k b\n1 < OK\n2 > CAS k b a\n1 > GET k\n1 < =a\n1 > SET k c\n1 < OK\n2 ! false";
+    let found = check(history).unwrap().explanation;
+    assert!(found.starts_with("operation 5 of client 1: GET k answered"), "{found}");
+}
