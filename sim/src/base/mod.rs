@@ -8,6 +8,7 @@ pub(crate) mod shared_sort;
 pub(crate) mod short_text;
 pub(crate) mod sorted_map;
 pub(crate) mod catch_panic;
+pub(crate) mod panic_place;
 pub(crate) mod interleaving;
 pub(crate) mod interruption;
 pub(crate) mod program;

@@ -2,6 +2,7 @@
 
 use super::hello::Hello;
 use super::input::{HELLO, RESET};
+use super::last_panic::last_panic;
 use super::line::{invalid, parse, quote, quote_line};
 use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
 use crate::base::property::{Property, Violation};
@@ -99,7 +100,10 @@ impl Child {
         self.pipes.exchange(inputs, count, timeout).map_err(|cause| {
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let what = match cause {
-                NoLine::Closed(Some(status)) => format!("ended ({status})"),
+                NoLine::Closed(Some(status)) => match last_panic(&String::from_utf8_lossy(self.pipes.stderr())) {
+                    Some(panic) => format!("ended ({status}): {panic}"),
+                    None => format!("ended ({status})"),
+                },
                 NoLine::Closed(None) => "closed its stdout".into(),
                 NoLine::TimedOut => format!(
                     "printed no whole line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"

@@ -15,6 +15,7 @@
 
 mod opaque;
 mod line;
+mod last_panic;
 mod json_commands;
 mod promises;
 mod design;

@@ -13,8 +13,11 @@ use std::time::{Duration, Instant};
 /// The most bytes in a line of stdout.
 pub(super) const LINE_BYTES_MAX: usize = 16 << 20;
 
-/// The most bytes of stderr that are kept until they are taken. Older ones are dropped.
+/// The most bytes of stderr that are taken at once. Older ones are dropped.
 const STDERR_BYTES_MAX: usize = 16 << 10;
+
+/// The most that are kept until then. The stacks of all threads may follow the message of a panic.
+const KEPT_BYTES_MAX: usize = 256 << 10;
 
 /// How long a process may take to exit after one of its pipes was closed.
 const EXIT_TIME: Duration = Duration::from_secs(1);
@@ -107,9 +110,15 @@ impl Pipes {
         if self.logged.is_empty() {
             return Vec::new();
         }
-        let lines = String::from_utf8_lossy(&self.logged).lines().map(str::to_owned).collect();
+        let last = &self.logged[self.logged.len().saturating_sub(STDERR_BYTES_MAX)..];
+        let lines = String::from_utf8_lossy(last).lines().map(str::to_owned).collect();
         self.logged.clear();
         lines
+    }
+
+    /// The bytes of stderr that were not taken yet.
+    pub(super) fn stderr(&self) -> &[u8] {
+        &self.logged
     }
 
     /// Closes stdin, and gives the process a moment to exit, so that it can write a profile or its coverage.
@@ -158,7 +167,7 @@ impl Pipes {
         }
         if stderr_is_ready {
             self.logged.extend(read_some(&mut self.stderr, &mut self.buffer)?);
-            self.logged.drain(..self.logged.len().saturating_sub(STDERR_BYTES_MAX));
+            self.logged.drain(..self.logged.len().saturating_sub(KEPT_BYTES_MAX));
         }
         Ok(())
     }

@@ -1,0 +1,98 @@
+//! Finds the panic that has ended a process, in what its runtime has printed to stderr.
+
+use super::line::QUOTED_MAX;
+use crate::base::panic_place::{place_in, place_in_stack};
+use crate::base::short_text::printable;
+
+/// `KeyError: 3 (raft.py:12)`. Each repetition of a run must give the same text, so it has no address, thread or date.
+pub(super) fn last_panic(stderr: &str) -> Option<String> {
+    let lines = Vec::from_iter(stderr.lines());
+    let (message, place) = (0..lines.len()).rev().find_map(|start| panic_at(&lines[start..]))?;
+    let message = printable(&without_addresses(message), QUOTED_MAX);
+    Some(place.map_or_else(|| message.clone(), |place| format!("{message} ({place})")))
+}
+
+/// The message and the place of a panic that begins with the first of these lines.
+fn panic_at<'a>(lines: &[&'a str]) -> Option<(&'a str, Option<String>)> {
+    let (&first, rest) = lines.split_first()?;
+    if first == "Traceback (most recent call last):" {
+        return Some((rest.iter().find(|line| !line.starts_with(' '))?, place_in_stack(rest)));
+    }
+    if first.starts_with("thread '") && first.contains(" panicked at ") {
+        return Some((rest.first()?, place_in(first)));
+    }
+    if let Some(start) = first.find("Assertion `").or_else(|| first.find("Assertion failed: ")) {
+        return Some((&first[start..], place_in(first)));
+    }
+    // Go's `log.Fatal` prints the date, the time and a message, and `log.Panic` goes on with a panic.
+    if let [date, _, message] = Vec::from_iter(first.splitn(3, ' '))[..]
+        && date.split('/').map(str::len).eq([4, 2, 2])
+        && rest.is_empty()
+    {
+        return Some((message, None));
+    }
+    let of_thread = first.strip_prefix("Exception in thread \"").and_then(|rest| rest.split_once("\" "));
+    let message = of_thread.map_or(first, |(_, message)| message);
+    let name = message.split([':', ' ']).next()?;
+    let is_exception =
+        ["Error", "Exception"].iter().any(|end| name.ends_with(end)) || first.contains(" [Error]: ");
+    let is_panic = of_thread.is_some()
+        || ["panic: ", "fatal error: "].iter().any(|start| first.starts_with(start))
+        || is_exception && rest.iter().any(|line| line.trim_start().starts_with("at "));
+    is_panic.then(|| (message, place_in_stack(rest)))
+}
+
+/// Replaces pointers, as in `0xc000012345`, and the identities of Java's objects, as in `Node@1b6d3586`.
+fn without_addresses(message: &str) -> String {
+    const DIGITS_MIN: usize = 6;
+    ["0x", "@"].iter().fold(message.to_owned(), |message, mark| {
+        let parts = message.split(mark).enumerate().map(|(position, part)| {
+            let rest = part.trim_start_matches(|c: char| c.is_ascii_hexdigit());
+            if 0 < position && rest.len() + DIGITS_MIN <= part.len() {
+                format!("…{rest}")
+            } else {
+                part.to_owned()
+            }
+        });
+        Vec::from_iter(parts).join(mark)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_panic_of_each_runtime_is_found_with_its_place() {
+        for (stderr, panic) in [
+            (
+                "Traceback (most recent call last):\n  File \"/a/main.py\", line 3, in <module>\n    f()\n  File \"/a/raft.py\", line 12, in f\nKeyError: 3",
+                "KeyError: 3 (raft.py:12)",
+            ),
+            (
+                "panic: bad node 0xc000012345\n\ngoroutine 7 [running]:\nmain.assert(0x0)\n\t/a/checks.go:4 +0x1\nmain.(*Raft).step(0xc0)\n\t/a/raft.go:40 +0x1d",
+                "panic: bad node 0x… (raft.go:40)",
+            ),
+            ("2026/01/02 10:11:12 no entry 7@2", "no entry 7@2"),
+            (
+                "/a/raft.js:9\n  throw e\n  ^\n\nTypeError: no log\n    at step (file:///a/raft.js:8:3)\n\nNode.js v22.1.0",
+                "TypeError: no log (raft.js:8)",
+            ),
+            (
+                "Exception in thread \"pool-3\" a.Stop: Node@1b6d3586\n\tat java.base/java.util.List.get(List.java:2)\n\tat a.Raft.step(Raft.java:5)",
+                "a.Stop: Node@… (Raft.java:5)",
+            ),
+            (
+                "thread 'main' (71) panicked at src/main.rs:3:5:\nno log\nnote: run with",
+                "no log (src/main.rs:3)",
+            ),
+            (
+                "node: src/log.c:88: get: Assertion `i > 0' failed.\nAborted",
+                "Assertion `i > 0' failed. (src/log.c:88)",
+            ),
+            ("process 4711 is done", ""),
+        ] {
+            assert_eq!(last_panic(&format!("a line of the log\n{stderr}\n")).unwrap_or_default(), panic);
+        }
+    }
+}
