@@ -84,7 +84,7 @@ fn is_slower(new: &Distribution, old: &Distribution) -> bool {
 }
 
 /// The median, without the rare values of a heavy tail.
-fn median(distribution: &Distribution) -> Span {
+pub(super) fn median(distribution: &Distribution) -> Span {
     match *distribution {
         Distribution::Constant(span) | Distribution::LogNormal { median: span, .. } => span,
         Distribution::Uniform { min, max } | Distribution::HeavyTail { min, max, .. } => {

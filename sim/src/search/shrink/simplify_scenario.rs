@@ -1,6 +1,6 @@
 //! Removes faults, settings, clients and nodes that a failure does not need, while faults still happen at random.
 
-use super::environment::make_constant;
+use super::environment::{make_constant, median};
 use super::firings::drop_points;
 use super::search::Search;
 use crate::base::property::Property;
@@ -64,7 +64,12 @@ const SIMPLIFICATIONS: [Simplification; 38] = [
     },
     |scenario| {
         let think = Distribution::Uniform { min: Span::ZERO, max: Span::millis(50) };
-        change_workload(scenario, |workload| workload.think_time = think);
+        // Clients that think for less time issue more operations.
+        if let Some(workload) =
+            scenario.workload.as_mut().filter(|it| median(&it.think_time) <= median(&think))
+        {
+            workload.think_time = think;
+        }
     },
     without_leases,
 ];
