@@ -9,7 +9,7 @@ pub(crate) mod corpus;
 pub use counters::Counters;
 pub use flags::restart_with_flags;
 
-use crate::base::program::set_program;
+use crate::base::program::{program, set_program};
 use crate::engine::report::{RunReport, Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
@@ -166,6 +166,8 @@ impl<'a> Arbitrary<'a> for InputBytes {
 
 impl fmt::Debug for InputBytes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a scenario and a seed: `replay`, `shrink` and `keep` take the path of this input")
+        writeln!(f, "a scenario and a seed: `replay`, `shrink` and `keep` take the path of this input.")?;
+        writeln!(f, "Without a path, they take the last violation that was saved:")?;
+        write!(f, "Replay:  {0} replay\nShrink:  {0} shrink\nKeep:    {0} keep", program())
     }
 }
