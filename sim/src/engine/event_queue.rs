@@ -81,6 +81,11 @@ impl<E> Queue<E> {
         self.soon.last().or_else(|| Some(&self.later.peek()?.0)).map(|key| key.at())
     }
 
+    /// The future events, in an order that has nothing to do with their times.
+    pub(crate) fn events(&self) -> impl Iterator<Item = &E> {
+        self.slots.iter().flatten()
+    }
+
     /// The number of future events.
     pub fn len(&self) -> usize {
         self.soon.len() + self.later.len()

@@ -81,9 +81,10 @@ impl RunRecord {
 }
 
 impl Serialize for FoundViolation {
-    /// Its fields, and the results of `rule` and `is_harm`.
+    /// Its fields, the results of `rule` and `is_harm`, and the place of a panic.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut object = serializer.serialize_struct("FoundViolation", 7)?;
+        let place = self.place();
+        let mut object = serializer.serialize_struct("FoundViolation", 7 + usize::from(place.is_some()))?;
         object.serialize_field("property", &self.property)?;
         object.serialize_field("at", &self.at)?;
         object.serialize_field("step", &self.step)?;
@@ -91,6 +92,9 @@ impl Serialize for FoundViolation {
         object.serialize_field("detail", &self.detail)?;
         object.serialize_field("rule", self.rule())?;
         object.serialize_field("harm", &self.is_harm())?;
+        if let Some(place) = place {
+            object.serialize_field("place", &place)?;
+        }
         object.end()
     }
 }

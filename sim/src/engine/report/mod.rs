@@ -8,6 +8,7 @@ mod text;
 pub(crate) mod tests;
 
 use crate::base::fault::FaultKind;
+use crate::base::panic_place::{cause_of_panic, place_of_panic};
 use crate::base::property::{Property, PropertyRule, Violation};
 use crate::base::time::{Span, Time};
 pub(crate) use json::check_schema_version;
@@ -98,6 +99,11 @@ impl RunReport {
         self.cutoff == Some(Cutoff::Steps) && crate::base::interruption::has_ended_a_run()
     }
 
+    /// The [cause](FoundViolation::cause) of its violation, if any.
+    pub(crate) fn cause(&self) -> Option<String> {
+        self.violation.as_ref().map(FoundViolation::cause)
+    }
+
     /// The property that was violated, if any.
     pub fn violated(&self) -> Option<Property> {
         self.violation.as_ref().map(|found| found.property)
@@ -138,6 +144,20 @@ impl FoundViolation {
         match self.broken_rule() {
             Some(rule) => rule.risk.is_none(),
             None => PropertyRule::all_of(self.property).all(|rule| rule.risk.is_none()),
+        }
+    }
+
+    /// The file and the line of a panic, if its text has them.
+    pub(crate) fn place(&self) -> Option<String> {
+        (self.property == Property::NoPanic).then(|| place_of_panic(&self.detail))?
+    }
+
+    /// What violations with the same cause have in common: the rule, and the place of a panic. One bug often breaks a rule in
+    /// many different words, so these do not count.
+    pub(crate) fn cause(&self) -> String {
+        match self.property {
+            Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(&self.detail)),
+            _ => self.broken_rule().map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
         }
     }
 

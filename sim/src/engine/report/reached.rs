@@ -22,6 +22,9 @@ pub struct Reached {
     /// Only for a system without clients: whether there was no fact, custom property or expectation to check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nothing_checked: Option<bool>,
+    /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cutoff_detail: Option<String>,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub(crate) unused: Unused,
@@ -37,6 +40,7 @@ impl Reached {
     /// Adds the counts of `other`.
     pub(crate) fn add(&mut self, other: &Self) {
         self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
+        self.cutoff_detail = self.cutoff_detail.take().max(other.cutoff_detail.clone());
         for (sums, counts) in [
             (&mut self.marks, &other.marks),
             (&mut self.fault_points_asked, &other.fault_points_asked),

@@ -21,7 +21,9 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
         }
         (Verdict::Cutoff, ..) => {
             let why = report.cutoff.map_or("unknown limit", Cutoff::words);
-            ("UNDECIDED", format!("stopped after {} steps: {why}", report.steps))
+            let detail =
+                report.reached.cutoff_detail.as_ref().map_or(String::new(), |text| format!("; {text}"));
+            ("UNDECIDED", format!("stopped after {} steps: {why}{detail}", report.steps))
         }
     }
 }
@@ -30,7 +32,10 @@ impl fmt::Display for FoundViolation {
     /// `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { property, at, step, detail, .. } = self;
-        write!(f, "{property} at {} (step {step}): {detail}", at.since_start())
+        let first = detail.lines().next().unwrap_or_default();
+        let place = self.place().filter(|place| !first.contains(place));
+        let place = place.map_or(String::new(), |place| format!(" in {place}"));
+        write!(f, "{property} at {} (step {step}){place}: {detail}", at.since_start())
     }
 }
 

@@ -2,15 +2,13 @@
 //! belongs to. They are not part of the fingerprint, and are not saved.
 
 use super::bracketed_text::RequestId;
-use super::own_words::guarded;
 use super::written_log::{Write, WrittenLog};
 use crate::base::history::ClientId;
 use crate::base::observation::{Fact, LogFacts, RequestKind, View};
-use crate::base::short_text::debug_up_to;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::Disagreement;
-use crate::interface::replica::MessageFacts;
+use crate::interface::replica::{MessageFacts, MessageName};
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Token};
 
 /// A detail with its place in the run.
@@ -29,6 +27,8 @@ pub(crate) enum Detail {
     Action,
     /// The `Debug` form of the message that has just arrived.
     Content(String),
+    /// The label of the message that has just been sent.
+    Label(MessageLabel),
     /// A node starts with this snapshot and these entries.
     Booted {
         node: NodeId,
@@ -77,6 +77,15 @@ pub(crate) enum Detail {
     ReplyArrived(Token),
     /// A node at the line from which a recording is complete.
     SoFar(NodeId, Box<NodeSoFar>),
+}
+
+/// What tells a message from others of its kind. Fingerprints and the rules of scenarios know only the kind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum MessageLabel {
+    /// The kind of the message inside.
+    Wraps(MessageName),
+    /// The round of heartbeats, by which a leader confirms reads.
+    Round(u64),
 }
 
 /// The sum of the details of a node that a recording leaves out.
@@ -134,17 +143,13 @@ impl NodeSoFar {
 }
 
 impl Detail {
-    pub(crate) fn content(message: &impl std::fmt::Debug) -> Self {
-        const LENGTH_MAX: usize = 260;
-        Self::Content(guarded(&|| Some(debug_up_to(message, LENGTH_MAX))).unwrap_or_default())
-    }
-
-    /// The bytes of its list of entries, which can be as long as a log.
+    /// The bytes of its message or its list of entries, which can be as long as a log.
     pub(crate) fn entry_bytes(&self) -> usize {
         match self {
             Self::Booted { entries, .. }
             | Self::Wrote(_, Write::Entries { entries, .. })
             | Self::Durable(_, Write::Entries { entries, .. }) => size_of_val(&entries[..]),
+            Self::Content(text) => text.len(),
             _ => 0,
         }
     }

@@ -14,12 +14,13 @@ mod details;
 mod written_log;
 pub(crate) mod own_words;
 pub(crate) mod shortened;
+mod value_names;
 pub(crate) mod bracketed_text;
 pub(crate) mod waiting_messages;
 pub(crate) mod arrows;
 pub(crate) mod cut_links;
 
-pub(crate) use details::{Detail, NodeSoFar, PlacedDetail};
+pub(crate) use details::{Detail, MessageLabel, NodeSoFar, PlacedDetail};
 pub(crate) use line::Description;
 pub use line::TraceLine;
 pub(crate) use omission::RecordingLimit;
@@ -30,11 +31,11 @@ pub use trace_event::{InstructionName, Record};
 pub(crate) use written_log::{Write, WrittenLog, entries_text};
 
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
-use crate::base::short_text::printable;
+use crate::base::short_text::{debug_up_to, printable};
 use crate::base::time::Time;
 use crate::interface::replica::{MessageKind, MessageName};
 use fingerprint_hasher::FingerprintHasher;
-use own_words::{Place, Values};
+use own_words::{Place, Values, guarded};
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::types::NodeId;
 use std::fmt::{Debug, Display};
@@ -42,6 +43,9 @@ use std::fmt::{Debug, Display};
 /// The most lines that the nodes of a run can log, and the most characters in each.
 const LOGGED_LINES_MAX: usize = 500_000;
 const LOGGED_LENGTH_MAX: usize = 500;
+
+/// The bytes of a message in which its label is looked for.
+const LABELLED_BYTES: usize = 512;
 
 /// The text of a write that the system does not describe.
 pub(crate) const UNKNOWN_WRITE: &str = "a record";
@@ -148,27 +152,17 @@ impl Trace {
         self.line(TraceLine { at, step, node: Some(node), text, record: None });
     }
 
-    /// Adds the content of a message to the line of its arrival, if Raft does not have its kind.
-    pub(crate) fn add_content(&mut self, content: &dyn Debug) {
-        if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
-            && let Some(Record::Delivered { message }) = line.record
-            && let MessageKind::Other(name) = message.kind
-        {
-            let whole = self.values.format(content);
-            let content = self.values.shorten(Place::Message(message.from, message.to, name), &whole);
-            line.text +=
-                &content.strip_prefix(name.as_str()).map_or_else(|| format!(" {content}"), str::to_owned);
-        }
-    }
-
-    /// Adds the text of an opaque message to the line of its arrival, which has its kind already.
+    /// Adds the text of a message to the last line, which has its kind already.
     pub(crate) fn add_message_text(&mut self, text: &str) {
         if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut())
-            && let Some(Record::Delivered { message }) = line.record
+            && let Some(
+                Record::Delivered { message } | Record::Sent { message, .. } | Record::Lost { message, .. },
+            ) = line.record
             && !text.trim().is_empty()
         {
             let name = MessageName::new(message.kind);
             let text = self.values.shorten(Place::Message(message.from, message.to, name), text);
+            self.value_bytes += text.len();
             match message.kind {
                 MessageKind::Other(_) if MessageName::new(&text) == name => {
                     line.text += &text[name.as_str().len()..]
@@ -176,6 +170,24 @@ impl Trace {
                 MessageKind::Other(_) => line.text += &format!(" {text}"),
                 _ => line.text += &format!(": {text}"),
             }
+        }
+    }
+
+    /// Reads the label of the message that the last line sends. The line gets the kind inside a wrapper.
+    pub(crate) fn label_message(&mut self, kind: MessageKind, message: &dyn Debug) -> Option<MessageLabel> {
+        match kind {
+            MessageKind::Other(name) => {
+                let inner =
+                    MessageName::new(value_names::wrapped_kind(name.as_str(), &beginning_of(message))?);
+                if !self.values.are_whole {
+                    self.lines.as_mut()?.last_mut()?.text += &format!("({inner:?})");
+                }
+                Some(MessageLabel::Wraps(inner))
+            }
+            MessageKind::AppendEntries | MessageKind::AppendReply => {
+                value_names::round(&beginning_of(message)).map(MessageLabel::Round)
+            }
+            _ => None,
         }
     }
 
@@ -224,11 +236,27 @@ impl Trace {
     }
 }
 
+/// `Ping`, or `Raft(Append)` for a message that wraps another one.
+pub(crate) fn kind_text(kind: MessageKind, message: &dyn Debug) -> String {
+    let (kind, text) = (kind.to_string(), beginning_of(message));
+    value_names::wrapped_kind(&kind, &text).map_or_else(|| kind.clone(), |inner| format!("{kind}({inner})"))
+}
+
+/// The beginning of the `Debug` form of a message, up to a whole word.
+fn beginning_of(message: &dyn Debug) -> String {
+    let mut text = guarded(&|| Some(debug_up_to(&message, LABELLED_BYTES))).unwrap_or_default();
+    text.truncate(text.trim_end_matches(|c: char| c == '…' || c.is_alphanumeric()).len());
+    text
+}
+
 /// Puts the text of each record before the remarks in its line.
 fn with_texts(mut lines: Vec<TraceLine>, has_own_words: bool) -> Vec<TraceLine> {
     for TraceLine { text, record, .. } in &mut lines {
         if let Some(record) = record {
-            *text = if has_own_words { own_words::record_text(record) } else { record.to_string() } + text;
+            let own = if has_own_words { own_words::record_text(record) } else { record.to_string() };
+            // The cause of a loss stays at the end.
+            let end = own.rfind(" (").filter(|_| matches!(record, Record::Lost { .. })).unwrap_or(own.len());
+            *text = if text.is_empty() { own } else { [&own[..end], text, &own[end..]].concat() };
         }
     }
     lines

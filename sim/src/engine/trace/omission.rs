@@ -19,6 +19,8 @@ pub(crate) struct RecordingLimit {
     pub(crate) lines: usize,
     pub(crate) pack_history: Option<Pack<RecordedEvent>>,
     pub(crate) pack_trace: Option<Pack<TraceLine>>,
+    /// Whether the lines have each message, write and state in full.
+    pub(crate) has_whole_values: bool,
 }
 
 /// Compresses a list from a position on.
@@ -26,7 +28,8 @@ type Pack<T> = fn(&[T], usize) -> Vec<u8>;
 
 impl RecordingLimit {
     /// About 650 MB, with the explanation and the page.
-    pub(crate) const END_ONLY: Self = Self { lines: 600_000, pack_history: None, pack_trace: None };
+    pub(crate) const END_ONLY: Self =
+        Self { lines: 600_000, pack_history: None, pack_trace: None, has_whole_values: false };
 
     /// The most bytes in values of any size, such as the log with which a node starts.
     pub(crate) const VALUE_BYTES: usize = 256 << 20;

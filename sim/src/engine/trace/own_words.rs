@@ -3,7 +3,7 @@
 use super::Record;
 use super::shortened::shortened;
 use crate::base::catch_panic::catch_panic;
-use crate::base::short_text::debug_up_to;
+use crate::base::short_text::{debug_up_to, printable};
 use crate::interface::replica::MessageName;
 use seaworthy_core::types::{NodeId, Term};
 use std::fmt::Debug;
@@ -33,12 +33,15 @@ pub(crate) struct Values {
     /// The last long value at each place.
     previous: Vec<(Place, String)>,
     shared_bytes_used: usize,
+    /// Whether nothing is shortened.
+    pub(crate) are_whole: bool,
 }
 
 impl Values {
     /// The `Debug` form of a value, cut off if it is very long.
     pub(crate) fn format(&mut self, value: &dyn Debug) -> String {
         let limit = (FORMATTED.0 + SHARED_BYTES.saturating_sub(self.shared_bytes_used)).min(FORMATTED.1);
+        let limit = if self.are_whole { usize::MAX } else { limit };
         let text = guarded(&|| Some(debug_up_to(&value, limit))).unwrap_or_default();
         self.shared_bytes_used += text.len().saturating_sub(FORMATTED.0);
         text
@@ -46,13 +49,18 @@ impl Values {
 
     /// A value as a part of a line.
     pub(crate) fn shorten(&mut self, place: Place, text: &str) -> String {
-        if text.len() <= VALUE_WIDTH {
-            return shortened(text, &[], VALUE_WIDTH);
+        if text.len() <= VALUE_WIDTH || self.are_whole {
+            return self.shorten_beside(text, &[]);
         }
         let position = self.previous.iter().position(|(other, _)| *other == place);
         let previous = position.map(|position| self.previous.swap_remove(position).1);
         self.previous.push((place, text.to_owned()));
         shortened(text, previous.as_deref().as_slice(), VALUE_WIDTH)
+    }
+
+    /// The same for a value that is shown beside `others`.
+    pub(crate) fn shorten_beside(&self, text: &str, others: &[&str]) -> String {
+        if self.are_whole { printable(text, usize::MAX) } else { shortened(text, others, VALUE_WIDTH) }
     }
 }
 
@@ -65,6 +73,7 @@ pub(crate) fn guarded(text: &dyn Fn() -> Option<String>) -> Option<String> {
 pub(super) fn record_text(record: &Record) -> String {
     match *record {
         Record::Booted { node, .. } => format!("{node} booted"),
+        Record::Campaign { node } => format!("{node} told to time out"),
         Record::Applied { node, id, .. } => format!("{node} applied {}", id.index),
         Record::Committed { node, commit, .. } => format!("{node} committed {commit}"),
         Record::Became { node, term: Term::ZERO, role } => format!("{node} ⇨ {}", role.name()),

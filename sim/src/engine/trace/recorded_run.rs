@@ -26,6 +26,8 @@ pub struct Recording {
     pub(crate) has_own_words: bool,
     /// Whether its clients open no sessions.
     pub(crate) lacks_sessions: bool,
+    /// Whether it is known to be the run of a shrunk scenario.
+    pub(crate) is_shrunk: bool,
     /// The operations for which a search has found no order.
     pub(crate) contradiction: Option<Contradiction>,
     /// The records of the trace, of a run that keeps nothing else.

@@ -1,7 +1,8 @@
 //! Shortens a value so that what differs stays visible: all fields of structs, the ends of lists, and the first place at
-//! which a list or a string differs from that in similar values.
+//! which a list or a string differs from that in similar values. Names go before any number does.
 
 use super::bracketed_text::{Group, items, request_text, requests};
+use super::value_names::{Names, are_fields, is_body, split_type};
 use crate::base::short_text::printable;
 
 /// How much of a value is left out.
@@ -12,63 +13,100 @@ struct Level {
     differences: usize,
     /// The most characters of a string.
     string_max: usize,
-    /// The most brackets around anything that is shown.
-    depth_max: usize,
 }
 
-/// From all to least. The first that fits is used.
+/// From all to least. The first is used at which the value fits without its names.
 const LEVELS: [Level; 8] = [
-    Level { ends: (100, 100), differences: 0, string_max: 1_000, depth_max: 20 },
-    Level { ends: (1, 4), differences: 3, string_max: 60, depth_max: 8 },
-    Level { ends: (1, 2), differences: 2, string_max: 40, depth_max: 8 },
-    Level { ends: (0, 2), differences: 2, string_max: 40, depth_max: 8 },
-    Level { ends: (0, 1), differences: 1, string_max: 30, depth_max: 6 },
-    Level { ends: (0, 1), differences: 1, string_max: 24, depth_max: 4 },
-    Level { ends: (0, 0), differences: 1, string_max: 24, depth_max: 3 },
-    Level { ends: (0, 0), differences: 0, string_max: 24, depth_max: 2 },
+    Level { ends: (100, 100), differences: 0, string_max: 1_000 },
+    Level { ends: (100, 100), differences: 0, string_max: 60 },
+    Level { ends: (1, 4), differences: 3, string_max: 60 },
+    Level { ends: (1, 2), differences: 2, string_max: 40 },
+    Level { ends: (0, 2), differences: 2, string_max: 40 },
+    Level { ends: (0, 1), differences: 1, string_max: 24 },
+    Level { ends: (0, 0), differences: 1, string_max: 24 },
+    Level { ends: (0, 0), differences: 0, string_max: 24 },
 ];
 
-/// `text` as one printable line of about `width` characters at most. `others` are the values with which a reader will
-/// compare it.
+/// The most brackets around anything that is shown.
+const DEPTH_MAX: usize = 20;
+
+/// `text` as one printable line. Its values take about `width` characters at most, and their names up to half as many again.
+/// `others` are the values with which a reader will compare it.
 pub(crate) fn shortened(text: &str, others: &[&str], width: usize) -> String {
-    if text.chars().nth(width).is_none() && requests(text).is_empty() {
+    let fits = |line: &str, width| line.chars().nth(width).is_none();
+    if fits(text, width) && requests(text).is_empty() {
         return printable(text, usize::MAX);
     }
-    let at = |level: &Level, text: &str, others: &[&str]| {
+    let at = |level, names, text: &str, others: &[&str]| {
         let mut line = String::new();
-        level.write(&mut line, text, others, 0);
+        Writer { level, names, depth: 0, nesting: 0 }.write(&mut line, text, others);
         line
     };
-    // Only requests become shorter at the first level, and by less than this factor.
-    let levels = LEVELS.iter().skip(usize::from(8 * width < text.len()));
-    let fitting = levels.map(|level| at(level, text, others)).find(|line| line.chars().count() <= width);
-    let line = fitting.unwrap_or_else(|| {
-        let least = |text: &str| at(&LEVELS[LEVELS.len() - 1], text, &[]);
+    let named = |level| {
+        let bare = Some(at(level, Names::OuterTypes, text, others)).filter(|line| fits(line, width))?;
+        let wide = width + width / 2;
+        let mut choices =
+            [(Names::All, width), (Names::WithoutWrappers, wide), (Names::OuterFields, wide)].into_iter();
+        let fitting = |(names, width)| Some(at(level, names, text, others)).filter(|line| fits(line, width));
+        Some(choices.find_map(fitting).unwrap_or(bare))
+    };
+    // Names do not make a text longer by this factor.
+    let mut levels = LEVELS.iter().skip(if 16 * width < text.len() { 2 } else { 0 });
+    let line = levels.find_map(named).unwrap_or_else(|| {
+        let least = |text: &str| at(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
         let others: Vec<String> = others.iter().map(|other| least(other)).collect();
         cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width)
     });
     printable(&line, usize::MAX)
 }
 
-impl Level {
-    fn write(&self, line: &mut String, mut text: &str, others: &[&str], depth: usize) {
+/// Writes one part of a value.
+#[derive(Clone, Copy)]
+struct Writer<'a> {
+    level: &'a Level,
+    names: Names,
+    /// The number of brackets around the part, and of those that are not round.
+    depth: usize,
+    nesting: usize,
+}
+
+impl Writer<'_> {
+    fn write(self, line: &mut String, mut text: &str, others: &[&str]) {
         let mut others = others.to_vec();
         while let Some(group) = Group::first(text) {
             let similar: Vec<Group<'_>> = others.iter().filter_map(|other| Group::first(other)).collect();
             others = similar.iter().map(|other| other.after).collect();
             match group.request() {
                 Some((before, id, operation)) => {
-                    *line += &format!("{before}{} ", request_text(id));
-                    self.write(line, &without_field_names(operation), &[], depth + 1);
+                    *line += &format!("{}{} ", self.plain(before), request_text(id));
+                    let inner = Self { names: Names::All, depth: self.depth + 1, ..self };
+                    inner.write(line, &without_field_names(operation), &[]);
                 }
-                None => self.write_group(line, &group, &similar, depth),
+                None => self.write_group(line, &group, &similar),
             }
             text = group.after;
         }
-        *line += &cut(text, &others, if depth == 0 { usize::MAX } else { self.string_max });
+        let text = self.plain(text);
+        // Without quotes, a text with spaces is a row of values.
+        if self.depth == 0
+            || !text.contains('"') && text.split(' ').all(|word| word.len() <= self.level.string_max)
+        {
+            *line += &text;
+        } else {
+            let others = Vec::from_iter(others.iter().map(|other| self.plain(other)));
+            *line += &cut(&text, &Vec::from_iter(others.iter().map(String::as_str)), self.level.string_max);
+        }
     }
 
-    fn write_group(&self, line: &mut String, group: &Group<'_>, similar: &[Group<'_>], depth: usize) {
+    fn plain(self, text: &str) -> String {
+        self.names.of_fields(text, 1 < self.nesting)
+    }
+
+    fn write_group(self, line: &mut String, group: &Group<'_>, similar: &[Group<'_>]) {
+        // The message in an envelope counts as the outermost struct.
+        let around = if self.nesting == 1 && is_body(group.before) { 0 } else { self.nesting };
+        let nesting = around + usize::from(group.open != '(');
+        let inner = Self { depth: self.depth + 1, nesting, ..self };
         let own = items(group.inside);
         let others: Vec<Vec<&str>> = similar
             .iter()
@@ -76,31 +114,39 @@ impl Level {
             .map(|other| items(other.inside))
             .collect();
         let mut parts = Vec::new();
-        if self.depth_max <= depth && !own.is_empty() {
+        if DEPTH_MAX <= self.depth && !own.is_empty() {
             parts.push(if group.is_collection() { format!("… {}", own.len()) } else { "…".to_owned() });
         } else {
             let mut next = 0;
-            for position in self.kept(group, &own, &others) {
+            for position in self.level.kept(group, &own, &others) {
                 parts.extend((next < position).then(|| format!("… {} more", position - next)));
                 let at_position: Vec<&str> =
                     others.iter().filter_map(|other| other.get(position).copied()).collect();
                 let mut part = String::new();
-                self.write(&mut part, own[position], &at_position, depth + 1);
+                inner.write(&mut part, own[position], &at_position);
                 parts.push(part);
                 next = position + 1;
             }
             let at_least = if group.close.is_none() { "at least " } else { "" };
             parts.extend((next < own.len()).then(|| format!("… {at_least}{} more", own.len() - next)));
         }
-        let space = if group.inside.starts_with(' ') { " " } else { "" };
-        *line += &format!("{}{}{space}{}{space}", group.before, group.open, parts.join(", "));
-        line.extend(group.close);
+        let drops_type = self.names.drops_type(group, 0 < around);
+        *line += &self.plain(if drops_type { split_type(group.before).0 } else { group.before });
+        if let ([only], '(', true) = (&parts[..], group.open, drops_type) {
+            *line += only;
+        } else {
+            let space = if group.inside.starts_with(' ') && !drops_type { " " } else { "" };
+            *line += &format!("{}{space}{}{space}", group.open, parts.join(", "));
+            line.extend(group.close);
+        }
     }
+}
 
+impl Level {
     /// The positions of the items that stay, in order.
     fn kept(&self, group: &Group<'_>, own: &[&str], others: &[Vec<&str>]) -> Vec<usize> {
         let (first, last) = self.ends;
-        if !group.is_collection() || own.len() <= first + last {
+        if !group.is_collection() || own.len() <= first + last || are_fields(own) {
             return (0..own.len()).collect();
         }
         // The end of a value that was too long to format is unknown.
@@ -139,7 +185,8 @@ fn without_field_names(operation: &str) -> String {
     }
 }
 
-/// The beginning and the end of a long text, and the first place at which it differs from another one.
+/// The beginning and the end of a long text, and the first place at which it differs from another one. A number stays or
+/// goes as a whole, because a part of it is another number.
 fn cut(text: &str, others: &[&str], length_max: usize) -> String {
     if text.chars().count() <= length_max {
         return text.to_owned();
@@ -151,9 +198,12 @@ fn cut(text: &str, others: &[&str], length_max: usize) -> String {
     let difference = others.iter().map(common).filter(|at| (third..length - third).contains(at)).min();
     let middle = difference.map_or(third, |at| (at - third / 2).max(third));
     let mut line = String::new();
-    for (position, character) in characters.into_iter().enumerate() {
-        if position < third || (middle..middle + third).contains(&position) || length - third <= position {
-            line.push(character);
+    let stays = |at: usize| at < third || (middle..middle + third).contains(&at) || length - third <= at;
+    let mut end = 0;
+    for token in characters.chunk_by(|one, next| one.is_ascii_digit() && next.is_ascii_digit()) {
+        end += token.len();
+        if (end - token.len()..end).all(stays) {
+            line.extend(token);
         } else if !line.ends_with('…') {
             line.push('…');
         }
@@ -194,7 +244,7 @@ mod tests {
     #[test]
     fn a_long_list_keeps_its_end_its_first_difference_and_the_fields_after_it() {
         assert_eq!(
-            shortened(&state(1, 500, 200), &[&state(2, 400, 0)], 100),
+            shortened(&state(1, 500, 200), &[&state(2, 400, 0)], 90),
             r#"State { view: 1, log: [… 199 more, s1.200 Del("a"), … 299 more, s1.500 Set("a", "1")], commit: 7 }"#
         );
         let mut bytes = [0; 300];
@@ -210,6 +260,45 @@ mod tests {
     }
 
     #[test]
+    fn names_go_before_any_number() {
+        let position = |index| format!("LogPosition {{ term: Term(3), index: LogIndex({index}) }}");
+        let (previous, last) = (position(41), position(42));
+        let text = format!(
+            "Raft(Call {{ from: Some(NodeId(1)), prev_position: {previous}, outcome: Rejected({last}) }})"
+        );
+        assert_eq!(
+            [100, 70, 40].map(|width| shortened(&text, &[], width)),
+            [
+                "Raft(Call { from: 1, prev_position: LogPosition { term: 3, index: 41 }, outcome: Rejected(LogPosition { term: 3, index: 42 }) })",
+                "Raft(Call { from: 1, prev_position: {3, 41}, outcome: Rejected(LogPosition { 3, 42 }) })",
+                "Raft(Call { 1, {3, 41}, {3, 42} })",
+            ]
+        );
+    }
+
+    #[test]
+    fn the_objects_of_other_languages_keep_all_their_fields() {
+        let json =
+            format!(r#"{{"to":2,"term":7,"args":{{"prev":41,"log":{:?},"commit":39}},"seq":5}}"#, [1; 99]);
+        assert_eq!(
+            shortened(&json, &[], 60),
+            "{to: 2, term: 7, args: {prev: 41, log: [1, … 94 more, 1, 1, 1, 1], commit: 39}, seq: 5}"
+        );
+        let go = "{Term:7 LeaderId:2 PrevLogIndex:41 Entries:[{Term:7 Command:8}] LeaderCommit:39}";
+        assert_eq!(shortened(go, &[], 30), "{7 2 41 [{7 8}] 39}");
+        let java = "Append[currentTerm=7, previousIndex=41, previousTerm=6, commitIndex=39]";
+        assert_eq!(shortened(java, &[], 30), "Append[7, 41, 6, 39]");
+    }
+
+    #[test]
+    fn no_number_is_cut_into_another_one() {
+        for width in 20..40 {
+            let line = shortened(&"123456 ".repeat(20), &[], width);
+            assert!(line.split([' ', '…']).all(|word| ["", "123456"].contains(&word)), "{line}");
+        }
+    }
+
+    #[test]
     fn any_text_becomes_one_short_printable_line() {
         let pieces =
             ["(", ")", "[", "}", "{ ", ",", "\"", "\\", "'", "é", "\n\u{1b}", "Request { session: 1,", "x"];
@@ -217,7 +306,7 @@ mod tests {
             for count in [1, 300] {
                 let text = format!("{one}{other}").repeat(count);
                 let line = shortened(&text, &[&other.repeat(count)], 60);
-                assert!(line.chars().count() <= 62 && !line.contains(char::is_control), "{text}: {line}");
+                assert!(line.chars().count() <= 90 && !line.contains(char::is_control), "{text}: {line}");
             }
         }
     }

@@ -344,22 +344,29 @@ fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char
 
 pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
     let about = message.about;
+    // The facts have zeros for the numbers that a message does not carry.
+    let optional = |f: &mut fmt::Formatter<'_>, kind: &str, label: &str| match (about.index.0, about.term.0) {
+        (0, 0) => f.write_str(kind),
+        (index, 0) => write!(f, "{kind}{label} {index}"),
+        _ => write!(f, "{kind}{label} {about}"),
+    };
     match (message.kind, message.promise) {
         (MessageKind::PreVote, _) => write!(f, "PreVote last {about}"),
         (MessageKind::RequestVote, _) => write!(f, "RequestVote last {about}"),
         (MessageKind::PreVoteReply, _) => write!(f, "PreVoteReply {}", yes(message.granted)),
         (MessageKind::VoteReply, _) => write!(f, "VoteReply {}", yes(message.granted)),
-        (MessageKind::AppendEntries, _) if message.entries == 0 => write!(f, "AppendEntries prev {about}"),
+        (MessageKind::AppendEntries, _) if message.entries == 0 => optional(f, "AppendEntries", " prev"),
         (MessageKind::AppendEntries, _) => write!(f, "AppendEntries prev {about} +{}", message.entries),
         (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
             write!(f, "AppendReply matched {matched}")
         }
         (MessageKind::AppendReply, _) if message.granted => f.write_str("AppendReply yes"),
-        (MessageKind::AppendReply, _) => write!(f, "AppendReply no, try {about}"),
+        (MessageKind::AppendReply, _) => optional(f, "AppendReply no", ", try"),
         (MessageKind::InstallSnapshot, _) => write!(f, "InstallSnapshot last {about}"),
-        (MessageKind::SnapshotReply, _) => write!(f, "SnapshotReply last {about}"),
+        (MessageKind::SnapshotReply, _) => optional(f, "SnapshotReply", " last"),
         (MessageKind::TimeoutNow, _) => f.write_str("TimeoutNow"),
         (MessageKind::ReadIndex, _) => f.write_str("ReadIndex"),
+        (MessageKind::ReadIndexReply, _) if about.index == LogIndex::ZERO => f.write_str("ReadIndexReply"),
         (MessageKind::ReadIndexReply, _) => write!(f, "ReadIndexReply {}", about.index),
         (MessageKind::Stale, _) => f.write_str("Stale"),
         (MessageKind::Blank, _) => f.write_str("Blank"),

@@ -7,10 +7,9 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::debug_up_to;
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
-use crate::engine::trace::own_words::{Place, VALUE_WIDTH, guarded};
-use crate::engine::trace::shortened::shortened;
+use crate::engine::trace::own_words::{Place, Values, guarded};
 use crate::engine::trace::{Description, Detail, UNKNOWN_WRITE};
-use crate::interface::replica::Replica;
+use crate::interface::replica::{MessageKind, Replica};
 use seaworthy_core::kv::Store;
 use seaworthy_core::types::NodeId;
 use std::any::Any;
@@ -101,12 +100,26 @@ impl<R: Replica> World<'_, R> {
 
     /// Describes the message that has arrived in the last line of the trace.
     #[cold]
-    pub(super) fn describe_delivery(&mut self, message: &R::Message) {
-        if let Some(text) = R::opaque_message_text(message) {
-            self.observers.trace.add_message_text(&text);
+    pub(super) fn describe_delivery(&mut self, kind: MessageKind, message: &R::Message) {
+        let trace = &mut self.observers.trace;
+        let opaque = R::opaque_message_text(message);
+        let is_in_line = opaque.is_some() || matches!(kind, MessageKind::Other(_)) || trace.values.are_whole;
+        let text = opaque.unwrap_or_else(|| trace.values.format(message));
+        if is_in_line {
+            trace.add_message_text(&text);
         } else {
-            self.observers.trace.add_content(message);
-            self.observers.note_detail(|| Detail::content(message));
+            self.observers.note_detail(|| Detail::Content(text));
+        }
+    }
+
+    /// Describes the message that was sent, or lost at once, in the last line of the trace.
+    #[cold]
+    pub(super) fn describe_sending(&mut self, kind: MessageKind, message: &R::Message) {
+        if self.observers.trace.values.are_whole {
+            self.describe_delivery(kind, message);
+        }
+        if let Some(label) = self.observers.trace.label_message(kind, message) {
+            self.observers.note_detail(|| Detail::Label(label));
         }
     }
 
@@ -154,7 +167,7 @@ impl<R: Replica> World<'_, R> {
             parts.push(Vec::new());
         }
         for (label, texts) in [("", &running_states), ("disk ", &disks), ("store ", &stores)] {
-            add_side_by_side(&mut parts, label, texts);
+            add_side_by_side(&self.observers.trace.values, &mut parts, label, texts);
         }
         for (host, parts) in self.hosts.iter().zip(parts).filter(|(_, parts)| !parts.is_empty()) {
             let (observers, text) = (&mut self.observers, parts.join("; "));
@@ -210,10 +223,10 @@ fn store_text(store: &Store) -> Option<String> {
 }
 
 /// Adds a text to the parts of each node that has one, so that its differences from the others stay visible.
-fn add_side_by_side(parts: &mut [Vec<String>], label: &str, texts: &[Option<String>]) {
+fn add_side_by_side(values: &Values, parts: &mut [Vec<String>], label: &str, texts: &[Option<String>]) {
     let all: Vec<&str> = texts.iter().flatten().map(String::as_str).collect();
     for (parts, text) in parts.iter_mut().zip(texts) {
-        parts.extend(text.as_ref().map(|text| format!("{label}{}", shortened(text, &all, VALUE_WIDTH))));
+        parts.extend(text.as_ref().map(|text| format!("{label}{}", values.shorten_beside(text, &all))));
     }
 }
 

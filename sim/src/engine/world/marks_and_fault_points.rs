@@ -73,6 +73,7 @@ impl<R: Replica> World<'_, R> {
         let unused = self.take_unused();
         let points = self.effects.fault_points.points.iter();
         Reached {
+            cutoff_detail: None,
             unused,
             nothing_checked: self.has_checked_nothing(),
             fault_points_asked: points

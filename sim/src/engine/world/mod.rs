@@ -30,6 +30,7 @@ mod faults_in_force;
 mod calm_period;
 mod convergence;
 mod time_limits;
+mod limits;
 mod verdict;
 mod expected_violation;
 mod observers;
@@ -368,8 +369,8 @@ impl<'a, R: Replica> World<'a, R> {
             self.check_custom_properties()?;
         }
         self.report_environment_if_changed()?;
-        if self.options.max_steps <= self.observers.steps {
-            return Err(Stop::Cutoff(Cutoff::Steps));
+        if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
+            self.near_limit_of_steps()?;
         }
         if MAX_PENDING < self.queue.len() {
             return Err(Stop::Cutoff(Cutoff::Pending));

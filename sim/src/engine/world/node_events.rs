@@ -66,7 +66,7 @@ impl<R: Replica> World<'_, R> {
                 }
                 self.observers.note(Record::Delivered { message: facts });
                 if self.options.record {
-                    self.describe_delivery(&message);
+                    self.describe_delivery(facts.kind, &message);
                 }
                 self.step_replica(node, Input::Message(message))
             }

@@ -9,6 +9,7 @@ impl<R: Replica> World<'_, R> {
     /// Sets the limit of a run that is recorded with its details.
     pub(crate) fn limit_recording(&mut self, limit: Option<RecordingLimit>) {
         self.observers.limit = limit;
+        self.observers.trace.values.are_whole = limit.is_some_and(|limit| limit.has_whole_values);
         if let Some(beginning) = &mut self.beginning {
             beginning.limit = limit;
         }

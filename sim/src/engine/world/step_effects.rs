@@ -137,9 +137,15 @@ impl<R: Replica> World<'_, R> {
                 }
                 self.counts.messages.dropped += 1;
                 self.observers.note(Record::Lost { message: facts, cause });
+                if self.options.record {
+                    self.describe_sending(facts.kind, &message);
+                }
             }
             Ok(arrival) => {
                 self.observers.note(Record::Sent { message: facts, arrival });
+                if self.options.record {
+                    self.describe_sending(facts.kind, &message);
+                }
                 if let Some(again) = route.second_arrival {
                     self.counts.messages.duplicated += 1;
                     self.counts.fault(FaultKind::Duplicate);

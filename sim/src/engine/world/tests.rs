@@ -238,21 +238,21 @@ fn a_paused_node_handles_all_events_in_order_when_it_resumes() {
     insta::assert_snapshot!(lines(&scenario, |text| text.starts_with("n2")), @r"
     +0s n2@0 booted, last 0@0
     +0s n2@1 ⇨ follower
-    +1ms n2 ← n1@1 AppendEntries prev 0@0
+    +1ms n2 ← n1@1 AppendEntries
     +1ms n2@1 → n1 AppendReply matched 0
-    +51ms n2 ← n1@1 AppendEntries prev 0@0
+    +51ms n2 ← n1@1 AppendEntries
     +51ms n2@1 → n1 AppendReply matched 0
     +80ms n2 paused
     +275ms n2 resumed
-    +275ms n2 ← n1@1 AppendEntries prev 0@0
+    +275ms n2 ← n1@1 AppendEntries
     +275ms n2@1 → n1 AppendReply matched 0
-    +275ms n2 ← n1@1 AppendEntries prev 0@0
+    +275ms n2 ← n1@1 AppendEntries
     +275ms n2@1 → n1 AppendReply matched 0
-    +275ms n2 ← n1@1 AppendEntries prev 0@0
+    +275ms n2 ← n1@1 AppendEntries
     +275ms n2@1 → n1 AppendReply matched 0
-    +275ms n2 ← n1@1 AppendEntries prev 0@0
+    +275ms n2 ← n1@1 AppendEntries
     +275ms n2@1 → n1 AppendReply matched 0
-    +301ms n2 ← n1@1 AppendEntries prev 0@0
+    +301ms n2 ← n1@1 AppendEntries
     +301ms n2@1 → n1 AppendReply matched 0
     ");
 }
@@ -271,12 +271,12 @@ fn a_message_in_flight_on_a_link_that_is_cut_is_lost() {
     +0s n3@0 booted, last 0@0
     +0s n3@1 ⇨ follower
     +0s n1 timeout
-    +0s n1@1 → n2 AppendEntries prev 0@0
-    +0s n1@1 → n3 AppendEntries prev 0@0
+    +0s n1@1 → n2 AppendEntries
+    +0s n1@1 → n3 AppendEntries
     +5ms link n1 → n3 cut
-    +10ms n2 ← n1@1 AppendEntries prev 0@0
+    +10ms n2 ← n1@1 AppendEntries
     +10ms n2@1 → n1 AppendReply matched 0
-    +10ms n1@1 ⇥ n3 AppendEntries prev 0@0 (cut)
+    +10ms n1@1 ⇥ n3 AppendEntries (cut)
     +20ms n1 ← n2@1 AppendReply matched 0
     ");
 }

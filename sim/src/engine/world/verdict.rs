@@ -8,7 +8,7 @@ use crate::base::property::{Property, PropertyRule, Violation, rule};
 use crate::base::time::Time;
 use crate::checking::Checkers;
 use crate::engine::event::Event;
-use crate::engine::report::{Cutoff, FoundViolation, RunReport, Verdict};
+use crate::engine::report::{Cutoff, FoundViolation, Reached, RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
@@ -158,11 +158,15 @@ impl<R: Replica> World<'_, R> {
             elections: self.counts.elections,
             faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
             enabled_faults: self.scenario.enabled_faults(),
-            reached: self.take_reached(),
+            reached: Reached {
+                cutoff_detail: cutoff.and_then(|cutoff| self.frequent_events(cutoff)),
+                ..self.take_reached()
+            },
         };
         let checkers = &self.observers.operations.checkers;
         let recording = Recording {
             has_own_words: self.observers.trace.has_own_words(),
+            is_shrunk: self.options.record && self.scenario.is_shrunk(),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),

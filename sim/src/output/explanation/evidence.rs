@@ -333,6 +333,8 @@ impl Selection<'_> {
     fn wrong_answer(&mut self, operation: OperationId, arrived: usize, replied: usize) {
         let run = self.run;
         let Some(node) = run.steps[replied].node else { return };
+        self.shows_rounds = arrived < replied
+            && matches!(run.steps[arrived].input, Input::Request(Some((_, RequestKind::Read(_)))));
         self.add(Fact, [replied]);
         self.add(Cause, [arrived]);
         self.add_causes(replied, &[Cause, Cause, Context, Context]);
@@ -392,7 +394,10 @@ impl Selection<'_> {
                 && (message.is_some() || matches!(step.input, Input::Timeout) && !step.effects.is_empty())
             {
                 latest.insert(
-                    (step.node, message.map(|message| (message.from, message.kind, 0 < message.entries))),
+                    (
+                        step.node,
+                        message.map(|message| (message.from, step.received_kind(), 0 < message.entries)),
+                    ),
                     position,
                 );
                 by_text.entry(step.text).or_insert((0, position)).0 += 1;

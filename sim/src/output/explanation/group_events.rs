@@ -11,7 +11,7 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{
-    AppliedAction, Description, Detail, NodeSoFar, Record, Recording, Write, WrittenLog,
+    AppliedAction, Description, Detail, MessageLabel, NodeSoFar, Record, Recording, Write, WrittenLog,
 };
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
@@ -126,7 +126,11 @@ impl<'a> Grouping<'a> {
             }
             Record::CallLost { .. } => return,
             Record::Delivered { message } => self.delivered(message, text),
-            Record::Timeout { .. } => self.begin(node, Input::Timeout, text),
+            Record::Timeout { .. } => {
+                let early_by = self.run.take_way_to_timeout(node, self.at);
+                self.begin(node, Input::Timeout, text);
+                self.current().early_by = early_by;
+            }
             Record::Campaign { .. } | Record::Instructed { .. } => self.begin(node, Input::Local, text),
             Record::RequestDelivered { .. } => self.begin(node, Input::Request(None), text),
             Record::ReplyDelivered { .. } => self.begin(None, Input::Client, text),
@@ -183,6 +187,7 @@ impl<'a> Grouping<'a> {
                     *content = text;
                 }
             }
+            Detail::Label(label) => self.set_label(label),
             Detail::Booted { node, snapshot, ref entries } => {
                 let log = WrittenLog::new(snapshot, entries);
                 *self.node(node) =
@@ -212,7 +217,7 @@ impl<'a> Grouping<'a> {
                 self.set_fate(place, Fate::Left);
                 if place.0 < self.position() {
                     self.current().cause = Some(place.0);
-                    self.add(Effect::Sent { message, waited: false, fate: Fate::Left });
+                    self.add(Effect::Sent { message, waited: false, fate: Fate::Left, label: None });
                 }
             }
             Detail::AppliedRequest(session, sequence) => {
@@ -384,7 +389,12 @@ impl<'a> Grouping<'a> {
         let sending = self.sending();
         let sent = sending.map_or(self.at, |(line, _)| self.run.trace[line].at);
         let is_duplicate = sending.is_some_and(|(line, _)| self.is_duplicate(line));
-        self.begin(Some(message.to), Input::Message { message, sent, is_duplicate, content: "" }, text);
+        let label = sending.and_then(|(_, place)| *self.label(place)?);
+        self.begin(
+            Some(message.to),
+            Input::Message { message, sent, is_duplicate, content: "", label },
+            text,
+        );
         self.current().cause = sending.map(|(_, (step, _))| step);
     }
 
@@ -416,8 +426,19 @@ impl<'a> Grouping<'a> {
     }
 
     fn add_message(&mut self, message: MessageFacts, waited: bool) -> EffectPlace {
-        self.add(Effect::Sent { message, waited, fate: Fate::Held });
+        self.add(Effect::Sent { message, waited, fate: Fate::Held, label: None });
         (self.position(), self.current().effects.len() - 1)
+    }
+
+    fn set_label(&mut self, new: MessageLabel) {
+        if let Some(label) = self.pending.sent.get(&self.line).copied().and_then(|place| self.label(place)) {
+            *label = Some(new);
+        }
+    }
+
+    fn label(&mut self, (step, effect): EffectPlace) -> Option<&mut Option<MessageLabel>> {
+        let Effect::Sent { label, .. } = &mut self.run.steps[step].effects[effect] else { return None };
+        Some(label)
     }
 
     fn set_fate(&mut self, (step, effect): EffectPlace, new: Fate) {
@@ -444,6 +465,7 @@ impl<'a> Grouping<'a> {
             effects,
             before,
             after: None,
+            early_by: None,
             state_texts: (state_text, state_text),
         });
     }

@@ -5,7 +5,7 @@
 //! 3. `evidence` knows, for each property, which steps are the facts about these subjects, and which steps bear on them.
 //!    `own_evidence` does so for a system that is no Raft. `failed_writes` adds the writes that should have had no effect.
 //!    `disagreement` finds two stated facts that differ.
-//! 4. `selection` adds their causes from the `causal_past`, and ranks all of them.
+//! 4. `selection` adds their causes from the `causal_past`, and ranks all of them. `small_runs` adds all that shrinking has left.
 //! 5. `step_text`, `action_text` and `summary` put the best ones into words.
 //!
 //! All of this uses only what checkers see, so it works for every system. The less a system shows, the more of its
@@ -13,12 +13,14 @@
 
 mod steps;
 mod group_events;
+mod early_timeouts;
 mod subjects;
 mod evidence;
 mod own_evidence;
 mod failed_writes;
 mod disagreement;
 mod selection;
+mod small_runs;
 mod causal_past;
 mod step_text;
 mod action_text;
@@ -137,6 +139,10 @@ impl Explanation {
             }
             shown.insert(position, step);
         }
+        let required = if recording.is_shrunk { small_runs::required_steps(&run) } else { Vec::new() };
+        for position in required {
+            shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+        }
         if run.has_own_words {
             notes.extend(summary::notation(&run, shown.keys().copied()));
         }
@@ -189,6 +195,12 @@ impl ShownStep {
 /// The [`Explanation`] of a run as lines of text.
 pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
     Explanation::new(report, recording).text_lines()
+}
+
+/// The same as one text; `None` if the run has violated no property and missed no expectation.
+#[cfg(feature = "system-cli")]
+pub(crate) fn explanation_text(report: &RunReport, recording: &Recording) -> Option<String> {
+    (report.violation.is_some() || report.missed.is_some()).then(|| explain(report, recording).join("\n"))
 }
 
 /// A sentence about the part of a long run that is left out, if any.

@@ -61,7 +61,7 @@ impl Selection<'_> {
             if written.is_none() && (step.state_texts.0 == step.state_texts.1 || step.at == Time::ZERO) {
                 continue;
             }
-            let kind = (step.node, step.received().map(|message| message.kind), written);
+            let kind = (step.node, step.received_kind(), written);
             match seen.iter().filter(|other| **other == kind).count() {
                 0 => self.add(Context, [position]),
                 1 | 2 => self.add(Background, [position]),
@@ -136,10 +136,11 @@ impl Selection<'_> {
     /// For a step with a message, the last one of its kind from each other node: the rest of a quorum.
     fn other_senders(&mut self, position: usize) {
         let Some(message) = self.run.steps[position].received() else { return };
+        let kind = self.run.steps[position].received_kind();
         for sender in self.run.nodes.keys().filter(|sender| **sender != message.from).take(SENDERS_MAX) {
             self.last_in(0..position, Cause, 1, |step| {
                 step.received().is_some_and(|other| {
-                    (other.from, other.to, other.kind) == (*sender, message.to, message.kind)
+                    (other.from, other.to, step.received_kind()) == (*sender, message.to, kind)
                 })
             });
         }

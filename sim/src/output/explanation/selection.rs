@@ -43,6 +43,8 @@ pub(super) struct Selection<'a> {
     pub(super) shows_leases: bool,
     /// Whether the requests in applied entries are shown.
     pub(super) shows_requests: bool,
+    /// Whether the rounds of heartbeats are shown.
+    pub(super) shows_rounds: bool,
 }
 
 impl<'a> Selection<'a> {
@@ -56,6 +58,7 @@ impl<'a> Selection<'a> {
             quoted: Vec::new(),
             shows_leases: false,
             shows_requests: false,
+            shows_rounds: false,
         }
     }
 
@@ -174,7 +177,7 @@ impl<'a> Selection<'a> {
         let (mut changes, mut traffic) = (Vec::new(), Vec::new());
         for (position, step) in past {
             let is_new = step.received().is_some_and(|message| {
-                let seen = texts.get_or_default((message.from, message.to, message.kind));
+                let seen = texts.get_or_default((message.from, message.to, step.received_kind()));
                 seen.len() < PER_LINK_AND_KIND && seen.insert(step.text)
             });
             if is_new || step.changes_state() || matches!(step.input, Input::Text) {

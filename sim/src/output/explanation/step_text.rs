@@ -9,7 +9,9 @@ use crate::base::observation::{RequestKind, View};
 use crate::base::sorted_map::SortedSet;
 use crate::checking::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
-use crate::engine::trace::{Write, entries_text, write_content};
+use crate::engine::trace::own_words::VALUE_WIDTH;
+use crate::engine::trace::shortened::shortened;
+use crate::engine::trace::{MessageLabel, Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
@@ -26,7 +28,8 @@ const LOGGED_MAX: usize = 24;
 
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
-    let mut text = input(step, selection.run.lacks_sessions);
+    let mut text = input(selection, step);
+    text.extend(step.early_by.map(|by| format!(" ({} early)", rounded(by))));
     if let Some((count @ 3.., first)) = selection.repetitions.get(&position) {
         text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
     }
@@ -42,7 +45,7 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         states.map_or(Vec::new(), |(before, after)| progress(step, before, after, selection.shows_leases)),
         applied(selection, step),
         at_most(replies(selection, step)),
-        messages(step),
+        messages(selection, step),
         Vec::from_iter(own_state(step, is_fact)),
         at_most(texts),
     ]
@@ -53,9 +56,10 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
     }
     let message = match step.input {
         // The line of the trace has the content of other kinds and of opaque messages already.
-        Input::Message { message: MessageFacts { kind: MessageKind::Other(_), .. }, .. }
-        | Input::Message { content: "", .. } => None,
-        Input::Message { content, .. } if selection.quoted.contains(&position) => Some(content.to_owned()),
+        Input::Message { content: "", .. } => None,
+        Input::Message { content, .. } if selection.quoted.contains(&position) => {
+            Some(shortened(content, &[], 2 * VALUE_WIDTH))
+        }
         _ => None,
     };
     ShownStep {
@@ -71,18 +75,23 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
     }
 }
 
-fn input(step: &Step, lacks_sessions: bool) -> String {
+/// ` round 7` for a message that may have confirmed the read with the wrong answer.
+fn round(selection: &Selection, label: Option<MessageLabel>) -> String {
+    match label {
+        Some(MessageLabel::Round(round)) if selection.shows_rounds => format!(" round {round}"),
+        _ => String::new(),
+    }
+}
+
+fn input(selection: &Selection, step: &Step) -> String {
     let node = list_nodes(step.node.into_iter());
     match step.input {
-        Input::Message { message, sent, is_duplicate, .. } => {
+        Input::Message { message, sent, is_duplicate, label, .. } => {
+            let text = format!("{}{}", step.text, round(selection, label));
             let mut remarks = Vec::from_iter(is_duplicate.then(|| "a duplicate".to_owned()));
             remarks.extend((LATE <= step.at - sent).then(|| format!("sent {} ago", rounded(step.at - sent))));
             remarks.extend(step.before.into_iter().flat_map(|view| receiver_state(&message, view)));
-            if remarks.is_empty() {
-                step.text.to_owned()
-            } else {
-                format!("{} ({})", step.text, remarks.join(", "))
-            }
+            if remarks.is_empty() { text } else { format!("{text} ({})", remarks.join(", ")) }
         }
         Input::Request(Some((caller, asks))) => {
             let asks = match asks {
@@ -90,7 +99,7 @@ fn input(step: &Step, lacks_sessions: bool) -> String {
                 RequestKind::Read(ReadMode::Lease) => "lease read".to_owned(),
                 RequestKind::Read(ReadMode::Follower) => "follower read".to_owned(),
                 RequestKind::Read(ReadMode::Stale) => "stale read".to_owned(),
-                RequestKind::Write { .. } if lacks_sessions => "write".to_owned(),
+                RequestKind::Write { .. } if selection.run.lacks_sessions => "write".to_owned(),
                 RequestKind::Write { session, sequence } => request(session, sequence),
             };
             format!("{node} ← {caller} {asks}")
@@ -306,7 +315,7 @@ fn replies(selection: &Selection, step: &Step) -> Vec<String> {
 }
 
 /// The messages of a step. Equal ones to several nodes are joined: `→ n2, n3 ⇥ n4 (cut) RequestVote last 7@2`.
-fn messages(step: &Step) -> Vec<String> {
+fn messages(selection: &Selection, step: &Step) -> Vec<String> {
     let mut sent: Vec<&Effect> =
         step.effects.iter().filter(|effect| matches!(effect, Effect::Sent { .. })).collect();
     let count = sent.len();
@@ -314,8 +323,12 @@ fn messages(step: &Step) -> Vec<String> {
         sent.drain(MESSAGES_MAX / 2..count - MESSAGES_MAX / 2);
     }
     let sent = sent.into_iter().filter_map(|effect| match effect {
-        Effect::Sent { message, waited, fate } => {
-            Some(((fmt::from_fn(|f| write_content(f, message)).to_string(), *waited), (*fate, message.to)))
+        Effect::Sent { message, waited, fate, label } => {
+            let content = match label {
+                Some(MessageLabel::Wraps(inner)) => format!("{}({inner:?})", message.kind),
+                _ => format!("{}{}", fmt::from_fn(|f| write_content(f, message)), round(selection, *label)),
+            };
+            Some(((content, *waited), (*fate, message.to)))
         }
         _ => None,
     });

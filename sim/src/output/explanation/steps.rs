@@ -3,13 +3,13 @@
 use crate::base::history::{ClientId, OperationId};
 use crate::base::observation::{HardStateFact, RequestKind, View};
 use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::CutPeriod;
-use crate::engine::trace::{TraceLine, Write, WrittenLog};
-use crate::interface::replica::MessageFacts;
+use crate::engine::trace::{MessageLabel, TraceLine, Write, WrittenLog};
+use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenario::model::Action;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
@@ -84,6 +84,8 @@ pub(super) struct Step<'a> {
     /// The state of the node before and after the step in the words of its system; empty if there is none. Before a
     /// start, it is that before the crash.
     pub(super) state_texts: (&'a str, &'a str),
+    /// For a timeout that the node was told to have, how far its clock has jumped to reach it.
+    pub(super) early_by: Option<Span>,
 }
 
 pub(super) enum Input<'a> {
@@ -92,6 +94,7 @@ pub(super) enum Input<'a> {
         sent: Time,
         is_duplicate: bool,
         content: &'a str,
+        label: Option<MessageLabel>,
     },
     Request(Option<(Caller, RequestKind)>),
     Timeout,
@@ -129,6 +132,7 @@ pub(super) enum Effect<'a> {
         message: MessageFacts,
         waited: bool,
         fate: Fate,
+        label: Option<MessageLabel>,
     },
     Applied {
         id: EntryId,
@@ -173,6 +177,12 @@ impl Step<'_> {
     pub(super) fn received(&self) -> Option<MessageFacts> {
         count_work();
         if let Input::Message { message, .. } = self.input { Some(message) } else { None }
+    }
+
+    /// The kind of the received message, and that of the message which it wraps.
+    pub(super) fn received_kind(&self) -> Option<(MessageKind, Option<MessageLabel>)> {
+        let Input::Message { message, label, .. } = self.input else { return None };
+        Some((message.kind, label.filter(|label| matches!(label, MessageLabel::Wraps(_)))))
     }
 
     pub(super) fn sends(&self, wanted: impl Fn(&MessageFacts) -> bool) -> bool {

@@ -345,6 +345,11 @@ impl Scenario {
         scenario
     }
 
+    /// Whether it has the expectation and the claim that shrinking gives the scenario of a violation.
+    pub(crate) fn is_shrunk(&self) -> bool {
+        self.expect.iter().any(Expectation::is_violation) && self.claim.contains(" Result: ")
+    }
+
     /// The scenario that shows that an expected violation comes from the injected bugs.
     ///
     /// With the bugs, the run ends before the cluster has to recover. So its author had no reason to set a time for that,

@@ -3,8 +3,8 @@
 //!
 //! A scenario of the swarm describes many runs, and one of them fails. The shrinker replaces random events by those
 //! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it
-//! violates the same property. So that the cause stays the same, its `environment` is no worse, and it passes without each
-//! injected bug that the original needs.
+//! breaks the same rule, or panics at the same place. So that the cause stays the same, its `environment` is no worse, and it
+//! passes without each injected bug that the original needs.
 //!
 //! The steps, in the order in which to read them:
 //!
@@ -32,6 +32,7 @@ mod explicit_timeline;
 mod recording_to_scenario;
 mod firings;
 mod timing;
+mod ignored_campaigns;
 mod simplify_rules;
 mod simplify_values;
 mod search;

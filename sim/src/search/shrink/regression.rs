@@ -56,7 +56,7 @@ impl ShrunkScenario {
         }
         if !self.any_seed {
             let fails = |seed: &u64| {
-                simulator.run(&scenario, *seed).violation.is_some_and(|found| found.property == property)
+                simulator.run(&scenario, *seed).cause().is_some_and(|cause| Some(cause) == report.cause())
                     && (scenario.injected.is_empty()
                         || simulator.run(&scenario.without_bugs(), *seed).violation.is_none())
             };

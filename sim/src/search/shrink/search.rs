@@ -39,6 +39,8 @@ pub(super) struct Search<'a> {
     pub(super) any_seed: bool,
     /// How candidates must fail.
     pub(super) failure: Failure,
+    /// The rule that they must break, with the place of a panic.
+    cause: Option<String>,
     /// For a missed expectation, the change under which candidates must meet it, if there is one.
     control: Option<Control>,
     /// The injected bugs without each of which the original passes, if it has several.
@@ -159,6 +161,7 @@ impl<'a> Search<'a> {
             seed,
             any_seed: false,
             failure,
+            cause: first.cause(),
             control,
             options,
             max_steps: 2 * first.steps + 20_000,
@@ -425,7 +428,7 @@ impl<'a> Search<'a> {
         let breaks = at_all(self.options.simulator, scenario, seeds, self.max_steps, |report| {
             latest = latest.max(Time::ZERO + report.virtual_time);
             match self.failure {
-                Failure::Violates(property) => report.violated() == Some(property),
+                Failure::Violates(_) => report.cause() == self.cause,
                 Failure::Misses(_) => misses_alike(&self.best, scenario, &report, self.control, &run),
             }
         });

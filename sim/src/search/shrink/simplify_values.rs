@@ -1,6 +1,7 @@
 //! Simplifies a shrunk scenario: round times, short names and default values.
 
 use super::drop_events::{drop_rules, drop_timeline_events};
+use super::ignored_campaigns::replace_ignored_campaigns;
 use super::recording_to_scenario::renumber;
 use super::search::Search;
 use super::simplify_rules::simplify_rules;
@@ -32,6 +33,7 @@ pub(super) fn simplify(search: &mut Search<'_>, timing: Timing) {
     if search.checkpoint().is_small() {
         reduce_causal_events(search);
     }
+    replace_ignored_campaigns(search);
     shorten_names(search);
 }
 

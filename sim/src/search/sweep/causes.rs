@@ -1,6 +1,7 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
 use super::{Failure, FailureCause, Summary};
+use crate::base::panic_place::{cause_of_panic, message_pattern, place_of_panic};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use serde::Serialize;
@@ -8,10 +9,17 @@ use serde::Serialize;
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct CauseGroup {
-    /// [`Failure::cause_name`], but for a rule the name of its property.
+    /// [`Failure::cause_name`], but for a rule the name of its property, and for the error of a process its message.
     pub(crate) name: String,
     /// The broken rule, if its property has named ones.
     pub(crate) rule: Option<&'static str>,
+    /// The violated property.
+    property: Option<Property>,
+    /// The file and the line of a panic.
+    place: Option<String>,
+    /// What happened in the smallest run, and its explanation if the run was recorded.
+    detail: String,
+    explanation: Option<String>,
     /// The steps of the smallest run, if they are known.
     pub(crate) steps: Option<u64>,
     /// Positions in [`Summary::failures`], the smallest run first.
@@ -19,18 +27,27 @@ pub(crate) struct CauseGroup {
 }
 
 impl Failure {
+    /// The file and the line of a panic.
+    pub(super) fn place(&self) -> Option<String> {
+        match &self.cause {
+            FailureCause::Panic(text) => place_of_panic(text),
+            other => other.violation()?.place(),
+        }
+    }
+
+    /// What tells its run from the others of a sweep.
+    pub(super) fn run_key(&self) -> (String, u64) {
+        (self.argument.clone(), self.seed)
+    }
+
     /// What failures with the same cause have in common: the broken rule, the place of a panic, or the missed
-    /// expectation with its scenario. One bug often breaks a rule in many different words, so these do not count.
+    /// expectation with its scenario.
     pub(crate) fn cause_name(&self) -> String {
         let (name, detail) = (self.short_name(), self.cause.detail());
         match &self.cause {
-            FailureCause::Violation(found) if found.property != Property::NoPanic => {
-                found.broken_rule().map_or(name, |rule| rule.name.to_owned())
-            }
+            FailureCause::Violation(found) => found.cause(),
             FailureCause::NotDeterministic(_) => name,
-            FailureCause::Violation(_) | FailureCause::Panic(_) => {
-                format!("{name}: {}", place_of_panic(detail))
-            }
+            FailureCause::Panic(_) => format!("{name}: {}", cause_of_panic(detail)),
             FailureCause::Expectation(_) => {
                 let expected = detail.split_once("; ").map_or(detail, |(expected, _)| expected);
                 format!("{}: {expected}", self.argument)
@@ -62,8 +79,19 @@ impl Summary {
         let group = |runs: &[(String, u64, usize)]| {
             let smallest = &self.failures[runs[0].2];
             let rule = smallest.cause.violation().and_then(|found| Some(found.broken_rule()?.name));
+            let (place, detail) = (smallest.place(), smallest.cause.detail());
             CauseGroup {
-                name: if rule.is_some() { smallest.short_name() } else { runs[0].0.clone() },
+                name: match &place {
+                    _ if rule.is_some() => smallest.short_name(),
+                    Some(place) if !place.contains(".rs:") => {
+                        format!("{}: {}", smallest.short_name(), message_pattern(detail))
+                    }
+                    _ => runs[0].0.clone(),
+                },
+                property: smallest.cause.violation().map(|found| found.property),
+                place,
+                detail: detail.to_owned(),
+                explanation: self.explanations.get(&smallest.run_key()).cloned(),
                 rule,
                 steps: self.steps_of(smallest),
                 failures: runs.iter().map(|(.., position)| *position).collect(),
@@ -72,26 +100,6 @@ impl Summary {
         let mut groups: Vec<CauseGroup> = sorted.chunk_by(|one, next| one.0 == next.0).map(group).collect();
         groups.sort_shared_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
         groups
-    }
-}
-
-/// `src/log.rs:7:5` of a panic in Rust. Of an error in another process, the first line with `#` for each number; if
-/// that is only a word such as `AssertionError`, also the first line of its stack.
-fn place_of_panic(text: &str) -> String {
-    let is_digit = |character: char| character.is_ascii_digit();
-    let bracketed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" ("));
-    if let Some((_, place)) =
-        bracketed.filter(|(_, place)| place.contains(".rs:") && place.ends_with(is_digit))
-    {
-        return place.to_owned();
-    }
-    let line = text.lines().next().unwrap_or_default();
-    let mut characters: Vec<char> = line.chars().map(|one| if is_digit(one) { '#' } else { one }).collect();
-    characters.dedup_by(|one, next| (*one, *next) == ('#', '#'));
-    let is_one_word = line.split_once(": ").is_some_and(|(_, message)| !message.contains(' '));
-    match text.lines().nth(1).filter(|frame| is_one_word && frame.starts_with("    ")) {
-        Some(frame) => format!("{} {}", String::from_iter(characters), frame.trim()),
-        None => String::from_iter(characters),
     }
 }
 

@@ -9,6 +9,8 @@ use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
 use crate::output::explanation::explain;
+#[cfg(feature = "system-cli")]
+use crate::output::explanation::explanation_text;
 use std::path::{Path, PathBuf};
 
 /// The outcome of a run, with what its repetition has added.
@@ -93,6 +95,13 @@ impl<'a> ExaminedRun<'a> {
     #[cfg(feature = "system-cli")]
     pub(crate) fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
+    }
+
+    /// See [`explanation_text`]; `None` also if the run was not recorded.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn explanation(&self) -> Option<String> {
+        let Outcome::Finished(report) = &self.outcome else { return None };
+        explanation_text(report, self.recording.as_ref()?)
     }
 
     /// The folder in which the run was saved.

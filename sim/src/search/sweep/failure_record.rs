@@ -17,6 +17,8 @@ struct FailureRecord {
     property: Option<Property>,
     rule: Option<String>,
     harm: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    place: Option<String>,
     at: Option<Time>,
     step: Option<u64>,
     detail: String,
@@ -36,6 +38,7 @@ impl Serialize for Failure {
             property: found.map(|found| found.property),
             rule: found.map(|found| found.rule().to_owned()),
             harm: found.map(FoundViolation::is_harm),
+            place: self.place(),
             at: found.map(|found| found.at),
             step: found.map(|found| found.step),
             detail: cause.detail().to_owned(),

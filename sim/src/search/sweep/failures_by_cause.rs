@@ -36,12 +36,16 @@ impl<'a> FailuresByCause<'a> {
         loop {
             summary.failures = self.runs.iter().filter_map(|(_, run)| run.failure().cloned()).collect();
             let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
-            let Some(place) = smallest.find(|place| !self.can_explain(*place)) else { return };
+            let Some(place) = smallest.find(|place| !self.can_explain(*place)) else { break };
             let (position, run) = &mut self.runs[place];
-            let Some(recorded) = record(run) else { return };
+            let Some(recorded) = record(run) else { break };
             summary.change_verdict(*position, &run.outcome, &recorded.outcome);
             **run = recorded;
             assert!(self.can_explain(place), "a repetition has a recording or another outcome");
+        }
+        for cause in summary.causes() {
+            let (_, run) = &self.runs[cause.failures[0]];
+            summary.explanations.extend(run.failure().map(Failure::run_key).zip(run.explanation()));
         }
     }
 

@@ -66,6 +66,11 @@ impl ShardResult {
         let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
         let missed = missed.map_err(damaged)?.unwrap_or_default();
         summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
+        let explained = json["causes"].as_array().into_iter().flatten().filter_map(|cause| {
+            let smallest = summary.failures.get(usize::deserialize(&cause["failures"][0]).ok()?)?;
+            Some((smallest.run_key(), cause["explanation"].as_str()?.to_owned()))
+        });
+        summary.explanations.extend(explained);
         // With this limit, no sum over all shards overflows.
         let counts = [
             "scenarios",

@@ -57,6 +57,9 @@ pub struct Summary {
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
+    /// The explanation of the smallest run of each cause, by its argument and seed.
+    #[serde(skip)]
+    pub(super) explanations: BTreeMap<(String, u64), String>,
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -202,6 +205,7 @@ impl Summary {
             failures: Vec::new(),
             undecided: Vec::new(),
             skipped_scenarios: BTreeMap::new(),
+            explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             fingerprints: BTreeSet::new(),
             running,

@@ -28,7 +28,7 @@ pub(super) struct Message {
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let opaque = opaque_text(&self.json).map(|text| format!("{} {text}", self.facts.kind));
-        f.write_str(&printable(opaque.as_deref().unwrap_or(&self.json), super::line::QUOTED_MAX))
+        f.write_str(&printable(opaque.as_deref().unwrap_or(&self.json), usize::MAX))
     }
 }
 

@@ -32,10 +32,11 @@ fn the_json_of_a_run_is_one_object_on_one_line() {
         "virtual_seconds",
         "wall_seconds",
     ];
-    for run in &runs {
-        let mut found = keys(run);
+    for (run, of_failure) in runs.iter().zip([&[][..], &["artifact", "explanation"]]) {
+        let (mut found, mut expected) = (keys(run), [&fields, of_failure].concat());
         found.sort_unstable();
-        assert_eq!(found, fields);
+        expected.sort_unstable();
+        assert_eq!(found, expected);
     }
     assert_eq!((runs[0]["verdict"].as_str(), runs[1]["verdict"].as_str()), (Some("ok"), Some("expectation")));
     assert!(runs[0]["steps"].as_u64().unwrap() > 100);

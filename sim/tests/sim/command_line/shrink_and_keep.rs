@@ -119,3 +119,49 @@ fn a_missed_expectation_is_kept_as_it_is() {
         result.stderr
     );
 }
+
+#[test]
+fn shrink_ends_with_the_report_of_a_run_that_its_command_repeats() {
+    let directory = directory_with_injected_bug();
+    let shrunk = directory.run("shrink stormy.json --seed 0 --candidates 100 --html small.html");
+    let shrunk = shrunk.expect(0, "\nVIOLATION vote_once").expect(0, " 0 faults");
+    assert_eq!(json(&shrunk.stdout)["name"], "votes-twice");
+    let replay = shrunk.stderr.lines().find_map(|line| line.strip_prefix("Replay:  seaworthy ")).unwrap();
+    let run = json(&directory.run(&format!("{replay} --format json")).stdout);
+    let [explanation, fingerprint] = ["explanation", "fingerprint"].map(|key| run[key].as_str().unwrap());
+    assert!(
+        explanation.contains("VoteReply yes") && shrunk.stderr.contains(explanation),
+        "{}",
+        shrunk.stderr
+    );
+    assert!(fs::read_to_string(directory.path("small.html")).unwrap().contains(fingerprint));
+    directory.run(&replay.replace("replay", "run")).expect(0, explanation);
+}
+
+#[test]
+fn a_program_can_follow_a_failure_in_json() {
+    let directory = directory_with_injected_bug();
+    let object = |command: &str| json(&directory.run(&format!("{command} --format json")).stdout);
+    let run = object("run stormy.json");
+    assert!(run["explanation"].as_str().unwrap().contains("The facts (*)"));
+    let replay = object(&format!("replay {}", run["artifact"].as_str().unwrap()));
+    assert_eq!((&replay["replay"], &replay["explanation"]), (&"same".into(), &run["explanation"]));
+    let shrunk = object("shrink --candidates 100");
+    assert_eq!(shrunk["run"]["violation"]["rule"], run["violation"]["rule"]);
+    let file = directory.path(shrunk["file"].as_str().unwrap());
+    assert_eq!(json(&fs::read_to_string(file).unwrap()), shrunk["scenario"]);
+}
+
+#[test]
+fn the_report_of_a_small_run_has_each_operation_and_the_round_of_its_read() {
+    let directory = TestDirectory::new();
+    let shrunk = json(
+        &directory.run("shrink injected/any-round-confirms --seed 0 --candidates 1 --format json").stdout,
+    );
+    let replay = directory.run(&format!("replay {} --seed 0", shrunk["file"].as_str().unwrap())).stdout;
+    for part in
+        ["#0 asks", "#1 asks", "#2 asks", "AppendEntries prev 3@1 round 2", "round 1 (sent 2s ago) ⇨ answers"]
+    {
+        assert!(replay.contains(part), "{part}: {replay}");
+    }
+}

@@ -9,6 +9,7 @@ mod conformance;
 mod known_causes;
 mod opaque_messages_and_stacks;
 mod other_systems;
+mod reports;
 mod same_commands;
 
 use crate::amount::short_or_full;

@@ -2,6 +2,7 @@
 
 pub(crate) mod values;
 mod system_changes;
+mod shrink;
 pub(crate) mod new;
 #[cfg(feature = "cli")]
 pub(crate) mod check;
@@ -10,11 +11,11 @@ pub(crate) mod process;
 
 use crate::base::time::Span;
 use crate::output::artifact::DEFAULT_OUT;
-use crate::search::shrink::CANDIDATES;
 use crate::search::sweep::Shard;
 use clap::builder::styling::{AnsiColor, Styles};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use seaworthy_core::types::NodeId;
+pub(crate) use shrink::{KeepArguments, ShrinkArguments, ShrinkLimits};
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -152,34 +153,6 @@ Examples:
   seaworthy replay 'https://example.org/playground/#run=7.eNqr...'
   seaworthy replay fuzz/artifacts/message_orders/crash-0c0ffee";
 
-const SHRINK_EXAMPLES: &str = "\
-Removes everything that is not needed to violate the same property: nodes,
-faults, operations, delays. The result is a scenario that expects the violation,
-to look at and to show: it passes as long as the bug exists. `seaworthy keep`
-writes a regression test. The result does not depend on --jobs. If --budget or
-Ctrl-C ends the command early, the smallest scenario so far is written.
-
-For a missed expectation, the result has the same cluster and still misses it.
-A link of the playground can stand for a saved failure.
-
-Examples:
-  seaworthy shrink
-  seaworthy shrink seaworthy.out/9c1f0a3e00c0ffee
-  seaworthy shrink 9c1f -o small.json
-  seaworthy shrink my.json --seed 7 --budget 10s";
-
-const KEEP_EXAMPLES: &str = "\
-Shrinks the failure, and writes a scenario in which the property must hold. It
-fails until the bug is fixed, and then guards against its return: run it with
-`seaworthy sweep scenarios/regressions`, or in cargo test with Sweep::file.
-If it fails only with some seeds, it lists them, and every sweep runs them.
-
-Examples:
-  seaworthy keep
-  seaworthy keep seaworthy.out/9c1f0a3e00c0ffee
-  seaworthy keep 9c1f -o tests/two-leaders.json
-  seaworthy keep my.json --seed 7";
-
 /// Finds bugs in replicated systems: simulates faults, and checks every step.
 #[derive(Debug, Parser)]
 #[command(
@@ -280,6 +253,9 @@ pub(crate) struct TraceArguments {
     /// Print the trace of this node only, such as 1 or n1
     #[arg(long, value_name = "N", requires = "trace", value_parser = node)]
     pub(crate) node: Option<NodeId>,
+    /// Do not shorten messages, writes and states in the trace and the HTML file
+    #[arg(long)]
+    pub(crate) whole_values: bool,
 }
 
 /// What is done with the results of runs. These options do not change a run.
@@ -388,30 +364,9 @@ pub(crate) struct ReplayArguments {
     pub(crate) failure: FailureArguments,
     #[command(flatten)]
     pub(crate) trace: TraceArguments,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = SHRINK_EXAMPLES)]
-pub(crate) struct ShrinkArguments {
-    #[command(flatten)]
-    pub(crate) failure: FailureArguments,
-    /// Write the scenario to this file instead of standard output
-    #[arg(short, long, value_name = "FILE")]
-    pub(crate) output: Option<PathBuf>,
-    #[command(flatten)]
-    pub(crate) limits: ShrinkLimits,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = KEEP_EXAMPLES)]
-pub(crate) struct KeepArguments {
-    #[command(flatten)]
-    pub(crate) failure: FailureArguments,
-    /// File to create; it must not exist yet [default: scenarios/regressions/NAME.json]
-    #[arg(short, long, value_name = "FILE")]
-    pub(crate) output: Option<PathBuf>,
-    #[command(flatten)]
-    pub(crate) limits: ShrinkLimits,
+    /// Output format
+    #[arg(long, default_value = "human")]
+    pub(crate) format: HumanOrJson,
 }
 
 /// The run that failed.
@@ -429,20 +384,6 @@ pub(crate) struct FailureArguments {
     /// Folder of the saved failures
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
     pub(crate) out: PathBuf,
-}
-
-/// When to stop looking for a smaller scenario.
-#[derive(Debug, Args)]
-pub(crate) struct ShrinkLimits {
-    /// Time limit
-    #[arg(long, value_name = "T", default_value = "60s")]
-    pub(crate) budget: Span,
-    /// Maximum number of smaller scenarios to try
-    #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
-    pub(crate) candidates: NonZeroU64,
-    /// Number of threads; the results do not depend on it [default: one per core]
-    #[arg(long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
-    pub(crate) jobs: Option<NonZeroUsize>,
 }
 
 #[derive(Debug, Args)]
@@ -476,6 +417,15 @@ pub(crate) enum Format {
 pub(crate) enum HumanOrJson {
     Human,
     Json,
+}
+
+impl From<HumanOrJson> for Format {
+    fn from(format: HumanOrJson) -> Self {
+        match format {
+            HumanOrJson::Human => Self::Human,
+            HumanOrJson::Json => Self::Json,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ mod merge;
 mod bugs;
 mod replay;
 mod replay_fuzz_input;
+mod replayed_run;
 mod shrink;
 mod keep;
 #[cfg(feature = "cli")]
@@ -77,6 +78,12 @@ fn check_output_file(command: &Command) -> Result<(), Error> {
         Command::Check(check) => (OutputKind::Page, check.html.as_ref(), check.files.clone()),
         Command::Shrink(shrink) => {
             let path = shrink.output.as_ref().filter(|path| *path != "-");
+            if let Some(page) = &shrink.html {
+                if path == Some(page) {
+                    return Err(Error::Input("--html and --output name the same file".to_owned()));
+                }
+                OutputKind::Page.check(page, &inputs_of(&shrink.failure))?;
+            }
             (OutputKind::ShrunkScenario, path, inputs_of(&shrink.failure))
         }
         _ => return Ok(()),

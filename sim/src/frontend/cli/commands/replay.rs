@@ -1,11 +1,13 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
-use super::run::{print_trace, recording_limit, sources_to_run, write_page};
+use super::replayed_run::{panicked, show};
+use super::run::{recording_limit, sources_to_run, write_page};
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
-use crate::frontend::cli::arguments::{Format, ReplayArguments};
-use crate::frontend::cli::formats::{failure, human_output};
+use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
+use crate::frontend::cli::formats::human_output;
+use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::inputs::fuzz_input;
 use crate::frontend::cli::inputs::saved_failures::full_target;
 use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE};
@@ -13,6 +15,7 @@ use crate::frontend::cli::{Error, Exit, Output, no_failure};
 use crate::output::artifact::{
     Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted,
 };
+use crate::output::explanation::explanation_text;
 use crate::search::sweep::{Source, catch_panic};
 use std::path::Path;
 
@@ -69,21 +72,14 @@ fn by_seed(
     let (report, recording) =
         match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
             Ok(run) => run,
-            Err(panic) => {
-                failure::panicked(output, source, seed, &panic)?;
-                return Ok(Exit::Internal);
-            }
+            Err(panic) => return panicked(arguments, source, seed, panic, output),
         };
     drop(noted);
-    if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording, output)?;
+    show(arguments, Some(source), (&report, &recording), output)?;
+    if arguments.format == HumanOrJson::Json {
+        RunObject::new(&report, explanation_text(&report, &recording), None).print(output)?;
     }
-    human_output::run(output, &report)?;
-    // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
-    if (report.violation.is_some() || report.verdict == Verdict::Expectation) && !arguments.trace.trace {
-        failure::print_explanation(output, Some(source), &report, &recording)?;
-    }
-    write_page(&arguments.trace, &source.scenario(seed), &report, &recording)?;
+    write_page(arguments.trace.html.as_deref(), &source.scenario(seed), &report, &recording)?;
     Ok(report.verdict.into())
 }
 
@@ -115,31 +111,42 @@ fn by_artifact(
             Ok(run) => run,
             Err(panic) => {
                 let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
-                failure::panicked(output, &source, seed, &panic)?;
-                return Ok(Exit::Internal);
+                return panicked(arguments, &source, seed, panic, output);
             }
         };
     let comparison = compare(&artifact, &report, &recording.trace)?;
-    if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording, output)?;
-    }
-    human_output::run(output, &report)?;
-    if report.verdict != Verdict::Ok && !arguments.trace.trace {
-        let source = Source::find(&dir.join("scenario.json").to_string_lossy(), simulator.system()).ok();
-        failure::print_explanation(output, source.as_ref(), &report, &recording)?;
-    }
-    // The first difference of a long run may be in the part that is left out.
+    let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
+    show(arguments, source.as_ref(), (&report, &recording), output)?;
+    // The first difference of a long run may be in the part that is left out. The saved values are shortened.
     let is_first = |found: &&Difference| {
         let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
-        recording.omitted.until.is_none() && !begins_late
+        recording.omitted.until.is_none() && !begins_late && !limit.has_whole_values
     };
-    if let Some(difference) = comparison.difference.as_ref().filter(is_first) {
-        human_output::difference(output, difference)?;
+    if arguments.format == HumanOrJson::Json {
+        let mut object = RunObject::new(&report, explanation_text(&report, &recording), Some(dir));
+        object.replay = Some(outcome_name(comparison.outcome));
+        object.print(output)?;
+    } else {
+        if let Some(difference) = comparison.difference.as_ref().filter(is_first) {
+            human_output::difference(output, difference)?;
+        }
+        output.line(replay_summary(&artifact, comparison.outcome, &report))?;
     }
-    output.line(replay_summary(&artifact, comparison.outcome, &report))?;
-    write_page(&arguments.trace, &artifact.scenario, &report, &recording)?;
+    write_page(arguments.trace.html.as_deref(), &artifact.scenario, &report, &recording)?;
     let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);
     Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
+}
+
+fn outcome_name(outcome: ReplayOutcome) -> &'static str {
+    match outcome {
+        ReplayOutcome::Same => "same",
+        ReplayOutcome::SameFailure => "same_failure",
+        ReplayOutcome::OtherFailure => "other_failure",
+        ReplayOutcome::Fixed => "fixed",
+        ReplayOutcome::NotRepeated => "not_repeated",
+        ReplayOutcome::NotJudged => "not_judged",
+        ReplayOutcome::Undecided => "undecided",
+    }
 }
 
 /// How the run compares with the saved one, as one line.

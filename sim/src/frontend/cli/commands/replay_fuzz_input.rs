@@ -1,13 +1,16 @@
 //! `seaworthy replay` for the input of a fuzz target.
 
-use super::run::{print_trace, write_page};
+use super::replayed_run::{panicked, show};
+use super::run::{recording_limit, write_page};
 use crate::engine::report::Verdict;
 use crate::engine::run::Simulator;
-use crate::frontend::cli::arguments::{Format, ReplayArguments};
-use crate::frontend::cli::formats::{failure, human_output};
+use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
+use crate::frontend::cli::formats::failure;
+use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::inputs::fuzz_input::{Input, open};
 use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::explanation::explanation_text;
 use crate::search::sweep::{ExaminedRun, Outcome, Source, catch_panic};
 use std::path::Path;
 
@@ -18,37 +21,49 @@ pub(crate) fn replay(
     path: &Path,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    let is_json = arguments.format == HumanOrJson::Json;
     let run = match open(simulator, path)? {
         Input::Run(run) => run,
+        Input::Other { target, .. } if is_json => {
+            return Err(Error::Input(format!("an input of {target} is no run, and has no --format json")));
+        }
         Input::Other { target, run, bytes } => return check(target, &|| run(&bytes), output),
     };
-    let (report, recording) = match run.recorded(simulator) {
+    let source = Source::fixed(&path.to_string_lossy(), (*run.scenario).clone());
+    let recorded = if arguments.trace.whole_values && run.random_bytes.is_none() {
+        catch_panic(|| {
+            simulator.run_recorded_within(recording_limit(&arguments.trace), &run.scenario, run.seed)
+        })
+    } else {
+        run.recorded(simulator)
+    };
+    let (report, recording) = match recorded {
         Ok(run) => run,
+        Err(panic) if is_json => return panicked(arguments, &source, run.seed, panic, output),
         Err(panic) => {
             output.line(format!("{BAD}PANIC{BAD:#} in the simulator or the core: {panic}"))?;
             output.line(run.scenario.to_json())?;
             return Ok(Exit::Internal);
         }
     };
-    if arguments.trace.trace {
-        print_trace(&arguments.trace, Format::Human, &recording, output)?;
-    }
-    human_output::run(output, &report)?;
-    write_page(&arguments.trace, &run.scenario, &report, &recording)?;
+    show(arguments, None, (&report, &recording), output)?;
+    write_page(arguments.trace.html.as_deref(), &run.scenario, &report, &recording)?;
+    let mut folder = None;
     if report.verdict == Verdict::Violation {
-        if !arguments.trace.trace {
-            failure::print_explanation(output, None, &report, &recording)?;
-        }
+        let output = if is_json { &mut Output::stderr() } else { &mut *output };
         if run.random_bytes.is_some() {
             output.line(run.scenario.to_json())?;
         }
         if let Some(seed) = run.failing_seed(simulator, &report) {
             let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
-            let source = Source::fixed(&path.to_string_lossy(), *run.scenario);
             let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, None);
             failure::save(&mut examined, &arguments.failure.out);
             failure::advise(output, &examined)?;
+            folder = examined.folder().map(Path::to_owned);
         }
+    }
+    if is_json {
+        RunObject::new(&report, explanation_text(&report, &recording), folder.as_deref()).print(output)?;
     }
     Ok(report.verdict.into())
 }

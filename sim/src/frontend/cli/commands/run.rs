@@ -16,6 +16,7 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::scenario::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -97,42 +98,54 @@ fn run_one(
             "{UNSURE}INTERRUPTED{UNSURE:#} {} seed {seed}: the run has no verdict",
             source.argument()
         );
+        if let Outcome::Finished(report) = &outcome {
+            report.reached.cutoff_detail.iter().for_each(|detail| note(format_args!("  {detail}")));
+        }
         return Ok(());
     }
-    let wall = started.elapsed();
-    let record =
-        (arguments.trace.trace || arguments.trace.html.is_some()).then(|| recording_limit(&arguments.trace));
-    let (mut run, is_traced) =
-        (ExaminedRun::new(simulator, (source, seed), outcome, record), arguments.trace.trace);
-    if let Some(recording) = run.recording.as_ref().filter(|_| is_traced) {
+    let (wall, is_traced, limit) =
+        (started.elapsed(), arguments.trace.trace, recording_limit(&arguments.trace));
+    let is_shown = is_traced || arguments.trace.html.is_some();
+    // A shrunk scenario expects its violation, and is run for the explanation.
+    let is_explained = summary.scenarios.len() == 1
+        && matches!(&outcome, Outcome::Finished(report) if report.violation.is_some());
+    // `replay` compares the saved trace with its own, so that one has the usual lines.
+    let record = (is_shown || is_explained).then_some(RecordingLimit { has_whole_values: false, ..limit });
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, record);
+    let whole = (is_shown && limit.has_whole_values && run.recording.is_some())
+        .then(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed).1);
+    if let Some(recording) = whole.as_ref().or(run.recording.as_ref()).filter(|_| is_traced) {
         print_trace(&arguments.trace, format, recording, output)?;
     }
     if let Outcome::Finished(report) = &run.outcome {
-        format.reporter().verdict_of_single_run(output, report, wall)?;
+        format.reporter().verdict_of_single_run(output, report)?;
     }
     save(&mut run, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
-    format.reporter().single_run(output, &run, SingleRun { is_traced })?;
-    if let (Outcome::Finished(report), Some(recording)) = (&run.outcome, &run.recording) {
-        write_page(&arguments.trace, &source.scenario(seed), report, recording)?;
+    format.reporter().single_run(output, &run, SingleRun { is_traced, wall })?;
+    if let (Outcome::Finished(report), Some(recording)) =
+        (&run.outcome, whole.as_ref().or(run.recording.as_ref()))
+    {
+        write_page(arguments.trace.html.as_deref(), &source.scenario(seed), report, recording)?;
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())
 }
 
-/// What these options need of the beginning of a long run.
+/// What these options need of a recording.
 pub(crate) fn recording_limit(arguments: &TraceArguments) -> RecordingLimit {
-    if arguments.trace { RecordingLimit::WHOLE_TRACE } else { RecordingLimit::WHOLE_HISTORY }
+    let limit = if arguments.trace { RecordingLimit::WHOLE_TRACE } else { RecordingLimit::WHOLE_HISTORY };
+    RecordingLimit { has_whole_values: arguments.whole_values, ..limit }
 }
 
 /// Writes the HTML page of a run, if `--html` is given.
 pub(crate) fn write_page(
-    arguments: &TraceArguments,
+    path: Option<&Path>,
     scenario: &Scenario,
     report: &RunReport,
     recording: &Recording,
 ) -> Result<(), Error> {
-    let Some(path) = &arguments.html else { return Ok(()) };
+    let Some(path) = path else { return Ok(()) };
     OutputKind::Page.write(path, &viewer::page(scenario, report, recording))?;
     note(format_args!("wrote {}; open it in a browser", path.display()));
     Ok(())

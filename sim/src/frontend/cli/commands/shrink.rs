@@ -1,20 +1,32 @@
 //! `seaworthy shrink`: finds a small scenario that still fails in the same way.
 
+use super::run::write_page;
+use crate::base::catch_panic::catch_panic;
 use crate::base::program::program;
+use crate::engine::report::{Fingerprint, RunReport, Verdict};
 use crate::engine::run::Simulator;
-use crate::frontend::cli::arguments::{ShrinkArguments, ShrinkLimits};
-use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::engine::trace::RecordingLimit;
+use crate::frontend::cli::arguments::{HumanOrJson, ShrinkArguments, ShrinkLimits};
+use crate::frontend::cli::formats::failure::print_explanation;
+use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
+use crate::frontend::cli::formats::json_output::{self, RunObject, ShrinkObject};
 use crate::frontend::cli::formats::progress::Spinner;
-use crate::frontend::cli::inputs::{NamedRun, find_failure};
+use crate::frontend::cli::formats::shrink_output::summary;
+use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::GOOD;
+use crate::frontend::cli::terminal::output::UNSURE;
 use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::artifact::shell_quoted;
+use crate::output::explanation::explanation_text;
+use crate::scenario::Scenario;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use xxhash_rust::xxh3::xxh3_64;
 
 /// Shrinks a saved failure, or the run of a scenario with a seed.
 pub(crate) fn shrink(
@@ -27,16 +39,14 @@ pub(crate) fn shrink(
     let shrunk = match shrink_failure(simulator, &failure, &arguments.limits, interrupted) {
         Ok(shrunk) => shrunk,
         Err(ShrinkError::Stopped) if interrupted.load(Ordering::Relaxed) => return Ok(Exit::Interrupted),
+        Err(ShrinkError::FailsWithoutBug { .. }) => {
+            return Err(other_failure(&arguments.failure.out, &failure));
+        }
         Err(error) => return Err(Error::Input(error.to_string())),
     };
-    crate::frontend::cli::inputs::saved_shrink_result::save(
-        simulator,
-        &arguments.failure,
-        &failure,
-        &shrunk,
-        &arguments.limits,
-    );
-    write(arguments, &shrunk, output)?;
+    let saved =
+        saved_shrink_result::save(simulator, &arguments.failure, &failure, &shrunk, &arguments.limits);
+    write(simulator, arguments, &shrunk, saved, output)?;
     output.flush()?;
     Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Ok })
 }
@@ -50,6 +60,12 @@ pub(crate) fn shrink_failure(
 ) -> Result<ShrunkScenario, ShrinkError> {
     let started = Instant::now();
     let budget = Duration::from(limits.budget);
+    let without_bugs = without_needless_bugs(simulator, failure);
+    if without_bugs.is_some() {
+        anstream::eprintln!(
+            "{UNSURE}note:{UNSURE:#} the run fails in the same way without the injected bugs, so the result has none"
+        );
+    }
     let spinner = Mutex::new(Spinner::new());
     let options = Options {
         simulator,
@@ -58,7 +74,7 @@ pub(crate) fn shrink_failure(
         stop: &|| interrupted.load(Ordering::Relaxed) || budget <= started.elapsed(),
         progress: &|progress| spinner.lock().expect("no update panics").update(&line(progress)),
     };
-    let shrunk = shrink_scenario(&failure.scenario, failure.seed, &options);
+    let shrunk = shrink_scenario(without_bugs.as_ref().unwrap_or(&failure.scenario), failure.seed, &options);
     spinner.into_inner().expect("no update panics").finish();
     shrunk
 }
@@ -67,26 +83,78 @@ fn line(progress: &Progress) -> String {
     format!("{}: {} after {} candidates", progress.stage, progress.size, grouped(progress.candidates))
 }
 
-/// Writes the scenario to the file or to stdout, and describes it on stderr.
-fn write(arguments: &ShrinkArguments, shrunk: &ShrunkScenario, output: &mut Output) -> Result<(), Error> {
-    let text = shrunk.scenario.to_short_json();
-    let ShrunkScenario { failure, size, candidates, any_seed, seed, stopped, .. } = shrunk;
-    let which_seeds = if *any_seed { "with any seed".to_owned() } else { format!("with seed {seed}") };
-    let end = if *stopped { ", stopped early" } else { "" };
-    anstream::eprintln!(
-        "{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({} tried{end})",
-        counted(*candidates, "candidate"),
-    );
-    match arguments.output.as_ref().filter(|path| *path != "-") {
-        None => output.text(text.as_bytes())?,
-        Some(path) => {
-            OutputKind::ShrunkScenario.write(path, &text)?;
-            let file = shell_quoted(&path.to_string_lossy());
-            output.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
-            output
-                .line(format_args!("View:    {} replay {file} --seed {seed} --html run.html", program()))?;
-            output.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
-        }
+/// The scenario without its injected bugs, if its violation needs none of them.
+fn without_needless_bugs(simulator: &Simulator, NamedRun { scenario, seed }: &NamedRun) -> Option<Scenario> {
+    let cause = |scenario| catch_panic(|| simulator.run(scenario, *seed)).ok()?.cause();
+    let without = (!scenario.injected.is_empty()).then(|| scenario.without_bugs())?;
+    (cause(&without)? == cause(scenario)?).then_some(without)
+}
+
+/// The error for a run that has another failure without its injected bugs. It offers that scenario.
+fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
+    let offer = save_in(out, &scenario.without_bugs()).map(|path| {
+        format!(
+            "; begin with that: {} shrink {} --seed {seed}",
+            program(),
+            shell_quoted(&path.to_string_lossy())
+        )
+    });
+    Error::Input(format!(
+        "the run does not pass without the injected bugs either{}",
+        offer.unwrap_or_default()
+    ))
+}
+
+/// Saves a scenario for a suggested command, or warns that it cannot.
+fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
+    let text = scenario.to_short_json();
+    let path = out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
+    if let Err(error) = fs::create_dir_all(out).and_then(|()| fs::write(&path, text)) {
+        anstream::eprintln!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display());
+        return None;
     }
-    Ok(())
+    Some(path)
+}
+
+/// Writes the scenario to the file or to stdout, and then the report of its run. `saved` is a file that has it already.
+fn write(
+    simulator: &Simulator,
+    arguments: &ShrinkArguments,
+    shrunk: &ShrunkScenario,
+    saved: Option<PathBuf>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let ShrunkScenario { scenario, seed, .. } = shrunk;
+    let is_json = arguments.format == HumanOrJson::Json;
+    let named = arguments.output.as_ref().filter(|path| *path != "-");
+    match named {
+        Some(path) => OutputKind::ShrunkScenario.write(path, &scenario.to_short_json())?,
+        None if is_json => {}
+        None => output.text(scenario.to_short_json().as_bytes())?,
+    }
+    output.flush()?;
+    let file = named.cloned().or(saved).or_else(|| save_in(&arguments.failure.out, scenario));
+    let file = file.as_deref().map(Path::to_string_lossy);
+    let (report, mut recording) = simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, *seed);
+    recording.is_shrunk = true;
+    // The scenario expects the violation, but the reader is looking for it.
+    let verdict = if report.violation.is_some() { Verdict::Violation } else { report.verdict };
+    let failed = RunReport { verdict, ..report.clone() };
+    let stderr = &mut Output::stderr();
+    stderr.line(summary(shrunk))?;
+    if is_json {
+        let run = RunObject::new(&failed, explanation_text(&report, &recording), None);
+        json_output::shrink(output, &ShrinkObject::new(shrunk, file.as_deref(), run))?;
+    } else if !report.is_interrupted() {
+        verdict_and_identity(stderr, &failed)?;
+        print_explanation(stderr, None, &report, &recording)?;
+    }
+    stderr.flush()?;
+    write_page(arguments.html.as_deref(), scenario, &report, &recording)?;
+    let Some(file) = file.as_deref().map(shell_quoted) else { return Ok(()) };
+    let commands = if named.is_some() && !is_json { output } else { stderr };
+    commands.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
+    commands.line(format_args!("View:    {} replay {file} --seed {seed} --html run.html", program()))?;
+    commands.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
+    Ok(commands.flush()?)
 }

@@ -64,8 +64,13 @@ pub(crate) fn run(output: &mut Output, report: &RunReport) -> io::Result<()> {
         "operations",
         &[("ok", operations.ok), ("failed", operations.fail), ("unknown", operations.info)],
     )?;
-    let faults: Vec<_> = report.faults.iter().map(|(name, count)| (*name, *count)).collect();
+    let faults: Vec<_> = report.faults.iter().map(|(name, count)| (fault_name(name), *count)).collect();
     if faults.is_empty() { Ok(()) } else { row(output, "faults", &faults) }
+}
+
+/// A system that is no Raft may have no elections.
+fn fault_name(name: &str) -> &str {
+    if name == "campaign" && !is_raft() { "early timeout" } else { name }
 }
 
 /// Prints the features of a random scenario, in the same form.
@@ -74,7 +79,8 @@ pub(crate) fn swarm_features(
     system: &SystemDescription,
     scenario: &Scenario,
 ) -> io::Result<()> {
-    let items: Vec<String> = describe_for(system, scenario).split(", ").map(str::to_owned).collect();
+    let items: Vec<String> =
+        describe_for(system, scenario).split(", ").map(|item| fault_name(item).to_owned()).collect();
     list(output, FAINT, "  features  ", &items)
 }
 
@@ -91,7 +97,7 @@ pub(crate) fn untested_faults(output: &mut Output, summary: &Summary) -> io::Res
         return Ok(());
     }
     let item = |(name, runs)| format!("{name} (enabled in {})", counted(runs, "run"));
-    let items: Vec<_> = faults.iter().map(|(name, runs)| (*name, *runs)).map(item).collect();
+    let items: Vec<_> = faults.iter().map(|(name, runs)| (fault_name(name), *runs)).map(item).collect();
     list(output, UNSURE, "untested faults:", &items)
 }
 
@@ -103,6 +109,9 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
             run.cutoff.words(),
             run.replay_command()
         ))?;
+    }
+    if let Some(detail) = summary.reached.cutoff_detail.as_ref().filter(|_| 0 < summary.tally.cutoffs) {
+        output.line(format_args!("  in one undecided run, {detail}"))?;
     }
     match summary.tally.cutoffs - summary.undecided.len() as u64 {
         0 => Ok(()),

@@ -2,16 +2,20 @@
 
 #[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
+use super::shrink_output::ShownSize;
 use crate::engine::report::{Reached, RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
 use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
+use crate::search::shrink::ShrunkScenario;
 use crate::search::sweep::ExaminedRun;
 use crate::search::sweep::{CauseGroup, Failure, Outcome, ShardResult, Summary};
 use serde::Serialize;
+use serde_json::Value;
 use std::io;
+use std::path::Path;
 use std::time::Duration;
 
 /// One line of output. The field `type` has the name of the variant.
@@ -21,12 +25,9 @@ enum Line<'a> {
     /// A record of the trace.
     Trace(Versioned<TraceRecord>),
     /// A run that ended with a verdict.
-    Run {
-        #[serde(flatten)]
-        record: Box<RunRecord>,
-        #[serde(flatten)]
-        reached: &'a Reached,
-    },
+    Run(&'a RunObject<'a>),
+    /// The result of `seaworthy shrink`.
+    Shrink(Versioned<&'a ShrinkObject<'a>>),
     /// A run that panicked or was not deterministic.
     Failure(Versioned<&'a Failure>),
     /// A whole sweep.
@@ -45,6 +46,60 @@ enum Line<'a> {
     Bugs(&'a BugsReport),
     /// The results of `seaworthy bugs --study`.
     Study(&'a Study),
+}
+
+/// A run, with what is known about its failure.
+#[derive(Serialize)]
+pub(crate) struct RunObject<'a> {
+    #[serde(flatten)]
+    record: RunRecord,
+    #[serde(flatten)]
+    reached: &'a Reached,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    explanation: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    artifact: Option<String>,
+    /// How the run compares with the saved one that it repeats.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) replay: Option<&'static str>,
+}
+
+impl<'a> RunObject<'a> {
+    pub(crate) fn new(report: &'a RunReport, explanation: Option<String>, folder: Option<&Path>) -> Self {
+        let artifact = folder.map(|folder| folder.display().to_string());
+        Self {
+            record: RunRecord::new(report, None),
+            reached: &report.reached,
+            explanation,
+            artifact,
+            replay: None,
+        }
+    }
+
+    pub(crate) fn print(&self, output: &mut Output) -> io::Result<()> {
+        output.json(&Line::Run(self))
+    }
+}
+
+/// The small scenario, with its run.
+#[derive(Serialize)]
+pub(crate) struct ShrinkObject<'a> {
+    scenario: Value,
+    file: Option<&'a str>,
+    seed: u64,
+    any_seed: bool,
+    size: ShownSize,
+    candidates: u64,
+    stopped: bool,
+    run: RunObject<'a>,
+}
+
+impl<'a> ShrinkObject<'a> {
+    pub(crate) fn new(shrunk: &ShrunkScenario, file: Option<&'a str>, run: RunObject<'a>) -> Self {
+        let ShrunkScenario { seed, any_seed, candidates, stopped, .. } = *shrunk;
+        let scenario = serde_json::from_str(&shrunk.scenario.to_short_json()).expect("it is JSON");
+        Self { scenario, file, seed, any_seed, size: ShownSize::of(shrunk), candidates, stopped, run }
+    }
 }
 
 /// Adds the schema version to an object that has none.
@@ -66,16 +121,28 @@ pub(crate) fn trace_line(output: &mut Output, line: &TraceLine) -> io::Result<()
     output.json(&Line::Trace(Versioned::new(TraceRecord::from(line))))
 }
 
-/// Prints the report of a run, with its real time if `wall` is given.
-pub(crate) fn report(output: &mut Output, report: &RunReport, wall: Option<Duration>) -> io::Result<()> {
-    output.json(&Line::Run { record: Box::new(RunRecord::new(report, wall)), reached: &report.reached })?;
-    output.flush()
+/// Prints the result of `seaworthy shrink`.
+pub(crate) fn shrink(output: &mut Output, result: &ShrinkObject<'_>) -> io::Result<()> {
+    output.json(&Line::Shrink(Versioned::new(result)))
 }
 
 /// Prints the outcome of a run.
 pub(crate) fn run(output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
+    timed_run(output, run, None)
+}
+
+/// The same with its real time, if `wall` is given.
+pub(crate) fn timed_run(
+    output: &mut Output,
+    run: &ExaminedRun<'_>,
+    wall: Option<Duration>,
+) -> io::Result<()> {
     match (&run.outcome, run.failure()) {
-        (Outcome::Finished(finished), _) => report(output, finished, None)?,
+        (Outcome::Finished(report), _) => {
+            let mut object = RunObject::new(report, run.explanation(), run.folder());
+            object.record.wall_seconds = wall.map(|wall| wall.as_secs_f64());
+            object.print(output)?;
+        }
         (_, Some(found)) => failure(output, found)?,
         (_, None) => unreachable!("a run without a report is a failure"),
     }

@@ -7,6 +7,7 @@ pub(super) mod failure;
 #[cfg(feature = "cli")]
 pub(super) mod check_output;
 pub(super) mod json_output;
+pub(super) mod shrink_output;
 pub(super) mod junit_output;
 pub(super) mod github_output;
 pub(super) mod progress;

@@ -35,7 +35,7 @@ pub(crate) enum Input {
 
 pub(crate) struct Run {
     pub(crate) scenario: Box<Scenario>,
-    seed: u64,
+    pub(crate) seed: u64,
     /// The random numbers of an input of `schedule` or [`System::fuzz`](crate::System::fuzz), which has no seed.
     pub(crate) random_bytes: Option<Vec<u8>>,
 }

@@ -4,6 +4,7 @@ use crate::base::catch_panic::catch_panic;
 use crate::engine::report::{Fingerprint, RunReport};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
+use crate::frontend::cli::formats::shrink_output::ShownSize;
 use crate::frontend::cli::inputs::NamedRun;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::output::note;
@@ -14,14 +15,14 @@ use std::path::{Path, PathBuf};
 
 const SHRUNK: &str = "shrink-result.json";
 
-/// Saves the result of a search that has ended by itself, if the failure has a folder.
+/// Saves the result of a search that has ended by itself, if the failure has a folder. Returns the file.
 pub(crate) fn save(
     simulator: &Simulator,
     arguments: &FailureArguments,
     failure: &NamedRun,
     shrunk: &ShrunkScenario,
     limits: &ShrinkLimits,
-) {
+) -> Option<PathBuf> {
     let had_too_few = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
     if !shrunk.stopped
         && !had_too_few
@@ -30,8 +31,9 @@ pub(crate) fn save(
         && OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).is_ok()
     {
         // The folder may be read-only. Then `keep` shrinks again.
-        let _ = fs::write(path, shrunk.scenario.to_short_json());
+        return fs::write(&path, shrunk.scenario.to_short_json()).ok().map(|()| path);
     }
+    None
 }
 
 /// The failure itself if it is a result of `shrink`, or else the saved result if that still fails in the same way.
@@ -46,11 +48,12 @@ pub(crate) fn find(
         let (scenario, _) = simulator.system().load(&path(arguments, report)?).ok()?;
         let seed = scenario.seeds.first().copied().unwrap_or(failure.seed);
         let shrunk = ShrunkScenario::recognize(simulator, &scenario, seed)?;
-        (shrunk.failure.property() == report.violated() && scenario.injected == failure.scenario.injected)
+        (simulator.run(&scenario, seed).cause() == report.cause()
+            && scenario.injected == failure.scenario.injected)
             .then_some(shrunk)
     };
     let shrunk = ShrunkScenario::recognize(simulator, &failure.scenario, failure.seed).or_else(saved)?;
-    note(format_args!("already shrunk to {}", shrunk.size));
+    note(format_args!("already shrunk to {}", ShownSize::of(&shrunk)));
     Some(shrunk)
 }
 

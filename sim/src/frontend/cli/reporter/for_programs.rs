@@ -1,13 +1,12 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
 use super::{Reporter, SingleRun, TracePrinter};
-use crate::engine::report::RunReport;
+use crate::engine::report::{RunReport, Verdict};
 use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::advise;
-use crate::frontend::cli::formats::{github_output, json_output, junit_output};
-use crate::search::sweep::{ExaminedRun, Outcome, Plan, Shard, ShardResult, Summary};
+use crate::frontend::cli::formats::{github_output, human_output, json_output, junit_output};
+use crate::search::sweep::{ExaminedRun, Plan, Shard, ShardResult, Summary};
 use std::io;
-use std::time::Duration;
 
 pub(super) struct Json {
     /// Whether a sweep prints each run, besides its summary.
@@ -27,19 +26,18 @@ impl Reporter for Json {
         true
     }
 
-    fn verdict_of_single_run(
-        &self,
-        output: &mut Output,
-        report: &RunReport,
-        wall: Duration,
-    ) -> io::Result<()> {
-        json_output::report(output, report, Some(wall))
+    /// The object names the folder, so it has to wait. The failure must be known even if saving it takes all memory.
+    fn verdict_of_single_run(&self, _: &mut Output, report: &RunReport) -> io::Result<()> {
+        match report.verdict {
+            Verdict::Violation | Verdict::Expectation => {
+                human_output::verdict_and_identity(&mut Output::stderr(), report)
+            }
+            Verdict::Ok | Verdict::Cutoff => Ok(()),
+        }
     }
 
-    fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, _: SingleRun) -> io::Result<()> {
-        if !matches!(run.outcome, Outcome::Finished(_)) {
-            json_output::run(output, run)?;
-        }
+    fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()> {
+        json_output::timed_run(output, run, Some(how.wall))?;
         advise_on_stderr(run)
     }
 

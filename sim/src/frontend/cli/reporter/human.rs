@@ -11,7 +11,6 @@ use crate::frontend::cli::formats::{human_output, marks_output, sweep_coverage};
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
-use std::time::Duration;
 
 /// The most runs of one cause that are listed after the smallest.
 const OTHERS_MAX: usize = 3;
@@ -27,7 +26,7 @@ impl Reporter for Human {
         output.line("")
     }
 
-    fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport, _: Duration) -> io::Result<()> {
+    fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport) -> io::Result<()> {
         human_output::run(output, report)?;
         marks_output::print_run(output, &report.reached)
     }
@@ -39,7 +38,8 @@ impl Reporter for Human {
             if matches!(source, Source::Generated { .. }) && !is_quiet() {
                 human_output::swarm_features(output, simulator.system(), &source.scenario(run.seed))?;
             }
-            if let Some(recording) = run.recording.as_ref().filter(|_| has_failed && !how.is_traced) {
+            let is_explained = (has_failed || report.violation.is_some()) && !how.is_traced;
+            if let Some(recording) = run.recording.as_ref().filter(|_| is_explained) {
                 print_explanation(output, Some(source), report, recording)?;
             }
         }

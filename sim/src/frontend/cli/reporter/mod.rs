@@ -20,6 +20,8 @@ pub(super) type TracePrinter = fn(&mut Output, &TraceLine) -> io::Result<()>;
 pub(super) struct SingleRun {
     /// Whether its trace was printed.
     pub(super) is_traced: bool,
+    /// The real time that it took.
+    pub(super) wall: Duration,
 }
 
 /// Prints results in one format. By default an event prints nothing.
@@ -39,8 +41,8 @@ pub(super) trait Reporter {
         Ok(())
     }
 
-    /// A run of `run` has ended with a verdict, after `wall` of real time. It is not saved or explained yet.
-    fn verdict_of_single_run(&self, _: &mut Output, _: &RunReport, _wall: Duration) -> io::Result<()> {
+    /// A run of `run` has ended with a verdict. It is not saved or explained yet.
+    fn verdict_of_single_run(&self, _: &mut Output, _: &RunReport) -> io::Result<()> {
         Ok(())
     }
 

@@ -53,7 +53,7 @@ fn destination(command: &Command) -> Option<(PathBuf, Option<Format>)> {
     Some(match command {
         Command::Run(run) => (run.outcome.out.clone(), Some(run.outcome.format)),
         Command::Sweep(sweep) => (sweep.outcome.out.clone(), Some(sweep.outcome.format)),
-        Command::Replay(replay) => (replay.failure.out.clone(), Some(Format::Human)),
+        Command::Replay(replay) => (replay.failure.out.clone(), Some(replay.format.into())),
         Command::Shrink(shrink) => (shrink.failure.out.clone(), None),
         Command::Keep(keep) => (keep.failure.out.clone(), None),
         Command::Bugs(_) => (out_of_environment(), None),

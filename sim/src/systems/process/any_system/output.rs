@@ -5,7 +5,7 @@ use crate::base::short_text::printable;
 use crate::interface::replica::MessageName;
 use crate::systems::process::annotations::{Annotations, FactJson};
 use crate::systems::process::json_commands::Versions;
-use crate::systems::process::line::{QUOTED_MAX, error_or_invalid, parse};
+use crate::systems::process::line::{error_or_invalid, parse};
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
 use serde::de::{Error, IgnoredAny};
@@ -123,7 +123,7 @@ impl<'de> Deserialize<'de> for Message {
 
 impl fmt::Debug for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&printable(self.json.get(), 100 * QUOTED_MAX))
+        f.write_str(&printable(self.json.get(), usize::MAX))
     }
 }
 

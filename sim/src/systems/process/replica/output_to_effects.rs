@@ -2,10 +2,12 @@
 
 use super::{ProcessReplica, ProcessWrite};
 use crate::base::property::{Property, Violation, rule};
+use crate::base::short_text::debug_up_to;
 use crate::interface::replica::Effects;
 use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use crate::interface::replica::kv_service::Consensus;
 use crate::systems::process::annotations::state_facts;
+use crate::systems::process::line::QUOTED_MAX;
 use crate::systems::process::message::Message;
 use crate::systems::process::output::{Output, Record};
 use crate::systems::process::remote_node::READ_ENTRY;
@@ -63,10 +65,11 @@ impl ProcessReplica {
             return Ok(Rc::clone(chain_length));
         }
         let detail = format!(
-            "{} and {} answer each other endlessly: one step has led to {} messages and no change of a disk; the last is {received:?}",
+            "{} and {} answer each other endlessly: one step has led to {} messages and no change of a disk; the last is {}",
             facts.from,
             facts.to,
-            chain_length.get()
+            chain_length.get(),
+            debug_up_to(received, QUOTED_MAX)
         );
         Err(rule::NO_ENDLESS_LOOP.violation(None, detail))
     }

@@ -1,0 +1,141 @@
+//! The names of types and fields in the text of a value: in its `Debug` form, in JSON, or as Go and Java print it.
+
+use super::bracketed_text::{Group, items};
+
+/// An object with more keys is a map.
+const FIELDS_MAX: usize = 32;
+
+/// The fields in which an envelope holds its message.
+const BODY_FIELDS: [&str; 8] = ["body", "msg", "message", "payload", "kind", "msg_type", "rpc", "inner"];
+
+/// The fields by which Rafts match the replies that confirm a read.
+const ROUND_FIELDS: [&str; 6] = ["round", "read_round", "seq", "seqno", "read_seq", "context"];
+
+/// Which names of a value stay, from most to fewest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Names {
+    All,
+    /// `term: 3` for `term: Some(Term(3))` and for `"term":3`.
+    WithoutWrappers,
+    /// Besides, only the outermost struct names its fields.
+    OuterFields,
+    /// Only the outermost types, which are the kind of a message.
+    OuterTypes,
+}
+
+impl Names {
+    /// A text without brackets, with the names of fields that stay. It `is_nested` in a field of the outermost struct.
+    pub(super) fn of_fields(self, text: &str, is_nested: bool) -> String {
+        if self == Self::All {
+            return text.to_owned();
+        }
+        let stays = self == Self::WithoutWrappers || self == Self::OuterFields && !is_nested;
+        let (mut kept, mut rest) = (String::new(), text);
+        loop {
+            if let Some((name, value)) = field(rest) {
+                kept.extend([name, ": "].into_iter().filter(|_| stays));
+                rest = value;
+            }
+            // Go separates fields by spaces.
+            match rest.split_once(' ').filter(|(value, _)| !value.contains('"')) {
+                Some((value, others)) => (kept, rest) = (kept + value + " ", others),
+                None => return kept + rest,
+            }
+        }
+    }
+
+    /// Whether the name before a group goes. It may be that of a variant, which is a value, unless its field repeats it.
+    pub(super) fn drops_type(self, group: &Group<'_>, is_nested: bool) -> bool {
+        let (before, name) = split_type(group.before);
+        if self == Self::All || name.is_empty() {
+            return false;
+        }
+        let last_word = name[name.rfind(char::is_uppercase).unwrap_or(0)..].to_lowercase();
+        let says_nothing =
+            ["id", "index", "term"].contains(&&*last_word) || before.to_lowercase().contains(&last_word);
+        let holds_number = group.inside.parse::<i128>().is_ok();
+        name == "Some"
+            || says_nothing && (holds_number || self == Self::OuterFields)
+            || is_nested && self == Self::OuterTypes
+    }
+}
+
+/// `("last: ", "Position")` for `last: Position `. The name is empty if the text ends with none.
+pub(super) fn split_type(before: &str) -> (&str, &str) {
+    let start = before.trim_end().trim_end_matches(is_in_name).len();
+    let name = before[start..].trim_end();
+    if name.starts_with(char::is_uppercase) { (&before[..start], name) } else { (before, "") }
+}
+
+/// Whether these items are the fields of an object, not those of a list or a map.
+pub(super) fn are_fields(items: &[&str]) -> bool {
+    items.len() <= FIELDS_MAX && items.len() < 2 * items.iter().filter_map(|item| field(item)).count()
+}
+
+/// Whether a text begins with the field in which an envelope holds its message.
+pub(super) fn is_body(item: &str) -> bool {
+    field(item).is_some_and(|(name, _)| BODY_FIELDS.contains(&name))
+}
+
+/// The name and the value of `term: 3`, `"term":3` or `term=3`. Keys such as `a` and `n1` are data.
+fn field(item: &str) -> Option<(&str, &str)> {
+    let quote = if item.starts_with('"') { "\"" } else { "" };
+    let item = &item[quote.len()..];
+    let (name, rest) = item.split_at(item.find(|c: char| !c.is_ascii_alphabetic() && c != '_')?);
+    let value = rest.strip_prefix(quote)?.strip_prefix([':', '='])?;
+    (1 < name.len() && !value.starts_with(':')).then(|| (name, value.trim_start()))
+}
+
+fn is_in_name(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
+}
+
+/// `Append` for a message of the kind `Raft` in `Raft(Append { .. })` or in `Raft { from: 1, body: Append { .. } }`.
+pub(super) fn wrapped_kind<'a>(kind: &str, message: &'a str) -> Option<&'a str> {
+    let outer = Group::first(message).filter(|outer| outer.before.trim_end() == kind)?;
+    let is_tuple = outer.open == '(';
+    items(outer.inside).into_iter().find_map(|item| {
+        let body = if is_tuple { item } else { field(item).filter(|_| is_body(item))?.1 };
+        let group = Group::first(body);
+        let (before, name) = split_type(group.map_or(body, |group| group.before));
+        let is_data = group.is_some_and(|group| {
+            group.request().is_some() || Names::WithoutWrappers.drops_type(&group, false)
+        });
+        let is_kind = before.is_empty() && !["", "None", kind].contains(&name) && !is_data;
+        is_kind.then(|| wrapped_kind(name, body).filter(|_| name.ends_with("Message")).unwrap_or(name))
+    })
+}
+
+/// The number by which a message of a Raft says which reads it confirms.
+pub(super) fn round(message: &str) -> Option<u64> {
+    let mut fields = message.split([',', '{']).filter_map(|item| field(item.trim_start()));
+    let (_, value) = fields.find(|(name, _)| ROUND_FIELDS.contains(name))?;
+    let value = value.rsplit('(').next()?;
+    value[..value.find(|c: char| !c.is_ascii_digit()).unwrap_or(value.len())].parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kind_inside_a_wrapper_is_found() {
+        for (message, kind) in [
+            ("Raft(AppendCall { term: Term(1) }, [])", Some("AppendCall")),
+            ("Raft(NodeId(1), Ping)", Some("Ping")),
+            ("Raft(Message { from: 1, body: Vote(true) })", Some("Vote")),
+            ("Raft { from: Address(1), msg: Ack(7) }", Some("Ack")),
+            ("Raft { ballot: Ballot { number: 1 } }", None),
+            ("Raft(Term(3), Some(1), None, \"Text\")", None),
+        ] {
+            assert_eq!(wrapped_kind("Raft", message), kind, "{message}");
+        }
+    }
+
+    #[test]
+    fn the_round_of_a_message_is_found() {
+        let messages =
+            ["Reply { round: Round(7), ok: true }", r#"{"to":2,"seq":12}"#, "A { context: [1, 2] }"];
+        assert_eq!(messages.map(round), [Some(7), Some(12), None]);
+    }
+}

@@ -1,0 +1,46 @@
+//! Prints a run that `replay` has repeated, whatever has named it.
+
+use super::run::print_trace;
+use crate::engine::report::{RunReport, Verdict};
+use crate::engine::trace::Recording;
+use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
+use crate::frontend::cli::formats::{failure, human_output, json_output};
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::search::sweep::{Failure, Outcome, Panic, Source};
+
+/// Prints the trace if it is wanted, and the report if the output is for people.
+pub(super) fn show(
+    arguments: &ReplayArguments,
+    source: Option<&Source>,
+    (report, recording): (&RunReport, &Recording),
+    output: &mut Output,
+) -> Result<(), Error> {
+    if arguments.trace.trace {
+        print_trace(&arguments.trace, arguments.format.into(), recording, output)?;
+    }
+    if arguments.format == HumanOrJson::Human {
+        human_output::run(output, report)?;
+        // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
+        if (report.violation.is_some() || report.verdict != Verdict::Ok) && !arguments.trace.trace {
+            failure::print_explanation(output, source, report, recording)?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints a panic outside of the steps of a node.
+pub(super) fn panicked(
+    arguments: &ReplayArguments,
+    source: &Source,
+    seed: u64,
+    panic: Panic,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    if arguments.format == HumanOrJson::Human {
+        failure::panicked(output, source, seed, &panic)?;
+    } else if let Some(found) = Failure::of(source.name(), source.argument(), seed, &Outcome::Panicked(panic))
+    {
+        json_output::failure(output, &found)?;
+    }
+    Ok(Exit::Internal)
+}

@@ -1,0 +1,35 @@
+//! What is left of a run after shrinking is needed for its failure. So its explanation has all of that, whatever the ranks are.
+
+use super::steps::{Effect, Fate, Input, Step, Steps};
+use crate::engine::network::LossCause;
+
+/// The most operations that are all shown. With more, shrinking has ended long before its goal.
+const OPERATIONS_MAX: usize = 200;
+
+/// The most steps of any other kind that are all shown.
+const OTHERS_MAX: usize = 20;
+
+/// The positions of the steps that the explanation of a shrunk run shows in any case.
+pub(super) fn required_steps(run: &Steps) -> Vec<usize> {
+    let mut required = Vec::new();
+    if run.operations.len() <= OPERATIONS_MAX {
+        for steps in run.operations.values() {
+            required.push(steps.began);
+            required.extend(steps.served.map(|(_, replied)| replied).into_iter().chain(steps.ended));
+        }
+    }
+    let kinds: [fn(&Step) -> bool; 3] = [
+        |step| step.is_disturbance(),
+        |step| step.early_by.is_some() || matches!(step.input, Input::Local) && !step.effects.is_empty(),
+        |step| {
+            step.effects.iter().any(|it| matches!(it, Effect::Sent { fate: Fate::Lost(LossCause::Rule), .. }))
+        },
+    ];
+    for is_of_kind in kinds {
+        let steps = Vec::from_iter((0..run.steps.len()).filter(|step| is_of_kind(&run.steps[*step])));
+        if steps.len() <= OTHERS_MAX {
+            required.extend(steps);
+        }
+    }
+    required
+}

@@ -1,0 +1,49 @@
+//! In a system without elections, a `campaign` only makes timers expire. A scenario says that better by waiting, or by a jump
+//! of the clock.
+
+use super::search::Search;
+use crate::base::time::{Span, Time};
+use crate::engine::trace::{Record, Recording};
+use crate::scenario::model::{Action, Scenario};
+use seaworthy_core::role::Role;
+
+/// The times that may pass instead of a campaign.
+const WAITS: [Span; 3] = [Span::millis(100), Span::millis(300), Span::seconds(1)];
+
+/// Replaces each campaign that its node has ignored, if the failure allows it.
+pub(super) fn replace_ignored_campaigns(search: &mut Search<'_>) {
+    for number in (0..search.best.timeline.len()).rev() {
+        let Some(event) = search.best.timeline.get(number).cloned() else { continue };
+        let Action::Campaign(node) = event.action else { continue };
+        let Some((_, recording)) = search.recorded().filter(|(_, run)| !has_elections(run)) else { return };
+        let jumps = recording.trace.iter().filter_map(|line| match line.record? {
+            Record::ClockJumped { by, .. } if line.at == Time::ZERO + event.at => Some(by.0),
+            _ => None,
+        });
+        let Some(jump) = jumps.reduce(u64::saturating_add) else { continue };
+        // A random timer needs a longer jump at other seeds.
+        let jumps = [Span::millis(jump.div_ceil(1_000_000)), search.best.cluster.election_timeout_max];
+        search.take(WAITS.len() + jumps.len(), &|scenario, choice| {
+            let Some(jump) = choice.checked_sub(WAITS.len()) else {
+                return Some(waiting(scenario, number, WAITS[choice]));
+            };
+            let mut jumping = scenario.clone();
+            jumping.timeline[number].action = Action::JumpClock { node, by: jumps[jump] };
+            Some(jumping)
+        });
+    }
+}
+
+fn has_elections(recording: &Recording) -> bool {
+    let is_election =
+        |record| matches!(record, Record::Became { term, role, .. } if 0 < term.0 || role == Role::Candidate);
+    !recording.has_own_words || recording.trace.iter().filter_map(|line| line.record).any(is_election)
+}
+
+/// The scenario in which time passes instead of the event `number`.
+fn waiting(scenario: &Scenario, number: usize, wait: Span) -> Scenario {
+    let mut waiting = Scenario { duration: Span(scenario.duration.0 + wait.0), ..scenario.clone() };
+    waiting.timeline.remove(number);
+    waiting.timeline[number..].iter_mut().for_each(|event| event.at = Span(event.at.0 + wait.0));
+    waiting
+}
