@@ -33,6 +33,7 @@ impl Checkers {
 
     /// A node has taken a step.
     pub(super) fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
+        self.observed.begin_step(view);
         let observed = &self.observed;
         let node = observed.node(view.node);
         assert!(node.up, "{} took a step while it was down", view.node);

@@ -177,6 +177,7 @@ impl ObservedCluster {
         observed.disk_snapshot = snapshot.map(|snapshot| snapshot.last);
         observed.log.copy_from(&observed.disk_log);
         observed.up = true;
+        observed.is_starting = true;
         observed.appended_from = None;
         observed.log_was_replaced = false;
         observed.snapshot = observed.disk_snapshot;
@@ -191,6 +192,15 @@ impl ObservedCluster {
         observed.reconfigured = true;
         observed.last_view = ViewSummary::booted(hard_state, &observed.log, observed.applied);
         Ok(())
+    }
+
+    /// In its first step, a node has the configuration of its disk, and not that from before the crash. `membership_safety`
+    /// compares the one that it shows with that disk.
+    pub(crate) fn begin_step(&mut self, view: &View) {
+        let observed = self.node_mut(view.node);
+        if std::mem::take(&mut observed.is_starting) {
+            observed.membership = Arc::clone(&view.membership);
+        }
     }
 
     /// Whether a snapshot up to `last` replaces the whole log of `node`, rather than the beginning of it.

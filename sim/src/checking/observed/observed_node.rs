@@ -34,6 +34,8 @@ pub(crate) struct ObservedNode {
     pub(crate) appended_from: Option<LogIndex>,
     /// Whether a snapshot has replaced its whole log since its latest step.
     pub(crate) log_was_replaced: bool,
+    /// The node has taken no step since its start.
+    pub(crate) is_starting: bool,
     /// The last index of the snapshot from which it restored its state since its latest step, if it did.
     pub(crate) restored_from: Option<LogIndex>,
     /// The last index that its state contains, by applying entries or from a snapshot.
@@ -78,6 +80,7 @@ impl ObservedNode {
             reconfigured: false,
             appended_from: None,
             log_was_replaced: false,
+            is_starting: false,
             restored_from: None,
             applied: LogIndex::ZERO,
             snapshot: None,

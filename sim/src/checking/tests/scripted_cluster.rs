@@ -454,6 +454,13 @@ impl ScriptedCluster {
         self.observe_boot(node, false);
     }
 
+    /// A node starts again, and leads in its first step, in the term on its disk.
+    pub(super) fn boot_as_leader(&mut self, node: u64) {
+        *self.node(node) = ScriptedNode::booted(self.node(node).disk.clone(), self.nodes.len());
+        self.observe_disk_at_boot(node, false);
+        self.lead(node);
+    }
+
     /// A node starts from this disk, in a state that may differ from the snapshot's.
     pub(super) fn boot_as(&mut self, node: u64, disk: Disk, state: u64) {
         let count = self.nodes.len();
@@ -571,6 +578,11 @@ impl ScriptedCluster {
     }
 
     fn observe_boot(&mut self, node: u64, initial: bool) {
+        self.observe_disk_at_boot(node, initial);
+        self.step(node);
+    }
+
+    fn observe_disk_at_boot(&mut self, node: u64, initial: bool) {
         let disk = self.node(node).disk.clone();
         let base = usize::try_from(disk.base).unwrap();
         let mut log = self.facts(&disk.log[base..]);
@@ -582,7 +594,6 @@ impl ScriptedCluster {
             log: &log,
             initial,
         });
-        self.step(node);
     }
 }
 
