@@ -19,6 +19,7 @@ pub mod scalar;
 
 pub(crate) mod bundle;
 pub(crate) mod diagnostic;
+mod duration_spelling;
 mod reading;
 mod json_format;
 mod validation;

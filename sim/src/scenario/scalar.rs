@@ -1,5 +1,6 @@
 //! The scalar values of scenario files: durations, probabilities, and targets by number or role.
 
+use super::duration_spelling::right_spelling;
 use crate::base::time::Span;
 use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
@@ -82,33 +83,39 @@ impl std::str::FromStr for Span {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        const RIGHT: &str =
-            "a duration is a number and a unit, as in \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)";
-        let split = text.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or(RIGHT)?;
-        let (number, unit) = text.split_at(split);
-        let unit: u64 = match unit {
-            "ns" => 1,
-            "us" => 1_000,
-            "ms" => 1_000_000,
-            "s" => 1_000_000_000,
-            "min" => 60_000_000_000,
-            "h" => 3_600_000_000_000,
-            _ => return Err(RIGHT.into()),
-        };
-        let (whole, part) = number.split_once('.').unwrap_or((number, "0"));
-        let whole: u64 = whole.parse().map_err(|_| RIGHT)?;
-        if part.is_empty() || part.len() > 9 {
-            return Err(RIGHT.into());
-        }
-        let scale = 10u64.pow(part.len() as u32);
-        let part: u64 = part.parse().map_err(|_| RIGHT)?;
-        let (unit, scale) = (u128::from(unit), u128::from(scale));
-        if u128::from(part) * unit % scale != 0 {
-            return Err("a duration is a whole number of nanoseconds".into());
-        }
-        let nanos = u128::from(whole) * unit + u128::from(part) * unit / scale;
-        u64::try_from(nanos).map(Self).map_err(|_| "a duration is at most about 584 years".into())
+        parse_duration(text).map_err(|why| {
+            right_spelling(text, parse_duration).map_or(why, |right| format!("write \"{right}\""))
+        })
     }
+}
+
+fn parse_duration(text: &str) -> Result<Span, String> {
+    const RIGHT: &str =
+        "a duration is a number and a unit, as in \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)";
+    let split = text.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or(RIGHT)?;
+    let (number, unit) = text.split_at(split);
+    let unit: u64 = match unit {
+        "ns" => 1,
+        "us" => 1_000,
+        "ms" => 1_000_000,
+        "s" => 1_000_000_000,
+        "min" => 60_000_000_000,
+        "h" => 3_600_000_000_000,
+        _ => return Err(RIGHT.into()),
+    };
+    let (whole, part) = number.split_once('.').unwrap_or((number, "0"));
+    let whole: u64 = whole.parse().map_err(|_| RIGHT)?;
+    if part.is_empty() || part.len() > 9 {
+        return Err(RIGHT.into());
+    }
+    let scale = 10u64.pow(part.len() as u32);
+    let part: u64 = part.parse().map_err(|_| RIGHT)?;
+    let (unit, scale) = (u128::from(unit), u128::from(scale));
+    if u128::from(part) * unit % scale != 0 {
+        return Err("a duration is a whole number of nanoseconds".into());
+    }
+    let nanos = u128::from(whole) * unit + u128::from(part) * unit / scale;
+    u64::try_from(nanos).map(Span).map_err(|_| "a duration is at most about 584 years".into())
 }
 
 impl Serialize for Span {

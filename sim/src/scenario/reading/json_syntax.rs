@@ -40,7 +40,11 @@ pub(super) fn tree<'t>(name: &str, text: &'t str) -> Result<Value<'t>, Diagnosti
         return Err(too_large(name, text.len() as u64));
     }
     let tree = strict(text).and_then(|strict| check_limits(&strict).and_then(|()| parse(text, &strict)));
-    tree.map_err(|error| error.into_diagnostics(name, text))
+    tree.map_err(|error| {
+        let other = super::other_formats::recognize(name, text);
+        let other = other.map(|(message, help)| SyntaxError::new("E0101", error.offset, message, help));
+        other.unwrap_or(error).into_diagnostics(name, text)
+    })
 }
 
 /// The error for a text of `bytes` bytes.
@@ -171,6 +175,12 @@ fn explain(text: &str, error: &serde_json::Error) -> SyntaxError {
         return SyntaxError {
             length: 3,
             ..SyntaxError::new("E0006", offset, message, "remove this invisible character")
+        };
+    }
+    if after.starts_with(['“', '”', '„', '‘', '’']) {
+        return SyntaxError {
+            length: 3,
+            ..at("this is a typographic quote", "use the straight double quote: `\"`")
         };
     }
     if after.starts_with('#') {

@@ -1,11 +1,13 @@
 //! Reads a scenario from its text, in the stages that [`scenario`](crate::scenario) lists, and finds places in that text.
 
 mod json_syntax;
+mod other_formats;
 mod schema_tree;
 mod short_forms;
 mod old_names;
 mod normalize;
 mod node_roles;
+mod hints;
 mod structure;
 mod repair;
 pub(super) mod schema;

@@ -3,8 +3,8 @@
 //! The size of the cluster decides which nodes these are, so that they are replaced by numbers before anything else reads
 //! the file. An element of a list that names several nodes is repeated for each: a target, an event, a rule.
 
+use super::hints::target_for;
 use super::schema_tree::{Kind, SchemaNode};
-use crate::base::nearest_name::nearest;
 use crate::base::node_role::NodeRoles;
 use crate::scenario::diagnostic::json_path::bytes;
 use crate::scenario::diagnostic::message_wording::{alternatives, count, quoted};
@@ -50,8 +50,8 @@ impl Replacer<'_> {
     fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode, key: &str) {
         if let Some(name) = role_name(value, form, key) {
             if let Err(help) = self.numbers(name) {
-                let help =
-                    nearest(name, built_in(form)).map_or(help, |near| format!("did you mean \"{near}\"?"));
+                let meant = target_for(name).filter(|meant| built_in(form).any(|role| role == *meant));
+                let help = meant.map_or(help, |near| format!("did you mean \"{near}\"?"));
                 let message = format!("{} is neither a node nor a role", quoted(name));
                 self.diagnostics
                     .add(Problem { code: "E0106", message, path: String::new(), help }, bytes(value));

@@ -1,5 +1,6 @@
 //! Checks a JSON tree against the schema: fields, names and types of values.
 
+use super::hints::{action_for, target_for};
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
 use crate::base::nearest_name::nearest;
 use crate::base::time::Span;
@@ -279,8 +280,9 @@ impl Checker<'_> {
         if names().any(|role| role == text) {
             return;
         }
-        let number = text.strip_prefix('n').unwrap_or(text);
-        let help = match nearest(text, names()) {
+        let number = text.to_lowercase();
+        let number = number.trim_start_matches("node").trim_start_matches(['n', ' ', '-', '_']);
+        let help = match target_for(text).filter(|meant| names().any(|role| role == *meant)) {
             _ if number.parse::<u8>().is_ok() => {
                 format!("write the number of a node without quotes: {number}")
             }
@@ -305,7 +307,7 @@ impl Checker<'_> {
         };
         let example = match (&form.kind, value) {
             (Kind::Duration, Value::NumberLit(number)) if number.value.len() < 10 => {
-                format!("write a number and a unit in double quotes: \"{}ms\"", number.value)
+                format!("write a number and a unit in double quotes: \"{0}ms\" or \"{0}s\"", number.value)
             }
             // The most common mistake: a single value instead of a list.
             (Kind::List(item), Value::StringLit(_) | Value::NumberLit(_)) if scalar(item) => {
@@ -320,18 +322,6 @@ impl Checker<'_> {
         };
         let help = example + &field.map(purpose).unwrap_or_default();
         self.report("E0108", path, bytes(value), format!("expected {noun}, found {found}"), help);
-    }
-}
-
-/// The action that does what other tools call `name`; empty if there is none.
-fn action_for(name: &str) -> &'static str {
-    match name {
-        "add" | "add_node" | "add_nodes" | "add_voter" | "add_member" | "add_server" | "add_peer"
-        | "join" | "promote" => r#"{ "change_membership": { "add": [4] } }"#,
-        "add_learner" | "demote" => r#"{ "change_membership": { "learn": [4] } }"#,
-        "remove" | "remove_node" | "remove_nodes" | "remove_voter" | "remove_member" | "remove_server"
-        | "remove_peer" | "leave" => r#"{ "change_membership": { "remove": [3] } }"#,
-        _ => "",
     }
 }
 

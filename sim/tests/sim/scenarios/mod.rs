@@ -3,4 +3,5 @@
 mod bundled_and_schema;
 mod reference;
 mod mistakes;
+mod spellings;
 mod random_files;

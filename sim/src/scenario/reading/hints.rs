@@ -1,0 +1,56 @@
+//! What was meant by a word that scenarios do not have. The most similar name can mean something else, so these go by meaning.
+
+use crate::base::nearest_name::words;
+
+/// The action that does what other tools call `name`; empty if there is none.
+pub(super) fn action_for(name: &str) -> &'static str {
+    match words(name).join("_").as_str() {
+        "add" | "add_node" | "add_nodes" | "add_voter" | "add_member" | "add_server" | "add_peer"
+        | "join" | "promote" => r#"{ "change_membership": { "add": [4] } }"#,
+        "add_learner" | "demote" => r#"{ "change_membership": { "learn": [4] } }"#,
+        "remove" | "remove_node" | "remove_nodes" | "remove_voter" | "remove_member" | "remove_server"
+        | "remove_peer" | "leave" => r#"{ "change_membership": { "remove": [3] } }"#,
+        "kill" | "kill_node" | "stop" | "stop_node" | "fail" | "shutdown" | "shut_down" => {
+            r#"{ "crash": [1] }"#
+        }
+        "start" | "start_node" | "recover" | "revive" | "uncrash" => r#"{ "restart": [1] }"#,
+        "freeze" | "suspend" | "sleep" => r#"{ "pause": [1] }"#,
+        "unpause" | "unfreeze" | "continue" | "wake" => r#"{ "resume": [1] }"#,
+        "disconnect" => r#"{ "isolate": 1 }"#,
+        "connect" | "reconnect" | "unpartition" | "unisolate" | "uncut" | "heal_partition"
+        | "stop_partition" | "end_partition" | "repair" => r#""heal""#,
+        _ => "",
+    }
+}
+
+/// The name of the target that `text` describes; `None` if that is in doubt, as for "the old leader".
+pub(super) fn target_for(text: &str) -> Option<&'static str> {
+    const FILLERS: [&str; 9] = ["a", "an", "the", "one", "some", "any", "random", "current", "of"];
+    let all = words(text);
+    let has = |some: &[&str]| all.iter().any(|word| some.contains(&word.as_str()));
+    let rest = all.iter().map(String::as_str).filter(|word| !FILLERS.contains(word));
+    let rest = Vec::from_iter(rest.map(without_typo));
+    Some(match rest[..] {
+        ["leader" | "master" | "primary"] => "leader",
+        ["follower" | "nonleader"] | ["non" | "not", "leader"] => "a follower",
+        ["followers"] if has(&["a", "one", "any"]) => "a follower",
+        ["followers"] if !has(&["some", "random"]) => "followers",
+        ["all" | "every" | "each", "follower" | "followers"] => "followers",
+        ["minority"] => "a minority",
+        ["majority" | "quorum"] => "a majority",
+        [] | ["node" | "server"] if has(&["a", "any", "random", "one"]) => "any",
+        ["all" | "everyone" | "everybody"]
+        | ["all" | "every" | "each", "node" | "nodes" | "server" | "servers"] => "all",
+        _ => return None,
+    })
+}
+
+/// The noun of a target from which `word` differs in one letter at most, or else `word`.
+fn without_typo(word: &str) -> &str {
+    let is_near = |noun: &&str| {
+        word.len() <= noun.len() + 1
+            && word.ends_with('s') == noun.ends_with('s')
+            && strsim::damerau_levenshtein(word, noun) <= 1
+    };
+    ["leader", "follower", "followers", "minority", "majority"].into_iter().find(is_near).unwrap_or(word)
+}
