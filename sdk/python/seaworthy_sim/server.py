@@ -34,11 +34,13 @@ def serve(new_node: Callable[[Any], Steps], *, name: str, **hello: Unpack[Hello]
     if not os.environ.get("PYTHONHASHSEED", "").isdigit():
         os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], os.environ | {"PYTHONHASHSEED": "0"})
     server = _Server(new_node, {"protocol": 1, "name": name, "batches": True, **hello})
+    if "SEAWORTHY_BREAK" in os.environ:
+        server.hello["has_debugger"] = True
     with _take_stdout() as outputs:
         for line in sys.stdin.buffer:
             event = json.loads(line.decode())
             try:
-                output = _encode(server.answer(event))
+                output = _encode(server.debug(event) if "break" in event else server.answer(event))
             except Exception as error:
                 output = _encode({"error": _describe(error)})
             outputs.write(f"{output}\n".encode())
@@ -71,6 +73,12 @@ class _Server:
         if number not in nodes:
             return {"error": f"node {number} has not been started"}
         return nodes[number].step(event)
+
+    def debug(self, event: Json) -> Json | list[Json]:
+        # Few processes need pdb, which is slow to load.
+        from .debugger import debug
+
+        return debug(lambda: self.answer(event), event.pop("break"))
 
 
 class _RunningNode:

@@ -5,6 +5,7 @@
 const { isatty } = require("node:tty");
 const { BaseNode } = require("./base-node");
 const { realSetImmediate } = require("./builtins");
+const { beforeStep } = require("./debugger");
 const { errorText } = require("./error-text");
 const { Host } = require("./host");
 const { readLines, writeAll } = require("./pipes");
@@ -59,7 +60,7 @@ class Server {
   constructor(newNode, hello) {
     const isClass = Object.getOwnPropertyDescriptor(newNode, "prototype")?.writable === false;
     this.#newNode = isClass ? (/** @type {Line} */ start) => new newNode(start) : newNode;
-    this.#hello = { protocol: 1, batches: true, ...hello };
+    this.#hello = { protocol: 1, batches: true, ...hello, ...(process.env.SEAWORTHY_BREAK && { has_debugger: true }) };
   }
 
   *answerAll() {
@@ -106,6 +107,7 @@ class Server {
       for (const host of hosts.values()) yield* close(host);
       return {};
     }
+    if (input.break) beforeStep(input.type === "start" ? undefined : hosts.get(input.node)?.node, input);
     if (input.type === "start") {
       const crashed = hosts.get(input.node);
       hosts.delete(input.node);

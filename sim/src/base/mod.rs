@@ -11,6 +11,7 @@ pub(crate) mod catch_panic;
 pub(crate) mod panic_place;
 pub(crate) mod interleaving;
 pub(crate) mod interruption;
+pub(crate) mod breakpoint;
 pub(crate) mod program;
 pub(crate) mod work_counter;
 pub(crate) mod fault;

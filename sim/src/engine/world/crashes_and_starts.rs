@@ -2,6 +2,7 @@
 
 use super::setup::{config, session_limits};
 use super::{Stop, World};
+use crate::base::breakpoint;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
 use crate::base::property::rule;
@@ -89,6 +90,9 @@ impl<R: Replica> World<'_, R> {
         }
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);
+        if self.break_at <= self.observers.steps {
+            breakpoint::before_step(self.observers.steps, host.id, host.disk.durable(), &boot);
+        }
         host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
         if host.cpu.takes_time() {
             host.busy_until =

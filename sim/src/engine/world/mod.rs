@@ -141,6 +141,8 @@ pub struct World<'a, R: Replica> {
     convergence: Option<Box<Convergence<R>>>,
     /// `None` if the scenario expects no violation.
     beginning: Option<Beginning<R::Application>>,
+    /// The step of the breakpoint; `u64::MAX` without one.
+    break_at: u64,
     founders: Membership,
     /// Every configuration that a node has written, with its index. Empty unless the scenario asks for a surviving quorum.
     written_configurations: Vec<(LogIndex, Membership)>,
@@ -234,6 +236,7 @@ impl<'a, R: Replica> World<'a, R> {
             scenario,
             context,
             bugs,
+            break_at: crate::base::breakpoint::begin_run(),
             beginning: Beginning::of(scenario, &declaration, specification, random),
             random,
             options,

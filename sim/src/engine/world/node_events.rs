@@ -1,6 +1,7 @@
 //! Turns the events that reach a node into its steps.
 
 use super::{Stop, World};
+use crate::base::breakpoint;
 use crate::base::observation::{Fact, RequestKind};
 use crate::base::property::rule;
 use crate::engine::event::Event;
@@ -165,6 +166,9 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         let local = host.clock.read(self.observers.now);
         let replica = host.replica.as_mut().expect("only a node that is up takes steps");
+        if self.break_at <= self.observers.steps {
+            breakpoint::before_step(self.observers.steps, host.id, replica, &input);
+        }
         if host.cpu.takes_time() {
             let received =
                 if let Input::Message(message) = &input { R::message_work(message) } else { Work::default() };

@@ -14,6 +14,7 @@ mod reporter;
 mod inputs;
 #[cfg(unix)]
 mod supervisor;
+mod debugger;
 mod commands;
 
 use crate::base::program::{program, set_program};

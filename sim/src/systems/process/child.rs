@@ -1,10 +1,12 @@
 //! One process that has answered `hello`. Turns a missing output into a violation.
 
+use super::debugger;
 use super::hello::Hello;
 use super::input::{HELLO, RESET};
 use super::last_panic::last_panic;
 use super::line::{invalid, parse, quote, quote_line};
 use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
+use crate::base::breakpoint::NextStep;
 use crate::base::property::{Property, Violation};
 use serde_json::{Map, Value};
 use std::time::Duration;
@@ -37,6 +39,7 @@ impl Child {
         let pipes = Pipes::spawn(command).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
+        let timeout = if debugger::is_enabled() { Duration::MAX } else { timeout };
         let mut child = Self { pipes, timeout, slow_outputs_left: SLOW_OUTPUTS, field_of_nodes: "role" };
         let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
         Ok((child, hello))
@@ -90,6 +93,25 @@ impl Child {
     /// The output for an input.
     pub(super) fn exchange(&mut self, input: &str) -> Result<String, Violation> {
         self.exchange_lines(&[input.as_bytes(), b"\n"].concat(), 1)
+    }
+
+    /// The same at a breakpoint.
+    pub(super) fn debug(&mut self, step: NextStep, input: &str, hello: &Hello) -> Result<String, Violation> {
+        if !hello.has_debugger {
+            debugger::wait_for_user(step, self.pipes.group());
+            return self.exchange(input);
+        }
+        let (input, _folder) = debugger::with_break(input).map_err(|error| {
+            Violation::new(
+                Property::ProcessProtocol,
+                format!("cannot make a socket for the debugger: {error}"),
+            )
+        })?;
+        eprintln!("{step}");
+        self.pipes.shows_stderr = true;
+        let line = self.exchange(&input);
+        self.pipes.shows_stderr = false;
+        line
     }
 
     /// The outputs for `count` inputs, of which each ends with a line break.

@@ -7,6 +7,7 @@ use super::input::InputLine;
 use super::kept_outputs::OutputLog;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
+use crate::base::breakpoint;
 use crate::base::property::{Property, Violation};
 use crate::base::sorted_map::SortedMap;
 use seaworthy_core::types::NodeId;
@@ -142,7 +143,10 @@ impl Connection {
             self.children.insert(key, if is_new { self.pool.start_child()? } else { self.pool.take()? });
         }
         let child = self.children.get_mut(&key).expect("it was inserted");
-        let line = child.exchange(input);
+        let line = match breakpoint::take_due() {
+            Some(step) => child.debug(step, input, &self.hello),
+            None => child.exchange(input),
+        };
         self.stderr.extend(child.pipes.take_stderr());
         if 0 < self.transcript_bytes_left {
             let bytes = input.len() + line.as_ref().map_or(0, String::len);

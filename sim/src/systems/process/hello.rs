@@ -53,6 +53,9 @@ pub(super) struct Hello {
     /// Whether a process can serve several runs at once.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) batches: bool,
+    /// Whether a process enters a debugger at an input with `break`.
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) has_debugger: bool,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) marks: Vec<String>,
     #[serde(default, deserialize_with = "or_default")]

@@ -37,6 +37,7 @@ mod kept_outputs;
 mod pool;
 mod child;
 mod pipes;
+pub(crate) mod debugger;
 mod determinism;
 pub mod conformance;
 

@@ -6,6 +6,7 @@
     reason = "only real time can tell that a process hangs"
 )]
 
+use super::debugger;
 use std::io::{self, ErrorKind, Read, Write};
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
@@ -34,6 +35,8 @@ pub(super) struct Pipes {
     unread: Vec<u8>,
     logged: Vec<u8>,
     buffer: Vec<u8>,
+    /// Whether stderr goes to the user, because a debugger speaks there.
+    pub(super) shows_stderr: bool,
 }
 
 /// Why there is no line.
@@ -49,6 +52,7 @@ impl Pipes {
     pub(super) fn spawn(command: &str) -> io::Result<Self> {
         let mut shell = Command::new("sh");
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        shell.envs(debugger::is_enabled().then_some((debugger::VARIABLE, "1")));
         let (mut child, watchdog) = system::spawn(&mut shell)?;
         let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         Ok(Self {
@@ -60,7 +64,13 @@ impl Pipes {
             unread: Vec::new(),
             logged: Vec::new(),
             buffer: vec![0; 64 << 10],
+            shows_stderr: false,
         })
+    }
+
+    /// The id of the process group.
+    pub(super) fn group(&self) -> u32 {
+        self.watchdog.id()
     }
 
     /// Writes `lines`, and reads `count` lines. Returns them without the last line break.
@@ -165,7 +175,9 @@ impl Pipes {
         if stdout_is_ready {
             self.unread.extend(read_some(&mut self.stdout, &mut self.buffer)?);
         }
-        if stderr_is_ready {
+        if stderr_is_ready && self.shows_stderr {
+            io::stderr().write_all(read_some(&mut self.stderr, &mut self.buffer)?)?;
+        } else if stderr_is_ready {
             self.logged.extend(read_some(&mut self.stderr, &mut self.buffer)?);
             self.logged.drain(..self.logged.len().saturating_sub(KEPT_BYTES_MAX));
         }

@@ -362,6 +362,9 @@ pub(crate) struct BugsArguments {
 pub(crate) struct ReplayArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
+    /// Stop for a debugger, right before the system's code handles this step
+    #[arg(long = "break", value_name = "STEP", value_parser = positive::<NonZeroU64>)]
+    pub(crate) break_at: Option<NonZeroU64>,
     #[command(flatten)]
     pub(crate) trace: TraceArguments,
     /// Output format

@@ -25,19 +25,22 @@ mod completions;
 use super::arguments::{Arguments, Command, FailureArguments};
 use super::output_file::OutputKind;
 use super::terminal::output;
-use super::{Error, Exit, Output};
+use super::{Error, Exit, Output, debugger};
 use crate::engine::run::Simulator;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
     output::set_quiet(arguments.quiet);
     check_output_file(&arguments.command)?;
+    let break_at = debugger::set_breakpoint(&arguments);
     let simulator = simulator.clone();
     #[cfg(feature = "process")]
     let simulator = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(simulator);
     let simulator = &arguments.without.apply(simulator)?;
     #[cfg(unix)]
-    super::supervisor::continue_in_worker(simulator, &arguments)?;
+    if break_at.is_none() {
+        super::supervisor::continue_in_worker(simulator, &arguments)?;
+    }
     output::set_raft(simulator.system().shows_raft_state());
     let mut output = Output::stdout();
     match arguments.command {
@@ -45,7 +48,9 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
         Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
         Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
         Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
-        Command::Replay(arguments) => replay::replay(simulator, &arguments, &mut output),
+        Command::Replay(arguments) => {
+            debugger::demand_stop(break_at, replay::replay(simulator, &arguments, &mut output)?)
+        }
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         #[cfg(feature = "cli")]

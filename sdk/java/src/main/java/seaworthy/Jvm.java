@@ -21,6 +21,9 @@ final class Jvm {
     private static final String HAS_OPTIONS = "seaworthy.launched";
     private static final String NEVER_COMPILE = "-XX:CompileCommand=exclude,java.util.ImmutableCollections$";
 
+    /** The option with which a debugger on this machine can attach to the process. */
+    static final String DEBUGGER = "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,quiet=y,address=127.0.0.1:0";
+
     private static final List<String> OPTIONS = List.of(
             "-D" + HAS_OPTIONS + "=true",
             "-ea",
@@ -83,6 +86,9 @@ final class Jvm {
         // A JVM refuses two garbage collectors.
         if (arguments.stream().anyMatch(word -> word.matches("-XX:\\+Use\\w+GC"))) {
             words.remove("-XX:+UseSerialGC");
+        }
+        if (System.getenv("SEAWORTHY_BREAK") != null) {
+            words.add(DEBUGGER);
         }
         words.addAll(arguments);
         return new ProcessBuilder(words).inheritIO().start().onExit().join().exitValue();

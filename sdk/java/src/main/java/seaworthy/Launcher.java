@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Writes a shell script for {@code seaworthy --system}. It starts a main class with the current class path, in a JVM
- * whose options make runs repeat. The variable {@code SEAWORTHY_JAVA_OPTIONS} adds options, such as a debugger.
+ * whose options make runs repeat. The variable {@code SEAWORTHY_JAVA_OPTIONS} adds options, such as a profiler.
  */
 public final class Launcher {
     private Launcher() {}
@@ -31,7 +31,8 @@ public final class Launcher {
         List<String> java = Jvm.command();
         java.addAll(List.of(options));
         String program = shellWords(List.of("-cp", classPath(), Jvm.class.getName(), mainClass));
-        String command = shellWords(java) + " $SEAWORTHY_JAVA_OPTIONS " + program;
+        String debugger = " ${SEAWORTHY_BREAK:+" + Jvm.DEBUGGER + "}";
+        String command = shellWords(java) + debugger + " $SEAWORTHY_JAVA_OPTIONS " + program;
         // Another test may be running the script.
         Path folder = script.toAbsolutePath().getParent();
         if (!Files.isDirectory(folder)) {

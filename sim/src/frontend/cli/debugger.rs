@@ -1,0 +1,58 @@
+//! `replay --break`: sets the breakpoint, and hands a system in Rust to gdb or lldb.
+
+use super::arguments::{Arguments, Command};
+use super::{Error, Exit};
+use crate::base::breakpoint::{self, NextStep};
+
+/// Sets the breakpoint, if the command has one. Returns its step.
+pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
+    let Command::Replay(replay) = &arguments.command else { return None };
+    let step = replay.break_at?.get();
+    #[cfg(feature = "process")]
+    if arguments.system.system.is_some() {
+        crate::systems::process::debugger::enable();
+        breakpoint::request(step, None);
+        return Some(step);
+    }
+    breakpoint::request(step, Some(stop));
+    Some(step)
+}
+
+/// `exit`, unless the run has ended before its breakpoint.
+pub(super) fn demand_stop(step: Option<u64>, exit: Exit) -> Result<Exit, Error> {
+    let Some(step) = step.filter(|_| !breakpoint::was_reached()) else { return Ok(exit) };
+    Err(Error::Input(format!(
+        "the run has not stopped, because the system's code does not run in step {step} or later: choose an earlier step"
+    )))
+}
+
+fn stop(step: NextStep) {
+    eprintln!("{step} The frame `before_step` has `node` and `input`.");
+    if trap() {
+        return;
+    }
+    let pid = std::process::id();
+    eprintln!(
+        "Attach a debugger: gdb -p {pid}, or lldb -p {pid}. Or start this command in one: gdb -ex run --args COMMAND"
+    );
+    eprintln!("Press Enter to go on.");
+    // Without an input, there is nothing to wait for.
+    let _ = std::io::stdin().read_line(&mut String::new());
+}
+
+/// Stops in the debugger, and returns whether there is one: it keeps the signal from the program.
+#[cfg(unix)]
+fn trap() -> bool {
+    use signal_hook::consts::SIGTRAP;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicBool, Ordering};
+    let has_arrived = Arc::new(AtomicBool::new(false));
+    signal_hook::flag::register(SIGTRAP, Arc::clone(&has_arrived)).is_ok()
+        && signal_hook::low_level::raise(SIGTRAP).is_ok()
+        && !has_arrived.load(Ordering::SeqCst)
+}
+
+#[cfg(not(unix))]
+fn trap() -> bool {
+    false
+}
