@@ -209,6 +209,22 @@ fn a_configuration_counts_in_the_step_that_appends_it_if_the_change_was_allowed_
 }
 
 #[test]
+fn an_election_at_the_start_is_judged_by_the_configuration_on_disk() {
+    for (on_disk, lost, expected) in [(1, voters([1, 2]), None), (2, voters([1]), Some(LeaderQuorum))] {
+        let mut cluster = ScriptedCluster::with_spares(on_disk, 1);
+        cluster.elect(1, &Vec::from_iter(2..=on_disk));
+        cluster.sync(1);
+        (2..=on_disk).for_each(|follower| cluster.catch_up(1, follower));
+        cluster.commit(1, 1);
+        cluster.reconfigure(1, &lost);
+        cluster.crash(1, 0);
+        cluster.assert_no_violation();
+        cluster.boot_as_leader(1);
+        assert_eq!(cluster.found().map(|found| found.property), expected, "{:?}", cluster.found());
+    }
+}
+
+#[test]
 fn learners_do_not_count_towards_a_commit() {
     let mut cluster = settled(2);
     cluster.take_snapshot(1);

@@ -454,10 +454,15 @@ impl ScriptedCluster {
         self.observe_boot(node, false);
     }
 
-    /// A node starts again, and leads in its first step, in the term on its disk.
+    /// A node starts again, and in its first step stores its own vote and leads.
     pub(super) fn boot_as_leader(&mut self, node: u64) {
         *self.node(node) = ScriptedNode::booted(self.node(node).disk.clone(), self.nodes.len());
         self.observe_disk_at_boot(node, false);
+        let hard_state = HardStateFact { term: Term(self.term(node) + 1), vote: Some(NodeId::new(node)) };
+        self.node(node).hard_state = hard_state;
+        self.node(node).queue.push_back(Write::HardState(hard_state));
+        self.observe(&Fact::HardStateWritten { node: NodeId::new(node), hard_state });
+        self.sync_one(node);
         self.lead(node);
     }
 
