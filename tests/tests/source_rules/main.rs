@@ -77,6 +77,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
     // Clippy bans types and functions (clippy.toml), but cannot see these.
     const LEAKS: [&str; 6] = ["{:p}", ":p}", "as_ptr() as usize", "addr()", "thread_local!", "type_name"];
     let allowed = [
+        // A breakpoint pauses a run, and does not change it.
+        ("sim/src/base/breakpoint.rs", "thread_local!"),
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.

@@ -11,6 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -46,6 +47,12 @@ func run(arguments []string) error {
 	if isHelp(arguments[0]) || arguments[0] == "help" {
 		fmt.Println(overview())
 		return nil
+	}
+	// The program is built before the simulator reads this option.
+	if slices.ContainsFunc(arguments, func(word string) bool { return strings.HasPrefix(word, "--break") }) {
+		if err := os.Setenv("SEAWORTHY_BREAK", "1"); err != nil {
+			return err
+		}
 	}
 	for _, c := range commands {
 		if c.name != arguments[0] {

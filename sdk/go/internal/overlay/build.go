@@ -67,7 +67,11 @@ func (b Build) Run() (shared []string, err error) {
 		}
 	}
 	// The runtime knows the own packages by their folders.
-	arguments := []string{"-trimpath=false", "-buildvcs=false", "-ldflags=-w"}
+	arguments := []string{"-trimpath=false", "-buildvcs=false"}
+	// Debug information slows down the linker, and only `replay --break` needs it.
+	if os.Getenv("SEAWORTHY_BREAK") == "" {
+		arguments = append(arguments, "-ldflags=-w")
+	}
 	if b.Output != "" {
 		arguments = append(arguments, "-o", b.Output)
 	}
