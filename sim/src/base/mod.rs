@@ -5,6 +5,7 @@ pub mod time;
 pub(crate) mod nearest_name;
 pub(crate) mod serialized_name;
 pub(crate) mod shared_sort;
+pub(crate) mod safe_text;
 pub(crate) mod short_text;
 pub(crate) mod sorted_map;
 pub(crate) mod catch_panic;

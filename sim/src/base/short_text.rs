@@ -47,11 +47,7 @@ pub(crate) fn printable(text: &str, length_max: usize) -> String {
 pub(crate) fn printable_character(character: char) -> char {
     match character {
         '\t' => ' ',
-        _ if character.is_control() => char::REPLACEMENT_CHARACTER,
-        // Characters that reorder or hide the text that follows.
-        '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' => {
-            char::REPLACEMENT_CHARACTER
-        }
+        _ if super::safe_text::is_unprintable(character) => char::REPLACEMENT_CHARACTER,
         _ => character,
     }
 }

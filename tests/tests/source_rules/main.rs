@@ -46,6 +46,15 @@ fn files_are_short() {
 }
 
 #[test]
+fn the_command_line_prints_only_where_text_is_made_safe() {
+    for (path, text) in sources(&["sim/src/frontend/cli"]) {
+        let prints = ["println!", "print!"].iter().any(|name| code(&text).contains(name));
+        let is_allowed = path.ends_with("terminal/output.rs");
+        assert!(!prints || is_allowed, "{}: print with `Output` or `stderr_line!`", relative(&path));
+    }
+}
+
+#[test]
 fn functions_fit_on_a_screen() {
     const MOST_LINES: usize = 80;
     let mut long = Vec::new();
@@ -78,7 +87,7 @@ fn core_history_and_simulator_use_no_outside_randomness() {
     const LEAKS: [&str; 6] = ["{:p}", ":p}", "as_ptr() as usize", "addr()", "thread_local!", "type_name"];
     let allowed = [
         // A breakpoint pauses a run, and does not change it.
-        ("sim/src/base/breakpoint.rs", "thread_local!"),
+        "sim/src/base/breakpoint.rs: thread_local!",
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.

@@ -4,6 +4,7 @@ use super::crash_notice::CrashNotice;
 use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
 use crate::base::property::Property;
+use crate::base::safe_text::safe_text;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::output::artifact::out_of_environment;
@@ -98,5 +99,5 @@ pub(super) fn check(
 /// Prints a line at once. The test harness would hold back that of `eprintln!` until the test has ended.
 pub(super) fn print_now(line: &str) {
     // The message of the test repeats it, so nothing is lost if this fails.
-    let _ = writeln!(io::stderr(), "{line}");
+    let _ = writeln!(io::stderr(), "{}", safe_text(line));
 }

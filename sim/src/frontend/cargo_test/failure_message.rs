@@ -1,10 +1,10 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
+use crate::base::safe_text::path_argument;
 use crate::engine::report::{Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::engine::trace::RecordingLimit;
-use crate::output::artifact::shell_quoted;
 use crate::output::explanation::explain;
 use crate::output::viewer;
 use crate::scenario::Scenario;
@@ -49,7 +49,7 @@ pub(super) fn failure_message(
     }
     lines.extend(run.advice());
     if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
-        lines.push(format!("Replay:  {program} replay {}", shell_quoted(&folder.to_string_lossy())));
+        lines.push(format!("Replay:  {program} replay {}", path_argument(folder)));
     }
     lines.join("\n")
 }
@@ -71,7 +71,7 @@ fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path
     let (report, recording) =
         simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
     let save = |name: &str, text: String| {
-        fs::write(dir.join(name), text).ok().map(|()| shell_quoted(&dir.join(name).to_string_lossy()))
+        fs::write(dir.join(name), text).ok().map(|()| path_argument(dir.join(name)))
     };
     let mut lines =
         vec![String::new(), format!("Shrunk to {}:", shrunk.size), report.violation.as_ref()?.to_string()];

@@ -27,6 +27,7 @@ mod crash_notice;
 mod tests;
 
 use crate::base::property::Property;
+use crate::base::safe_text::safe_text;
 use crate::engine::report::FoundViolation;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
@@ -194,7 +195,7 @@ impl<S: Simulated> Sweep<S> {
         if let Err(failure) =
             batches.and_then(|batches| check(&simulator, &batches, &marks, &out_of_environment()))
         {
-            panic!("{failure}");
+            panic!("{}", safe_text(&failure));
         }
     }
 
@@ -208,7 +209,7 @@ impl<S: Simulated> Sweep<S> {
         let batches = batches(&simulator, self.scenarios, &self.seeds);
         match batches.and_then(|batches| find_violation(&simulator, &batches, property)) {
             Ok(found) => found,
-            Err(failure) => panic!("{failure}"),
+            Err(failure) => panic!("{}", safe_text(&failure)),
         }
     }
 }

@@ -3,6 +3,7 @@
 use super::arguments::{Arguments, Command};
 use super::{Error, Exit};
 use crate::base::breakpoint::{self, NextStep};
+use crate::frontend::cli::terminal::output::stderr_line;
 
 /// Sets the breakpoint, if the command has one. Returns its step.
 pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
@@ -27,15 +28,15 @@ pub(super) fn demand_stop(step: Option<u64>, exit: Exit) -> Result<Exit, Error> 
 }
 
 fn stop(step: NextStep) {
-    eprintln!("{step} The frame `before_step` has `node` and `input`.");
+    stderr_line!("{step} The frame `before_step` has `node` and `input`.");
     if trap() {
         return;
     }
     let pid = std::process::id();
-    eprintln!(
+    stderr_line!(
         "Attach a debugger: gdb -p {pid}, or lldb -p {pid}. Or start this command in one: gdb -ex run --args COMMAND"
     );
-    eprintln!("Press Enter to go on.");
+    stderr_line!("Press Enter to go on.");
     // Without an input, there is nothing to wait for.
     let _ = std::io::stdin().read_line(&mut String::new());
 }

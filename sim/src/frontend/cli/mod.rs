@@ -18,7 +18,9 @@ mod debugger;
 mod commands;
 
 use crate::base::program::{program, set_program};
+use crate::base::safe_text::{path_argument, safe_text};
 use crate::engine::run::Simulator;
+use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
@@ -117,12 +119,22 @@ impl Simulator {
                     error.remove(ContextKind::SuggestedArg);
                     error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
                 }
-                // If the reader has closed the pipe, the help cannot be printed; that is no failure.
-                let _ = error.print();
+                print_usage(&error);
                 if error.use_stderr() { Exit::BadInput } else { Exit::Ok }
             }
         };
         exit.into()
+    }
+}
+
+/// Prints the help, or an error that may quote an argument.
+fn print_usage(error: &clap::Error) {
+    let is_safe = |argument: &str| safe_text(argument) == argument;
+    if error.use_stderr() && !std::env::args_os().all(|argument| is_safe(&argument.to_string_lossy())) {
+        stderr_line!("{}", error.to_string().trim_end());
+    } else {
+        // If the reader has closed the pipe, the help cannot be printed; that is no failure.
+        let _ = error.print();
     }
 }
 
@@ -165,7 +177,7 @@ fn no_failure(simulator: &Simulator, command: &str, target: &str) -> Error {
     if let Err(error) = Source::find(target, simulator.system()) {
         return error.into();
     }
-    let right = format!("{} {command} {} --seed N", program(), shell_quoted(target));
+    let right = format!("{} {command} {} --seed N", program(), path_argument(target));
     Error::Input(format!("{target:?} is not a saved failure; a scenario needs a seed: {right}"))
 }
 
@@ -173,7 +185,7 @@ fn no_failure(simulator: &Simulator, command: &str, target: &str) -> Error {
 fn print_skipped(argument: &str) {
     for skipped in skipped_paths(argument) {
         if skipped.may_be_scenario {
-            anstream::eprintln!("{}warning:{:#} {skipped}", output::UNSURE, output::UNSURE);
+            stderr_line!("{}warning:{:#} {skipped}", output::UNSURE, output::UNSURE);
         } else {
             output::note(skipped);
         }
@@ -182,7 +194,7 @@ fn print_skipped(argument: &str) {
 
 fn print_warnings(source: &Source) {
     if let Some(warnings) = source.warnings() {
-        anstream::eprint!("{}", warnings.render(output::stderr_is_styled()));
+        output::print_diagnostics(warnings);
     }
 }
 
@@ -191,12 +203,12 @@ fn report_error(error: &Error) -> Exit {
     match error {
         Error::Source(SourceError::Invalid(diagnostics))
         | Error::Artifact(ArtifactError::Scenario(diagnostics)) => {
-            anstream::eprint!("{}", diagnostics.render(output::stderr_is_styled()));
+            output::print_diagnostics(diagnostics);
             if let Some(first) = diagnostics.problems.first() {
                 output::note(format_args!("\nExplain: {} explain {}", program(), first.code));
             }
         }
-        error => anstream::eprintln!("{}error:{:#} {error}", output::BAD, output::BAD),
+        error => stderr_line!("{}error:{:#} {error}", output::BAD, output::BAD),
     }
     match error {
         Error::Input(_) | Error::Source(_) | Error::Artifact(_) => Exit::BadInput,

@@ -29,6 +29,8 @@ pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare, comp
 
 use crate::base::program::{program, test_command};
 use crate::base::property::Property;
+use crate::base::safe_text::path_argument;
+pub use crate::base::safe_text::shell_quoted;
 use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
 use crate::engine::trace::Recording;
 use crate::output::explanation::explain;
@@ -293,7 +295,7 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
         return vec![("Replay:", test)];
     }
     let program = program();
-    let artifact = shell_quoted(&artifact.to_string_lossy());
+    let artifact = path_argument(artifact);
     let fails = report.violation.is_some() || report.missed.is_some();
     let shrink = fails.then(|| ("Shrink:", format!("{program} shrink {artifact}")));
     let others = [
@@ -301,16 +303,6 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
         ("Keep:", format!("{program} keep {artifact}")),
     ];
     [("Replay:", format!("{program} replay {artifact}"))].into_iter().chain(shrink).chain(others).collect()
-}
-
-/// Quotes `text`, if necessary, so that a shell reads it as one word.
-pub fn shell_quoted(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./@:+=,".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
-    }
 }
 
 #[cfg(test)]

@@ -2,7 +2,8 @@
 
 use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
-use crate::output::artifact::{RESULT, shell_quoted};
+use crate::base::safe_text::path_argument;
+use crate::output::artifact::RESULT;
 use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
@@ -56,7 +57,7 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
     let path = Path::new(argument);
     if path.join(RESULT).is_file() {
         let argument = argument.trim_end_matches('/');
-        return Some(format!("it holds a saved failure: {} replay {}", program(), shell_quoted(argument)));
+        return Some(format!("it holds a saved failure: {} replay {}", program(), path_argument(argument)));
     }
     if path.is_dir() {
         let name = |entry: std::io::Result<std::fs::DirEntry>| entry.ok()?.file_name().into_string().ok();
@@ -71,9 +72,7 @@ pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<Strin
                     String::from_iter(skipped)
                 )
             },
-            |first| {
-                format!("name a file in it, such as {}", shell_quoted(&path.join(first).to_string_lossy()))
-            },
+            |first| format!("name a file in it, such as {}", path_argument(path.join(first))),
         ));
     }
     Some(match names_in_topic(argument, system)?.first() {

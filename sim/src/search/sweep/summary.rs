@@ -3,13 +3,13 @@
 use super::{Batch, Outcome, Shard, runs};
 use crate::base::program::program;
 use crate::base::property::Property;
+use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
     Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION,
     Verdict, property_name,
 };
 use crate::engine::trace;
-use crate::output::artifact::shell_quoted;
 use crate::scenario::Unused;
 use crate::search::protocol_coverage::Coverage;
 use serde::{Deserialize, Serialize};
@@ -401,7 +401,7 @@ impl Failure {
     pub fn replay_command(&self) -> String {
         match (&self.artifact, &self.cause) {
             (Some(artifact), _) => {
-                format!("{} replay {}", program(), shell_quoted(&artifact.to_string_lossy()))
+                format!("{} replay {}", program(), path_argument(artifact))
             }
             (None, FailureCause::NotDeterministic(_)) => verify_command(&self.argument, self.seed),
             (None, _) => replay_command(&self.argument, self.seed),
@@ -434,12 +434,12 @@ impl Failure {
 
 /// The command that repeats a run that was not saved.
 pub fn replay_command(argument: &str, seed: u64) -> String {
-    format!("{} replay {} --seed {seed}", program(), shell_quoted(argument))
+    format!("{} replay {} --seed {seed}", program(), path_argument(argument))
 }
 
 /// The command that runs a seed twice and compares the runs.
 pub fn verify_command(argument: &str, seed: u64) -> String {
-    format!("{} run {} --seed {seed} --verify-determinism", program(), shell_quoted(argument))
+    format!("{} run {} --seed {seed} --verify-determinism", program(), path_argument(argument))
 }
 
 /// How two runs of the same seed differ, as text.

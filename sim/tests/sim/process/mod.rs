@@ -8,6 +8,7 @@ mod facts_and_properties;
 mod conformance;
 mod known_causes;
 mod opaque_messages_and_stacks;
+mod odd_text;
 mod other_systems;
 mod reports;
 mod same_commands;

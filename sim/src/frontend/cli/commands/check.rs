@@ -9,7 +9,7 @@ use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::output;
-use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::viewer;
 use crate::scenario::Diagnostics;
@@ -96,7 +96,7 @@ fn name_skipped(file: &InputFile) {
         .iter()
         .any(|extension| uncompressed.ends_with(extension))
     {
-        anstream::eprintln!(
+        stderr_line!(
             "{}warning:{:#} {name} is not a history in a known format and was skipped",
             output::UNSURE,
             output::UNSURE
@@ -113,14 +113,14 @@ fn report_error(name: &str, error: FileError) {
             let place = (error.line as usize, error.column as usize);
             let line = (error.excerpt.as_str(), error.marked.clone());
             let diagnostics = Diagnostics::in_line(name, "E0301", place, line, &error.message, &error.help);
-            anstream::eprint!("{}", diagnostics.render(output::stderr_is_styled()));
+            output::print_diagnostics(&diagnostics);
         }
-        FileError::Read(ReadError::UnknownFormat) => anstream::eprintln!(
+        FileError::Read(ReadError::UnknownFormat) => stderr_line!(
             "{}error:{:#} {name} is not a history in a known format: `seaworthy check --help` shows them, and --column names other fields",
             output::BAD,
             output::BAD
         ),
-        error => anstream::eprintln!("{}error:{:#} {name}: {error}", output::BAD, output::BAD),
+        error => stderr_line!("{}error:{:#} {name}: {error}", output::BAD, output::BAD),
     }
 }
 
@@ -128,7 +128,7 @@ fn report_error(name: &str, error: FileError) {
 fn write_page(arguments: &CheckArguments, history: &CheckedHistory) -> Result<(), Error> {
     let Some(path) = &arguments.html else { return Ok(()) };
     let ReportedVerdict::NotLinearizable(counterexample) = &history.result.report.verdict else {
-        anstream::eprintln!("there is no violation to show: {} was not written", path.display());
+        stderr_line!("there is no violation to show: {} was not written", path.display());
         return Ok(());
     };
     let page = viewer::counterexample_page(&history.file, counterexample);

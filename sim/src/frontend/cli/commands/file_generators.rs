@@ -1,10 +1,10 @@
 //! `schema` and `new`: the commands that generate a file.
 
 use crate::base::program::program;
+use crate::base::safe_text::path_argument;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::artifact::shell_quoted;
 use crate::scenario::{self, Scenario};
 use crate::search::sweep::Source;
 use std::fs::OpenOptions;
@@ -52,7 +52,7 @@ pub(crate) fn new(
         })
     })?;
     writeln!(file, "{}", text.trim_end())?;
-    let name = shell_quoted(&path.to_string_lossy());
+    let name = path_argument(path);
     output.line(format_args!("wrote {shown}; to run it: {} run {name}{seed}", program()))?;
     output.flush()?;
     Ok(Exit::Ok)

@@ -2,15 +2,15 @@
 
 use super::shrink::shrink_failure;
 use crate::base::program::program;
+use crate::base::safe_text::path_argument;
 use crate::engine::report::Verdict;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::KeepArguments;
 use crate::frontend::cli::inputs::saved_shrink_result;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{GOOD, UNSURE};
+use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::artifact::shell_quoted;
 use crate::scenario::{Scenario, name_for, schema_for};
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::catch_panic;
@@ -47,7 +47,7 @@ pub(crate) fn keep(
         return Ok(Exit::Ok);
     }
     let path = create(arguments.output.as_deref(), scenario)?;
-    let file = shell_quoted(&path.to_string_lossy());
+    let file = path_argument(&path);
     output.line(format_args!("{GOOD}kept{GOOD:#} as {file}: it fails until the bug is fixed"))?;
     output.line(format_args!("Run:     {} sweep {file}", program()))?;
     if let Some(system) = &simulator.system().type_in_tests {
@@ -78,7 +78,7 @@ fn regression(
     match known.map_or_else(|| shrink_failure(simulator, failure, &arguments.limits, interrupted), Ok) {
         Ok(shrunk) => {
             if !shrunk.scenario.injected.is_empty() {
-                anstream::eprintln!(
+                stderr_line!(
                     "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, and fails as long as it does: see `injected`"
                 );
             }

@@ -4,7 +4,7 @@ use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
-use crate::frontend::cli::terminal::output::{UNSURE, note};
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
 use crate::output::artifact::{RESULT, SCENARIO};
 use crate::scenario::SystemDescription;
@@ -42,15 +42,13 @@ pub(crate) fn merge(
     }
     if plan.system != system.name_with_unchecked() && summary.tally.ok < summary.tally.runs {
         let tested = printable(&plan.system, LINE_MAX);
-        anstream::eprintln!(
+        stderr_line!(
             "{UNSURE}warning:{UNSURE:#} these are runs of {tested}: replay them with its program, or its --system"
         );
     }
     for (file, result) in results.iter().filter(|(_, result)| result.summary.interrupted) {
         let (shard, file) = (result.shard, printable(file, LINE_MAX));
-        anstream::eprintln!(
-            "{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again"
-        );
+        stderr_line!("{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again");
     }
     let reporter = arguments.format.reporter();
     reporter.merged_failures(output, plan, &summary)?;

@@ -2,6 +2,7 @@
 
 use super::replayed_run::{panicked, show};
 use super::run::{recording_limit, sources_to_run, write_page};
+use crate::base::safe_text::path_argument;
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
@@ -10,11 +11,9 @@ use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::inputs::fuzz_input;
 use crate::frontend::cli::inputs::saved_failures::full_target;
-use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE};
+use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
-use crate::output::artifact::{
-    Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read, shell_quoted,
-};
+use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read};
 use crate::output::explanation::explanation_text;
 use crate::search::sweep::{Source, catch_panic};
 use std::path::Path;
@@ -91,7 +90,7 @@ fn by_artifact(
 ) -> Result<Exit, Error> {
     let artifact = read(dir, simulator.system())?;
     if let Some(warning) = artifact.warning() {
-        anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
+        stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
     }
     // Without its checker, the failure would look fixed.
     let violated = artifact.result.run.violation.as_ref().map(|violation| violation.property);
@@ -174,7 +173,7 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
         ReplayOutcome::NotRepeated if artifact.is_of_another_version() => format!(
             "{UNSURE}not repeated{UNSURE:#}: another version saved this failure, so the bug may still be there: sweep {} \
              to look for {before}",
-            shell_quoted(&artifact.dir.join(SCENARIO).to_string_lossy())
+            path_argument(artifact.dir.join(SCENARIO))
         ),
         ReplayOutcome::NotRepeated => format!(
             "{UNSURE}not this time{UNSURE:#}: {before} does not show in every run: sweep to see whether it is fixed"

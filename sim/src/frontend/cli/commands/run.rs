@@ -11,7 +11,7 @@ use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{UNSURE, note};
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::scenario::Scenario;
@@ -94,7 +94,7 @@ fn run_one(
         &|scenario, seed| simulator.run(scenario, seed),
     );
     if outcome.is_interrupted() {
-        anstream::eprintln!(
+        stderr_line!(
             "{UNSURE}INTERRUPTED{UNSURE:#} {} seed {seed}: the run has no verdict",
             source.argument()
         );

@@ -3,6 +3,7 @@
 use super::run::write_page;
 use crate::base::catch_panic::catch_panic;
 use crate::base::program::program;
+use crate::base::safe_text::path_argument;
 use crate::engine::report::{Fingerprint, RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::engine::trace::RecordingLimit;
@@ -15,9 +16,8 @@ use crate::frontend::cli::formats::shrink_output::summary;
 use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::UNSURE;
+use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
-use crate::output::artifact::shell_quoted;
 use crate::output::explanation::explanation_text;
 use crate::scenario::Scenario;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
@@ -62,7 +62,7 @@ pub(crate) fn shrink_failure(
     let budget = Duration::from(limits.budget);
     let without_bugs = without_needless_bugs(simulator, failure);
     if without_bugs.is_some() {
-        anstream::eprintln!(
+        stderr_line!(
             "{UNSURE}note:{UNSURE:#} the run fails in the same way without the injected bugs, so the result has none"
         );
     }
@@ -92,13 +92,8 @@ fn without_needless_bugs(simulator: &Simulator, NamedRun { scenario, seed }: &Na
 
 /// The error for a run that has another failure without its injected bugs. It offers that scenario.
 fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
-    let offer = save_in(out, &scenario.without_bugs()).map(|path| {
-        format!(
-            "; begin with that: {} shrink {} --seed {seed}",
-            program(),
-            shell_quoted(&path.to_string_lossy())
-        )
-    });
+    let offer = save_in(out, &scenario.without_bugs())
+        .map(|path| format!("; begin with that: {} shrink {} --seed {seed}", program(), path_argument(path)));
     Error::Input(format!(
         "the run does not pass without the injected bugs either{}",
         offer.unwrap_or_default()
@@ -110,7 +105,7 @@ fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
     let text = scenario.to_short_json();
     let path = out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
     if let Err(error) = fs::create_dir_all(out).and_then(|()| fs::write(&path, text)) {
-        anstream::eprintln!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display());
+        stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display());
         return None;
     }
     Some(path)
@@ -151,7 +146,7 @@ fn write(
     }
     stderr.flush()?;
     write_page(arguments.html.as_deref(), scenario, &report, &recording)?;
-    let Some(file) = file.as_deref().map(shell_quoted) else { return Ok(()) };
+    let Some(file) = file.as_deref().map(path_argument) else { return Ok(()) };
     let commands = if named.is_some() && !is_json { output } else { stderr };
     commands.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
     commands.line(format_args!("View:    {} replay {file} --seed {seed} --html run.html", program()))?;

@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{advise, save};
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{BAD, UNSURE};
+use crate::frontend::cli::terminal::output::{BAD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings, threads};
 use crate::scenario::Scenario;
 use crate::search::protocol_coverage::Coverage;
@@ -43,7 +43,7 @@ pub(crate) fn sweep(
     let batches: Vec<Batch> = requested.iter().map(batch).collect();
     if runs(&batches) == 0 {
         let shard = arguments.shard.map_or_else(String::new, |shard| format!(" of shard {shard}"));
-        anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
+        stderr_line!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds{shard} is empty");
         // `merge` must be able to tell an empty shard from a lost one.
         if arguments.shard.is_none() || !reporter.is_mergeable() {
             return Ok(Exit::NothingRan);
@@ -213,7 +213,7 @@ impl RunningSweep<'_, '_> {
         if self.has_gap {
             if has_failed {
                 save(&mut run, &self.arguments.outcome.out);
-                anstream::eprintln!("{}", announcement(source, seed, &run.outcome));
+                stderr_line!("{}", announcement(source, seed, &run.outcome));
                 advise(&mut Output::stderr(), &run)?;
             }
             return Ok(ControlFlow::Continue(()));

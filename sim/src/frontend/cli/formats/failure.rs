@@ -3,7 +3,7 @@
 use crate::engine::journal;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
-use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet};
+use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, stderr_line};
 use crate::search::sweep::{ExaminedRun, Panic, Source, explanation, panic_report};
 use std::io;
 use std::path::Path;
@@ -13,7 +13,7 @@ pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     run.save(out);
     journal::add_failure(|| run.failure());
     if let Some(Err(error)) = &run.artifact {
-        anstream::eprintln!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
+        stderr_line!("{BAD}warning:{BAD:#} the failing run could not be saved: {error}");
     }
 }
 

@@ -11,14 +11,14 @@ pub(crate) fn error(output: &mut Output, file: Option<&str>, failure: &Failure) 
     let file = file.map_or_else(String::new, |file| format!("file={},", property(file)));
     let title = property(&format!("{} seed {}: {}", failure.scenario, failure.seed, failure.short_name()));
     let message = data(&format!("{}\n{}", failure.headline(), failure.replay_command()));
-    output.line(format_args!("::error {file}title={title}::{message}"))?;
+    output.workflow_command(&format!("error {file}title={title}::{message}"))?;
     output.flush()
 }
 
 /// Prints the verdict of the whole sweep as a notice.
 pub(crate) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let (_, word, rest) = human_output::verdict_of(summary);
-    output.line(format_args!("::notice title=seaworthy::{}", data(&format!("{word}{rest}"))))
+    output.workflow_command(&format!("notice title=seaworthy::{}", data(&format!("{word}{rest}"))))
 }
 
 /// Escapes the text of a command, which ends with the line.

@@ -4,6 +4,7 @@
 //! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds.
 
 use super::human_output;
+use crate::base::safe_text::with_escapes;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use std::fmt::{self, Write};
@@ -63,7 +64,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         all.counts(),
         summary.speed.wall_seconds
     ))?;
-    output.text(suites.as_bytes())?;
+    output.text(safe(&suites).as_bytes())?;
     output.line("</testsuites>")
 }
 
@@ -74,7 +75,11 @@ pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::R
     failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
     let suite = all.enclose("sweep", suite);
     output.line(DECLARATION)?;
-    output.line(format_args!("<testsuites name=\"seaworthy\" {}>\n{suite}</testsuites>", all.counts()))
+    output.line(format_args!(
+        "<testsuites name=\"seaworthy\" {}>\n{}</testsuites>",
+        all.counts(),
+        safe(&suite)
+    ))
 }
 
 fn of_scenario<'a>(
@@ -169,6 +174,11 @@ impl fmt::Display for Xml<'_> {
             c => f.write_char(c),
         })
     }
+}
+
+/// Safe text that keeps its value as XML.
+fn safe(xml: &str) -> String {
+    with_escapes(xml, |character| format!("&#{};", u32::from(character))).into_owned()
 }
 
 #[cfg(test)]

@@ -3,9 +3,8 @@
 use super::human_output::{grouped, list};
 use crate::base::short_text::printable;
 use crate::engine::report::Reached;
-use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet, stderr_is_styled};
+use crate::frontend::cli::terminal::output::{FAINT, Output, Style, UNSURE, is_quiet, print_diagnostics};
 use crate::search::sweep::{Batch, Summary};
-use anstyle::Style;
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
@@ -39,7 +38,7 @@ pub(crate) fn warn_of_unused(summary: &Summary, batches: &[Batch], positions: Ra
     for warnings in
         positions.filter_map(|position| summary.unused_warnings(position, &batches[position].source))
     {
-        anstream::eprint!("{}", warnings.render(stderr_is_styled()));
+        print_diagnostics(&warnings);
     }
 }
 

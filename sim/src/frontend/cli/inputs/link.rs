@@ -2,7 +2,7 @@
 
 use crate::engine::run::Simulator;
 use crate::frontend::cli::Error;
-use crate::frontend::cli::terminal::output::UNSURE;
+use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::output::link::Link;
 use crate::search::sweep::{Source, SourceError};
 
@@ -17,7 +17,7 @@ pub(crate) fn open(simulator: &Simulator, argument: &str) -> Result<Option<(Sour
     if let Some(shared) = link.fingerprint
         && shared.0 != simulator.run(&parsed.0, link.seed).fingerprint
     {
-        anstream::eprintln!(
+        stderr_line!(
             "{UNSURE}warning:{UNSURE:#} the shared run had the fingerprint {shared}: it was made by another version or system"
         );
     }

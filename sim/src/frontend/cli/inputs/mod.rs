@@ -10,6 +10,7 @@ use super::arguments::FailureArguments;
 use super::terminal::output::UNSURE;
 use super::{Error, find_source, no_failure};
 use crate::engine::run::Simulator;
+use crate::frontend::cli::terminal::output::stderr_line;
 use crate::output::artifact::{find_artifact, read};
 use crate::scenario::Scenario;
 use saved_failures::full_target;
@@ -42,7 +43,7 @@ pub(crate) fn find_failure(
         (None, Some(dir)) => {
             let artifact = read(&dir, simulator.system())?;
             if let Some(warning) = artifact.warning() {
-                anstream::eprintln!("{UNSURE}warning:{UNSURE:#} {warning}");
+                stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
             }
             Ok(NamedRun { scenario: artifact.scenario, seed: artifact.result.run.seed })
         }

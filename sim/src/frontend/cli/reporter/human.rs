@@ -69,7 +69,7 @@ impl Reporter for Human {
             let what = format!("{} seed {}: {}", failure.argument, failure.seed, failure.headline());
             let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
             output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
-            output.line(format_args!("Replay:  {}", printable(&failure.replay_command(), LINE_MAX)))?;
+            output.line(format_args!("Replay:  {}", failure.replay_command()))?;
             other_runs(output, &cause, summary)?;
         }
         Ok(())

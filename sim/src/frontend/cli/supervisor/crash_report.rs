@@ -7,7 +7,7 @@ use crate::engine::report::Fingerprint;
 use crate::frontend::cli::arguments::Format;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
-use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE};
+use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
 use crate::scenario::Scenario;
 use crate::search::sweep::{Failure, FailureCause};
 use std::os::unix::process::ExitStatusExt;
@@ -108,7 +108,7 @@ impl CrashReport {
             printable(&failure.scenario, LINE_MAX),
             failure.seed
         ))?;
-        self.text.line(format_args!("Replay:  {}", printable(&failure.replay_command(), usize::MAX)))?;
+        self.text.line(format_args!("Replay:  {}", failure.replay_command()))?;
         self.text.flush()
     }
 
@@ -134,10 +134,7 @@ impl CrashReport {
         if !path.exists()
             && let Err(error) = fs::create_dir_all(&self.out).and_then(|()| fs::write(&path, &text))
         {
-            anstream::eprintln!(
-                "{UNSURE}warning:{UNSURE:#} cannot write {}: {error}\n{text}",
-                path.display()
-            );
+            stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}\n{text}", path.display());
             return "-".to_owned();
         }
         path.to_string_lossy().into_owned()

@@ -1,4 +1,5 @@
 //! The streams and signals of the process.
 
 pub(super) mod output;
+mod style;
 pub(super) mod interrupt;

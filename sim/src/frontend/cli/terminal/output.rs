@@ -1,20 +1,14 @@
-//! Output of results to stdout, in colour only on a terminal.
+//! All output of the command line, in colour only on a terminal. Here, the text of users is made safe.
 
+use super::style::rendered;
+pub(crate) use super::style::{BAD, FAINT, GOOD, Style, UNSURE};
+use crate::base::safe_text::safe_text;
+use crate::scenario::Diagnostics;
 use anstream::AutoStream;
-use anstyle::{AnsiColor, Style};
 use serde::Serialize;
 use std::fmt;
 use std::io::{self, BufWriter, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
-
-/// Style of a success.
-pub(crate) const GOOD: Style = AnsiColor::Green.on_default().bold();
-/// Style of a failure.
-pub(crate) const BAD: Style = AnsiColor::Red.on_default().bold();
-/// Style of a warning, or of a result that is neither a success nor a failure.
-pub(crate) const UNSURE: Style = AnsiColor::Yellow.on_default().bold();
-/// Style of less important text.
-pub(crate) const FAINT: Style = Style::new().dimmed();
 
 /// The output of a command. If the reader closes the pipe, nothing more is written, but the command continues: its exit
 /// code must not depend on how much is read.
@@ -39,12 +33,17 @@ impl Output {
 
     /// Writes one line.
     pub(crate) fn line(&mut self, line: impl fmt::Display) -> io::Result<()> {
-        self.attempt(|stream| writeln!(stream, "{line}"))
+        self.attempt(|stream| writeln!(stream, "{}", rendered(&line.to_string())))
     }
 
-    /// Writes text as it is, without a line end.
+    /// Writes lines that have their line ends.
     pub(crate) fn text(&mut self, text: &[u8]) -> io::Result<()> {
-        self.attempt(|stream| stream.write_all(text))
+        self.attempt(|stream| stream.write_all(safe_text(&String::from_utf8_lossy(text)).as_bytes()))
+    }
+
+    /// Writes a line that GitHub Actions is meant to obey. `command` follows its `::`.
+    pub(crate) fn workflow_command(&mut self, command: &str) -> io::Result<()> {
+        self.attempt(|stream| writeln!(stream, "::{}", safe_text(command)))
     }
 
     /// Writes one JSON object as one line.
@@ -100,13 +99,27 @@ pub(crate) fn is_raft() -> bool {
 /// Prints a line to stderr that is neither a result nor a warning.
 pub(crate) fn note(line: impl fmt::Display) {
     if !is_quiet() {
-        anstream::eprintln!("{line}");
+        print_to_stderr(format_args!("{line}"));
     }
 }
 
-/// Whether stderr shows colours.
-pub(crate) fn stderr_is_styled() -> bool {
-    AutoStream::choice(&io::stderr()) != anstream::ColorChoice::Never
+/// `eprintln!` with styles, and for the text of users.
+macro_rules! stderr_line {
+    ($($arguments:tt)*) => {
+        $crate::frontend::cli::terminal::output::print_to_stderr(format_args!($($arguments)*))
+    };
+}
+pub(crate) use stderr_line;
+
+pub(crate) fn print_to_stderr(line: fmt::Arguments<'_>) {
+    anstream::eprintln!("{}", rendered(&line.to_string()));
+}
+
+/// Prints the errors or warnings about a file to stderr. They bring their own colours, which are used if their text is safe.
+pub(crate) fn print_diagnostics(diagnostics: &Diagnostics) {
+    let plain = diagnostics.render(false);
+    let safe = safe_text(&plain);
+    anstream::eprint!("{}", if safe == plain { diagnostics.render(true).into() } else { safe });
 }
 
 #[cfg(test)]

@@ -13,14 +13,13 @@ use crate::frontend::cli::formats::failure::{advise, save};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE, is_quiet};
+use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Style, UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, find_bug, threads};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{out_of_environment, shell_quoted};
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport, MedianAndWorst};
 use crate::search::sweep::{ExaminedRun, Mix, SWARM, Source, run_seed};
-use anstyle::Style;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use cpu_time::ThreadTime;
@@ -47,7 +46,7 @@ pub(crate) fn bugs(
     let default_seeds = if arguments.time_limit.is_some() { SEEDS_WITH_TIME_LIMIT } else { SEEDS };
     let ranges = ranges(arguments.seeds.as_ref().unwrap_or(&default_seeds), arguments.searches)?;
     if ranges.iter().all(Range::is_empty) {
-        anstream::eprintln!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds is empty");
+        stderr_line!("{UNSURE}nothing was run{UNSURE:#}: the range of seeds is empty");
         return Ok(Exit::NothingRan);
     }
     if arguments.study {

@@ -3,16 +3,16 @@
 mod rust_crate;
 
 use super::sdk_files::{self, SdkFiles};
+use crate::base::safe_text::path_argument;
 use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::artifact::shell_quoted;
 use std::fs;
 
 /// Creates the project in a new folder, whose name it gets.
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
     let (folder, kind) = (&arguments.file, arguments.kind);
     let starter = SdkStarter::of(arguments.language);
-    let shown = shell_quoted(&folder.to_string_lossy());
+    let shown = path_argument(folder);
     let is_name = |name: &&str| {
         name.starts_with(|c: char| c.is_ascii_alphabetic())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))

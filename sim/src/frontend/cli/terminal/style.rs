@@ -1,0 +1,50 @@
+//! Colours. In a line, a style is a placeholder until the line is printed, so that all escape sequences in it count as text.
+
+use crate::base::safe_text::safe_text;
+use anstyle::AnsiColor;
+use std::fmt;
+
+/// `{style}` begins it, and `{style:#}` ends it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Style(usize);
+
+/// Style of a success.
+pub(crate) const GOOD: Style = Style(0);
+/// Style of a failure.
+pub(crate) const BAD: Style = Style(1);
+/// Style of a warning, or of a result that is neither a success nor a failure.
+pub(crate) const UNSURE: Style = Style(2);
+/// Style of less important text.
+pub(crate) const FAINT: Style = Style(3);
+
+const STYLES: [anstyle::Style; 4] = [
+    AnsiColor::Green.on_default().bold(),
+    AnsiColor::Red.on_default().bold(),
+    AnsiColor::Yellow.on_default().bold(),
+    anstyle::Style::new().dimmed(),
+];
+
+/// Stands before the number of a style. JSON and paths cannot contain it, and Unicode keeps it for such use within a program.
+const PLACEHOLDER: &str = "\0\u{fdd0}";
+
+impl fmt::Display for Style {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{PLACEHOLDER}{}", if f.alternate() { STYLES.len() } else { self.0 })
+    }
+}
+
+/// The safe text of `lines`, with the escape sequences of its styles.
+pub(super) fn rendered(lines: &str) -> String {
+    let mut parts = lines.split(PLACEHOLDER);
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    let mut styled = plain.clone();
+    for part in parts {
+        let (number, text) = part.split_at_checked(1).unwrap_or(("", part));
+        let style = number.parse().ok().and_then(|number: usize| STYLES.get(number));
+        styled.extend([&style.map_or(anstyle::Reset.to_string(), ToString::to_string), text]);
+        plain.push_str(text);
+    }
+    // A command could begin in one style and end in the next, so lines with escapes have none.
+    let safe = safe_text(&plain);
+    if safe == plain { styled } else { safe.into_owned() }
+}
