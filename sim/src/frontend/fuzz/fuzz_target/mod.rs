@@ -45,6 +45,8 @@ macro_rules! fuzz_message_orders {
                 ::std::sync::LazyLock::force(&SEAWORTHY_FUZZER);
             },
             |input: $crate::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
+                // On macOS, libFuzzer finds these two by their names, and the linker removes what no code refers to.
+                ::std::hint::black_box([rust_fuzzer_custom_mutator as *const (), LLVMFuzzerInitialize as *const ()]);
                 let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
                 match fuzzer.run(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
                     true => ::libfuzzer_sys::Corpus::Keep,
@@ -59,10 +61,15 @@ macro_rules! fuzz_message_orders {
     };
 }
 
+/// So many invalid inputs are not from a corpus.
+const INVALID_INPUTS_MAX: u32 = 2_000;
+
 /// The state of the target.
 pub struct MessageOrders {
     search: GuidedSearch,
     has_warned_of_length: bool,
+    /// Inputs in a row that were no scenario; `None` once the fuzzer has called [`Self::mutate`].
+    invalid_inputs: Option<u32>,
 }
 
 /// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
@@ -74,9 +81,11 @@ impl MessageOrders {
         set_program(program_of(simulator.system()).to_owned());
         let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         match options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START")) {
-            Ok(options) => {
-                Self { search: GuidedSearch::new(simulator, options), has_warned_of_length: false }
-            }
+            Ok(options) => Self {
+                search: GuidedSearch::new(simulator, options),
+                has_warned_of_length: false,
+                invalid_inputs: Some(0),
+            },
             Err(error) => {
                 eprintln!("error: {error}");
                 std::process::exit(2);
@@ -87,9 +96,17 @@ impl MessageOrders {
     /// Runs an input, and returns whether it may enter the corpus. `reach` gets the number of each of its facets.
     ///
     /// # Panics
-    /// If a property is violated. The failure is saved first.
+    /// If a property is violated. The failure is saved first. Also if the fuzzer makes its inputs without
+    /// [`Self::mutate`], so that none is valid.
     pub fn run(&mut self, InputBytes(bytes): &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
-        let input = match self.search.decode(bytes) {
+        let decoded = self.search.decode(bytes);
+        self.invalid_inputs = self.invalid_inputs.map(|count| if decoded.is_ok() { 0 } else { count + 1 });
+        assert!(
+            self.invalid_inputs < Some(INVALID_INPUTS_MAX),
+            "nothing is tested: {INVALID_INPUTS_MAX} inputs in a row are no scenario, and the fuzzer has not called the \
+             mutator. Is the corpus that of another target? If not, build with --strip-dead-code=false"
+        );
+        let input = match decoded {
             Ok(input) => input,
             // libFuzzer begins with these.
             Err(_) if bytes.trim_ascii().is_empty() => return false,
@@ -108,6 +125,7 @@ impl MessageOrders {
 
     /// Replaces the first `length` bytes of `buffer` by the next input, and returns its length; 0 if none is short enough.
     pub fn mutate(&mut self, buffer: &mut [u8], length: usize, length_max: usize, seed: u32) -> usize {
+        self.invalid_inputs = None;
         let next = self.search.next_input(&buffer[..length], length_max, seed.into()).unwrap_or_default();
         if next.is_empty() && !std::mem::replace(&mut self.has_warned_of_length, true) {
             eprintln!(
@@ -169,5 +187,30 @@ impl fmt::Debug for InputBytes {
         writeln!(f, "a scenario and a seed: `replay`, `shrink` and `keep` take the path of this input.")?;
         writeln!(f, "Without a path, they take the last violation that was saved:")?;
         write!(f, "Replay:  {0} replay\nShrink:  {0} shrink\nKeep:    {0} keep", program())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run_invalid_inputs(is_mutated: bool) -> bool {
+        let search = GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true });
+        let mut target = MessageOrders { search, has_warned_of_length: false, invalid_inputs: Some(0) };
+        if is_mutated {
+            target.mutate(&mut [0; 4096], 0, 4096, 1);
+        }
+        (0..INVALID_INPUTS_MAX).any(|_| target.run(&InputBytes(b" ".into()), &mut |_| ()))
+    }
+
+    #[test]
+    #[should_panic(expected = "nothing is tested")]
+    fn a_fuzzer_that_never_calls_the_mutator_is_stopped() {
+        run_invalid_inputs(false);
+    }
+
+    #[test]
+    fn with_the_mutator_invalid_inputs_are_skipped() {
+        assert!(!run_invalid_inputs(true));
     }
 }
