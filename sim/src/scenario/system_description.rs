@@ -148,6 +148,12 @@ impl SystemDescription {
         self.bugs.iter().find(|bug| bug.has_name(name))
     }
 
+    /// The injected bug with this name, or a message that says what would be right.
+    pub(crate) fn find_bug(&self, name: &str) -> Result<&InjectedBug, String> {
+        let right = || self.help_for_bug(name, |name| format!("{name:?}"));
+        self.bug(name).ok_or_else(|| format!("there is no injected bug {name:?}; {}", right()))
+    }
+
     /// What would be right instead of the unknown name of a bug. `quoted` writes a name.
     pub(crate) fn help_for_bug(&self, name: &str, quoted: fn(&str) -> String) -> String {
         let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();

@@ -36,7 +36,7 @@ use crate::scenario::Scenario;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;
-use scenarios::{Scenarios, batches, seed_of_environment};
+use scenarios::{Scenarios, batches, seed_of_environment, with_bugs};
 use std::ops::Range;
 use std::path::Path;
 
@@ -48,6 +48,7 @@ pub struct Sweep<S: Simulated> {
     scenarios: Scenarios,
     seeds: Range<u64>,
     marks: DemandedMarks,
+    bugs: Vec<String>,
 }
 
 impl<S: Simulated> Sweep<S> {
@@ -57,7 +58,7 @@ impl<S: Simulated> Sweep<S> {
     }
 
     /// A sweep of one generator of random scenarios, such as `"staged"`: each seed is one run. `seaworthy list scenarios` shows
-    /// the names. `"staged#inject=BUG"` also injects a bug.
+    /// the names.
     pub fn generator(name: &str) -> Self {
         Self::of(Scenarios::Generator(name.to_owned()))
     }
@@ -105,12 +106,30 @@ impl<S: Simulated> Sweep<S> {
     }
 
     fn of(scenarios: Scenarios) -> Self {
-        Self { system: System::new(), scenarios, seeds: 0..10, marks: DemandedMarks::default() }
+        Self {
+            system: System::new(),
+            scenarios,
+            seeds: 0..10,
+            marks: DemandedMarks::default(),
+            bugs: Vec::new(),
+        }
     }
 
     /// Sets the seeds. The default is 0..10. Seeds that the scenario itself lists are run as well.
     pub fn seeds(self, seeds: Range<u64>) -> Self {
         Self { seeds, ..self }
+    }
+
+    /// Injects one of the system's [bugs](crate::Replica::BUGS) into every run, to test that it is found.
+    ///
+    /// ```
+    /// use seaworthy_sim::prelude::*;
+    ///
+    /// Sweep::<Raft>::random().inject("votes_twice").assert_violates(Property::VoteOnce);
+    /// ```
+    pub fn inject(mut self, bug: &str) -> Self {
+        self.bugs.push(bug.to_owned());
+        self
     }
 
     /// Uses the commands and the model of `system`, and adds its properties.
@@ -190,7 +209,8 @@ impl<S: Simulated> Sweep<S> {
     #[track_caller]
     pub fn assert_holds(self) {
         let simulator = self.system.simulator();
-        let batches = batches(&simulator, self.scenarios, &self.seeds);
+        let batches = batches(&simulator, self.scenarios, &self.seeds)
+            .and_then(|all| with_bugs(&simulator, all, &self.bugs));
         let marks = if seed_of_environment().is_none() { self.marks } else { DemandedMarks::default() };
         if let Err(failure) =
             batches.and_then(|batches| check(&simulator, &batches, &marks, &out_of_environment()))
@@ -206,7 +226,8 @@ impl<S: Simulated> Sweep<S> {
     #[track_caller]
     pub fn assert_violates(self, property: Property) -> FoundViolation {
         let simulator = self.system.simulator();
-        let batches = batches(&simulator, self.scenarios, &self.seeds);
+        let batches = batches(&simulator, self.scenarios, &self.seeds)
+            .and_then(|all| with_bugs(&simulator, all, &self.bugs));
         match batches.and_then(|batches| find_violation(&simulator, &batches, property)) {
             Ok(found) => found,
             Err(failure) => panic!("{}", safe_text(&failure)),

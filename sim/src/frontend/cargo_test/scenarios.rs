@@ -69,3 +69,15 @@ pub(super) fn seed_of_environment() -> Option<u64> {
         }),
     )
 }
+
+/// The same runs with these injected bugs.
+pub(super) fn with_bugs(
+    simulator: &Simulator,
+    batches: Vec<Batch>,
+    bugs: &[String],
+) -> Result<Vec<Batch>, String> {
+    bugs.iter().try_fold(batches, |batches, name| {
+        let bug = simulator.system().find_bug(name)?.name;
+        Ok(batches.into_iter().map(|batch| Batch { source: batch.source.with_bug(bug), ..batch }).collect())
+    })
+}

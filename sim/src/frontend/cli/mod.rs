@@ -166,10 +166,7 @@ fn find_source(simulator: &Simulator, argument: &str) -> Result<Source, SourceEr
 
 /// The injected bug with this name.
 fn find_bug<'a>(simulator: &'a Simulator, name: &str) -> Result<&'a InjectedBug, Error> {
-    simulator.system().bug(name).ok_or_else(|| {
-        let right = simulator.system().help_for_bug(name, |name| format!("{name:?}"));
-        Error::Input(format!("there is no injected bug {name:?}; {right}"))
-    })
+    simulator.system().find_bug(name).map_err(Error::Input)
 }
 
 /// The error for `target`, which is no saved failure and has no seed. If it names no scenario either, that is the error.

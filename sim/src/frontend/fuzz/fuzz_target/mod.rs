@@ -148,9 +148,8 @@ fn options(
     start: Option<String>,
 ) -> Result<Options, String> {
     let injected = injected.filter(|name| !name.is_empty());
-    if let Some(name) = injected.as_ref().filter(|name| simulator.system().bug(name).is_none()) {
-        let right = simulator.system().help_for_bug(name, |name| format!("{name:?}"));
-        return Err(format!("SEAWORTHY_INJECT: there is no injected bug {name:?}; {right}"));
+    if let Some(name) = &injected {
+        simulator.system().find_bug(name).map_err(|error| format!("SEAWORTHY_INJECT: {error}"))?;
     }
     let starts_calm = match start.as_deref() {
         None | Some("" | "random") => false,
