@@ -1,32 +1,70 @@
 //! A deterministic simulator for replicated systems. It runs a cluster in virtual time, injects faults of the network,
 //! of disks, clocks and hosts, and checks every step.
 //!
-//! A run is a function of (binary, scenario, seed). The simulated world contains the same
-//! [`Raft`] that a real server drives. It handles one event after the other and passes the
+//! A run is a function of (binary, scenario, seed). The simulator handles one event after the other and passes the
 //! resulting facts to the checkers. The first fact that violates a property ends the run. The binary `seaworthy` is a
 //! thin layer over this library.
 //!
 //! # Example
+//! A system under test implements [`Replica`]. In this one, node 1 serves all clients and logs their requests. It has a
+//! bug: it answers before the log is durable, so a crash can lose a write.
+//!
 //! ```
-//! use seaworthy_sim::report::Verdict;
-//! use seaworthy_sim::run::run;
-//! use seaworthy_sim::scenario::model::{Action, Scenario, TimelineEvent, Workload};
-//! use seaworthy_sim::scenario::{scalar::Target, validate};
-//! use seaworthy_sim::time::Span;
+//! use seaworthy_sim::prelude::*;
 //!
-//! let mut scenario = Scenario::named("cut-off", "The leader is cut off. Another node takes over, and no data is lost.");
-//! scenario.workload = Some(Workload::default());
-//! scenario.timeline.push(TimelineEvent { at: Span::seconds(3), action: Action::Isolate(Target::Leader) });
-//! validate(&scenario).expect("the scenario is valid");
+//! type Entry = (Token, Request<kv::Command>);
+//! const PRIMARY: NodeId = NodeId::new(1);
 //!
-//! let report = run(&scenario, 7);
-//! assert_eq!(report.verdict, Verdict::Ok);
-//! assert!(report.elections >= 2);
-//! assert_eq!(run(&scenario, 7).fingerprint, report.fingerprint); // the same seed repeats the run
-//! assert_ne!(run(&scenario, 8).fingerprint, report.fingerprint); // another seed gives another run
+//! struct Node {
+//!     id: NodeId,
+//!     service: Service<Store>,
+//! }
+//!
+//! impl Replica for Node {
+//!     const SYSTEM: &'static str = "one-server";
+//!     const CAPABILITIES: Capabilities = Capabilities::BASIC;
+//!
+//!     type Application = Store;
+//!     type Message = ();
+//!     type Write = Entry;
+//!     type DurableState = Vec<Entry>;
+//!
+//!     fn boot(boot: &Boot<'_>, _: Instant, log: &Vec<Entry>, effects: &mut Effects<Self>) -> Self {
+//!         let mut service = Service::new(boot);
+//!         for (token, request) in log {
+//!             service.apply(*token, request, effects);
+//!         }
+//!         Self { id: boot.config.id, service }
+//!     }
+//!
+//!     fn step(&mut self, _: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+//!         let Input::Request { token, request, .. } = input else { return };
+//!         if self.id == PRIMARY {
+//!             self.service.apply(token, &request, effects);
+//!             effects.write((token, request));
+//!         } else {
+//!             effects.reply(token, Err(Refusal::NotLeader { leader: Some(PRIMARY) }));
+//!         }
+//!     }
+//!
+//!     fn deadline(&self) -> Instant {
+//!         Instant::NEVER
+//!     }
+//!
+//!     fn persist(log: &mut Vec<Entry>, entry: Entry) {
+//!         log.push(entry);
+//!     }
+//!
+//!     fn service(&self) -> Option<&Service<Store>> {
+//!         Some(&self.service)
+//!     }
+//! }
+//!
+//! // This is the whole test. For a correct system, it ends in `.assert_holds()`.
+//! Sweep::<Node>::random().assert_violates(Property::StateMachineSafety);
 //! ```
 //!
-//! To run many seeds as a test, see [`cargo_test`].
+//! [`cargo_test`] has more ways to write a test, and [`run`] makes a single run.
 //!
 //! # How a run works
 //! An event reaches a host, and the replica on it takes a step. The effects of the step follow:

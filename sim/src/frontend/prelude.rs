@@ -5,7 +5,7 @@ pub use crate::interface::custom_property::ActiveFault;
 pub use crate::interface::replica::guarantees::{
     ClientCommand, Guarantees, NodeRole, Requests, WithoutModel,
 };
-pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf, NoClients};
+pub use crate::interface::replica::{Boot, DebugForms, Effects, Input, InputOf, Instruction, NoClients};
 pub use crate::{Capabilities, Cluster, Design, Feature, Property, Replica, Service, Shows, Sweep, System};
 pub use seaworthy_core::kv::{self, Store};
 pub use seaworthy_core::raft::{ReadMode, Refusal};

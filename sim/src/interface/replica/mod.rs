@@ -14,7 +14,6 @@ pub mod guarantees;
 pub mod disk_content;
 pub mod kv_service;
 
-#[doc(hidden)]
 pub use debug_forms::DebugForms;
 pub(crate) use effects::MarkOrFiring;
 pub use effects::{BackgroundWork, Effects, ReplyOf};

@@ -29,8 +29,8 @@ const STYLES: Styles = Styles::styled()
     .placeholder(AnsiColor::Cyan.on_default());
 
 const AFTER_HELP: &str = "\
-A scenario describes a cluster, its clients and its faults. The swarm generates
-a random scenario for each seed. The same seed always gives the same run.
+A scenario describes a cluster, its clients and its faults. Generators make
+random scenarios from seeds. The same seed always gives the same run.
 
 Examples:
   seaworthy sweep                           run the bundled and random scenarios
