@@ -13,6 +13,7 @@ use prometheus::{Gauge, GaugeVec, IntCounter, Opts, Registry, TEXT_FORMAT, TextE
 use seaworthy_core::Application;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -31,23 +32,48 @@ const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Answers `GET /metrics` and `HEAD /metrics` on `listener` until the server stops.
 pub async fn serve<A: Application>(handle: ServerHandle<A>, listener: TcpListener) {
+    let server = handle.clone();
+    let current_page = move || {
+        let handle = server.clone();
+        async move {
+            let page = page(&handle.status().await.ok()?, handle.counters());
+            Some(page.expect("the names of the metrics are valid and distinct"))
+        }
+    };
+    tokio::select! {
+        never = serve_page(&listener, current_page) => match never {},
+        () = handle.stopped() => {}
+    }
+}
+
+/// The same for a server that waits for the other founders, and has no state yet.
+pub(crate) async fn serve_while_founding(listener: Option<&TcpListener>) -> Infallible {
+    const PAGE: &str = "# HELP seaworthy_founding Present while the server waits for the other founders.\n\
+        # TYPE seaworthy_founding gauge\nseaworthy_founding 1\n";
+    match listener {
+        Some(listener) => serve_page(listener, || async { Some(PAGE.to_owned()) }).await,
+        None => std::future::pending().await,
+    }
+}
+
+/// `page` gives `None` if the server is unavailable.
+async fn serve_page<F>(listener: &TcpListener, page: impl Fn() -> F + Clone + Send + 'static) -> Infallible
+where
+    F: Future<Output = Option<String>> + Send + 'static,
+{
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut http = http1::Builder::new();
     // An idle connection would keep its permit. Some clients close their half as soon as they have sent the request.
     http.keep_alive(false).half_close(true).max_buf_size(REQUEST_MAX).title_case_headers(true);
     loop {
         let permit = Arc::clone(&permits).acquire_owned().await.expect("the semaphore is never closed");
-        let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
-            () = handle.stopped() => return,
-        };
-        let Ok((stream, _)) = accepted else {
+        let Ok((stream, _)) = listener.accept().await else {
             // A temporary problem, such as too many open files: try again later.
             time::sleep(Duration::from_millis(50)).await;
             continue;
         };
-        let handle = handle.clone();
-        let service = service_fn(move |request| answer(handle.clone(), request));
+        let page = page.clone();
+        let service = service_fn(move |request| answer(page(), request));
         let connection = http.serve_connection(TokioIo::new(stream), service);
         tokio::spawn(async move {
             // Ignore clients that are too slow or disconnect.
@@ -57,8 +83,8 @@ pub async fn serve<A: Application>(handle: ServerHandle<A>, listener: TcpListene
     }
 }
 
-async fn answer<A: Application>(
-    handle: ServerHandle<A>,
+async fn answer(
+    page: impl Future<Output = Option<String>>,
     request: Request<Incoming>,
 ) -> http::Result<Response<String>> {
     let empty = |code| Response::builder().status(code);
@@ -68,10 +94,9 @@ async fn answer<A: Application>(
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         return empty(StatusCode::METHOD_NOT_ALLOWED).header(ALLOW, "GET, HEAD").body(String::new());
     }
-    let Ok(status) = handle.status().await else {
+    let Some(page) = page.await else {
         return empty(StatusCode::SERVICE_UNAVAILABLE).body(String::new());
     };
-    let page = page(&status, handle.counters()).expect("the names of the metrics are valid and distinct");
     Response::builder().header(CONTENT_TYPE, TEXT_FORMAT).body(page)
 }
 

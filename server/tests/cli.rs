@@ -231,6 +231,50 @@ fn options_that_found_a_cluster_without_asking_never_run_one_of_several_servers(
 }
 
 #[test]
+fn a_watch_of_the_health_gets_only_changes_and_ends_with_the_server() -> Result<(), Box<dyn std::error::Error>>
+{
+    use tonic_health::pb::health_check_response::ServingStatus;
+    use tonic_health::pb::{HealthCheckRequest, health_client::HealthClient};
+    let root = tempfile::tempdir()?;
+    let server = ServerProcess::start(&root.path().join("data"), "1", &[]);
+    assert_eq!(stdout(&run(&["client", "--endpoints", &server.address, "--command", "SET a 1"])), "OK\n");
+    tokio::runtime::Runtime::new()?.block_on(async {
+        let channel =
+            tonic::transport::Endpoint::new(format!("http://{}", server.address))?.connect().await?;
+        let request = HealthCheckRequest { service: "seaworthy.v1.Store".to_owned() };
+        let mut watch = HealthClient::new(channel).watch(request).await?.into_inner();
+        let mut next = async || watch.message().await.map(|reply| reply.map(|reply| reply.status()));
+        while next().await? == Some(ServingStatus::NotServing) {}
+        // Long enough for two updates of the status.
+        tokio::time::sleep(Duration::from_millis(1_100)).await;
+        assert_eq!(server.terminate(), Some(0));
+        assert_eq!([next().await?, next().await?], [Some(ServingStatus::NotServing), None]);
+        Ok(())
+    })
+}
+
+#[test]
+fn a_founder_serves_metrics_while_it_waits() -> std::io::Result<()> {
+    let root = tempfile::tempdir()?;
+    let (addresses, [metrics, ..]) = (free_addresses(), free_addresses());
+    let child =
+        member(root.path(), 1, &addresses).args(["--metrics", &metrics]).stderr(Stdio::null()).spawn()?;
+    let mut server = ServerProcess { child, address: addresses[0].clone() };
+    let mut stream = loop {
+        if let Ok(stream) = std::net::TcpStream::connect(&metrics) {
+            break stream;
+        }
+        assert_eq!(server.child.try_wait()?, None);
+        std::thread::sleep(Duration::from_millis(10));
+    };
+    stream.set_read_timeout(Some(Duration::from_secs(60)))?;
+    stream.write_all(b"GET /metrics HTTP/1.1\r\nHost: here\r\n\r\n")?;
+    let page = std::io::read_to_string(stream)?;
+    assert!(page.starts_with("HTTP/1.1 200") && page.ends_with("\nseaworthy_founding 1\n"), "{page}");
+    Ok(())
+}
+
+#[test]
 fn a_server_without_tls_survives_sighup() {
     let root = tempfile::tempdir().expect("the directory can be created");
     let server = ServerProcess::start(&root.path().join("data"), "1", &[]);

@@ -188,6 +188,7 @@ async fn open_resources(
         biased;
         created = create_data_directory(serve, founder, founding_listener, founding_disk) => created?,
         () = &mut stop_request => return Ok(None),
+        never = metrics::serve_while_founding(metrics.as_ref()) => match never {},
     }
     let founders = founders(&serve.data)?;
     let storage = serve.storage.open(&serve.data, identity).map_err(explain_storage_error)?;

@@ -84,7 +84,12 @@ pub async fn serve(
     // Report invalid certificates now, and not at the first connection.
     tls.as_ref().map(Tls::acceptor).transpose()?;
     let (reporter, health) = tonic_health::server::health_reporter();
-    tokio::spawn(report_health(Arc::clone(&service.server), reporter));
+    let (end_of_service, is_serving) = oneshot::channel();
+    tokio::spawn(report_health(Arc::clone(&service.server), reporter, end_of_service));
+    let shutdown = async {
+        shutdown.await;
+        drop(is_serving);
+    };
     tokio::spawn(watch_peers(Arc::clone(&service.server), service.peers.clone()));
     let introductions =
         Introductions { access: service.access.clone(), reply: Reply::Member(Arc::clone(&service.founders)) };
@@ -125,23 +130,40 @@ pub(crate) fn spawn(
     (stop, tokio::spawn(serve(service, listener, async { drop(stopped.await) })))
 }
 
-/// Updates the health status until the server has stopped: the server is healthy while it runs, and its service for
-/// clients while it knows a leader.
-async fn report_health(server: Arc<dyn ApplicationService>, reporter: HealthReporter) {
-    loop {
-        match server.status().await {
-            Ok(status) if status.leader.is_some() => reporter.set_serving::<StoreServer>().await,
-            Ok(_) => reporter.set_not_serving::<StoreServer>().await,
-            // The server is overloaded, or has stopped, which is noticed below.
-            Err(_) => {}
-        }
-        tokio::select! {
-            () = time::sleep(HEALTH_INTERVAL) => {}
-            () = server.inbox().closed() => break,
-        }
-    }
+/// Updates the health status: the server is healthy while it runs, and its service for clients while it knows a leader.
+/// `Health/Watch` sends each status that is set, so only changes are.
+async fn report_health(
+    server: Arc<dyn ApplicationService>,
+    mut reporter: HealthReporter,
+    mut end_of_service: oneshot::Sender<()>,
+) {
+    let mut has_leader = false;
     reporter.set_not_serving::<StoreServer>().await;
+    let update = async {
+        loop {
+            // An error means that the server is overloaded, or has stopped, which is noticed below.
+            if server.status().await.is_ok_and(|status| status.leader.is_some() != has_leader) {
+                has_leader = !has_leader;
+                let status = if has_leader { ServingStatus::Serving } else { ServingStatus::NotServing };
+                reporter.set_service_status(store_server::SERVICE_NAME, status).await;
+            }
+            time::sleep(HEALTH_INTERVAL).await;
+        }
+    };
+    tokio::select! {
+        () = update => {}
+        () = server.inbox().closed() => {}
+        () = end_of_service.closed() => {}
+    }
+    if has_leader {
+        reporter.set_not_serving::<StoreServer>().await;
+    }
     reporter.set_service_status("", ServingStatus::NotServing).await;
+    end_of_service.closed().await;
+    // This ends the calls of `Health/Watch`, for which the shutdown would wait.
+    for name in ["", store_server::SERVICE_NAME] {
+        reporter.clear_service_status(name).await;
+    }
 }
 
 /// Until this server has stopped: compares its state with those of the others, and reports members that it cannot reach
