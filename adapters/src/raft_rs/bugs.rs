@@ -22,7 +22,7 @@ pub const FORGETS_TERM_AT_START: &str = "forgets_term_at_start";
 pub const REPEATS_FORWARDED_READ: &str = "repeats_forwarded_read";
 /// A candidate of an earlier term gets no reply.
 pub const IGNORES_STALE_CANDIDATE: &str = "ignores_stale_candidate";
-/// The commit index is not written when a membership change is applied.
+/// The commit index is not written before a membership change is applied.
 pub const LOSES_COMMIT_OF_CHANGE: &str = "loses_commit_of_change";
 /// Entries that change the configuration are written before the commit index that came with them, like all others.
 pub const SEPARATES_COMMIT_FROM_CHANGE: &str = "separates_commit_from_change";

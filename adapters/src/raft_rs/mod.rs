@@ -14,6 +14,7 @@ use library::{DiskStorage, Library};
 use raft::eraftpb::Message;
 use seaworthy_core::config::Config as Settings;
 use seaworthy_core::membership::Membership;
+use seaworthy_core::types::LogIndex;
 use seaworthy_sim::observation::{HardStateFact, LogFacts, SnapshotFact};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::disk_content::{Disk, Write};
@@ -44,6 +45,10 @@ pub struct RaftRs<L> {
     disk_worked_at: Instant,
     /// The write with the last snapshot that was received from a leader.
     installed: WriteSeq,
+    /// The last entry that the library has handed over to be applied.
+    committed: LogIndex,
+    /// The last membership change that was due, and the write of a commit index that covers it.
+    commit_of_change: (LogIndex, WriteSeq),
     /// The write that each `Ready` waits for, and its number.
     persisting: VecDeque<(WriteSeq, u64)>,
     /// The followers to which a snapshot was sent, and when. Removed after a timeout.
@@ -79,6 +84,7 @@ impl<L: Library> Replica for RaftRs<L> {
         }
         let service = KvService::new(boot.config, disk.snapshot());
         let ticks = Ticks::new(boot.config, now);
+        let stored_commit = disk.hard_state().commit;
         let library = L::start(boot, &ticks, disk);
         let mut node = Self {
             membership: library.membership(),
@@ -90,6 +96,8 @@ impl<L: Library> Replica for RaftRs<L> {
             durable: WriteSeq::ZERO,
             disk_worked_at: now,
             installed: WriteSeq::ZERO,
+            committed: LogIndex::ZERO,
+            commit_of_change: (stored_commit, WriteSeq::ZERO),
             persisting: VecDeque::new(),
             sent_snapshots: BTreeMap::new(),
             forwarded_reads: BTreeSet::new(),
@@ -101,7 +109,9 @@ impl<L: Library> Replica for RaftRs<L> {
 
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         let timed_out = matches!(input, Input::Timeout);
-        if self.persisting.is_empty() || matches!(input, Input::Persisted { .. }) {
+        if self.persisting.is_empty() && self.commit_of_change.1 <= self.durable
+            || matches!(input, Input::Persisted { .. })
+        {
             self.disk_worked_at = now;
         }
         self.pass_time(now);

@@ -16,11 +16,17 @@ impl<L: Library> RaftRs<L> {
                 self.library.on_persisted(number);
             }
             self.library.on_applied(self.service.applied());
-            let Some(mut output) = self.library.next_output() else { return };
+            let Some(mut output) = self.library.next_output() else {
+                if self.apply(effects) {
+                    continue;
+                }
+                return;
+            };
             self.write(&mut output, effects);
             self.persisting.push_back((effects.last_write(), output.number));
             self.send(now, &mut output, effects);
-            self.apply(output.committed, effects);
+            self.committed = self.committed.max(output.committed);
+            self.apply(effects);
             for (context, index) in output.reads {
                 self.service.confirm(&context, index);
             }
@@ -49,7 +55,7 @@ impl<L: Library> RaftRs<L> {
             disk.write(Write::Append(entries.clone()));
             records.push(Write::Append(entries));
         }
-        // The commit index alone need not be stored.
+        // The commit index alone is stored only for a membership change.
         if records.is_empty() {
             return;
         }
@@ -86,8 +92,10 @@ impl<L: Library> RaftRs<L> {
         }
     }
 
-    fn apply(&mut self, committed: LogIndex, effects: &mut Effects<Self>) {
-        while self.service.applied() < committed {
+    /// Returns whether any entry was applied.
+    fn apply(&mut self, effects: &mut Effects<Self>) -> bool {
+        let before = self.service.applied();
+        while self.service.applied() < self.committed && self.prepare_next_entry(effects) {
             let index = self.service.applied().next();
             let entry = &self.library.disk().entries(index, index.next())[0];
             effects.applied.push(self.service.apply(entry, &mut effects.replies));
@@ -96,17 +104,30 @@ impl<L: Library> RaftRs<L> {
             }
             self.take_snapshot_if_due(effects);
         }
+        before < self.service.applied()
+    }
+
+    /// Returns whether the next entry may be applied. A membership change waits until its commit index is durable. Without
+    /// that, a node could start with the configuration before, whose other voters may be gone by then.
+    fn prepare_next_entry(&mut self, effects: &mut Effects<Self>) -> bool {
+        let (index, disk) = (self.service.applied().next(), self.library.disk());
+        if disk.entries(index, index.next())[0].membership.is_none()
+            || self.has_bug(bugs::LOSES_COMMIT_OF_CHANGE)
+        {
+            return true;
+        }
+        if self.commit_of_change.0 < index {
+            let stored = disk.hard_state();
+            let write = Write::HardState(HardState { commit: stored.commit.max(index), ..stored });
+            self.library.disk_mut().write(write.clone());
+            effects.write(write);
+            self.commit_of_change = (index, effects.last_write());
+        }
+        self.commit_of_change.1 <= self.durable
     }
 
     fn change_membership(&mut self, entry: &Entry, effects: &mut Effects<Self>) {
         let commit = self.library.hard_state().commit;
-        // Without it, a node starts with the configuration before, whose other voters may be gone by then.
-        if !self.has_bug(bugs::LOSES_COMMIT_OF_CHANGE) {
-            let stored = self.library.disk().hard_state();
-            let write = Write::HardState(HardState { commit: stored.commit.max(entry.id.index), ..stored });
-            self.library.disk_mut().write(write.clone());
-            effects.write(write);
-        }
         // The library keeps a leader without a vote, and panics when a removed one commits or persists an entry.
         let loses_vote = entry.membership.as_ref().is_some_and(|new| !new.voters.contains(self.settings.id));
         if loses_vote && self.library.leads() && !self.has_bug(bugs::REMOVED_LEADER_STAYS) {
