@@ -5,6 +5,9 @@
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+/// The variable that names a folder in place of `shared/data/histories`.
+const HISTORIES: &str = "SEAWORTHY_PUBLIC_HISTORIES";
+
 /// Says that the calling test is skipped, in whole or in part, for lack of root or a tool.
 ///
 /// # Panics
@@ -22,6 +25,12 @@ pub(crate) fn needs(what: &str) {
 /// If `shared/data` exists, but this folder is missing, unreadable or empty.
 #[track_caller]
 pub(crate) fn shared_data(name: &str) -> Option<PathBuf> {
+    if let (Ok(below), Some(histories)) =
+        (Path::new(name).strip_prefix("histories"), std::env::var_os(HISTORIES))
+    {
+        assert!(Path::new(&histories).is_dir(), "{HISTORIES} must be the absolute path of a folder");
+        return folder_in(histories.as_ref(), &below.to_string_lossy());
+    }
     folder_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data"), name)
 }
 

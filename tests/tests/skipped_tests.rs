@@ -39,6 +39,16 @@ fn missing_shared_data_is_only_announced() {
 }
 
 #[test]
+fn a_variable_that_names_no_folder_fails() {
+    if std::env::var_os(CHILD).is_some() {
+        return drop(skip::shared_data("histories/knossos"));
+    }
+    let (passed, text) =
+        run_in_child("a_variable_that_names_no_folder_fails", &["SEAWORTHY_PUBLIC_HISTORIES"]);
+    assert!(!passed && text.contains("must be the absolute path of a folder"), "{text}");
+}
+
+#[test]
 fn shared_data_that_cannot_be_used_fails() {
     let data = Path::new(env!("CARGO_TARGET_TMPDIR")).join("unusable-data");
     std::fs::create_dir_all(data.join("empty")).unwrap();
