@@ -70,7 +70,19 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run --keep-going nightly
 
-  # .ci/run compares the profile `quick` with a debug build. This is the profile of installed programs.
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: rustup default 1.95
+      - run: cargo test --locked --no-fail-fast
+
+  # .ci/run compares processes of one build. This compares the profile of installed programs with a debug build.
   determinism:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
