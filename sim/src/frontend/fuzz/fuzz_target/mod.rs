@@ -10,6 +10,7 @@ pub use counters::Counters;
 pub use flags::restart_with_flags;
 
 use crate::base::program::{program, set_program};
+use crate::base::safe_text::safe_text;
 use crate::engine::report::{RunReport, Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
@@ -111,7 +112,7 @@ impl MessageOrders {
             // libFuzzer begins with these.
             Err(_) if bytes.trim_ascii().is_empty() => return false,
             Err(error) => {
-                let reason = error.problems.first().map_or("", |problem| &problem.message);
+                let reason = safe_text(error.problems.first().map_or("", |problem| &problem.message));
                 eprintln!("warning: an input of {} bytes is skipped: {reason}", bytes.len());
                 return false;
             }
@@ -172,7 +173,7 @@ fn save(simulator: &Simulator, input: FuzzInput, report: RunReport, out: &Path) 
         Some(Err(error)) => lines.push(format!("the run could not be saved: {error}")),
         _ => lines.extend(run.advice()),
     }
-    lines.join("\n")
+    safe_text(&lines.join("\n")).into_owned()
 }
 
 impl<'a> Arbitrary<'a> for InputBytes {
