@@ -133,9 +133,10 @@ pub(super) fn letters(name: &str) -> String {
 pub(crate) fn for_shell(text: &str) -> String {
     if text.chars().all(|letter| letter.is_alphanumeric() || " _-.".contains(letter)) {
         format!("\"{text}\"")
-    } else if text
-        .chars()
-        .any(|letter| matches!(letter, '\t' | '\n' | '\r' | '\0') || 2 < letter.escape_debug().len())
+    } else if text.contains("##")
+        || text
+            .chars()
+            .any(|letter| matches!(letter, '\t' | '\n' | '\r' | '\0') || 2 < letter.escape_debug().len())
     {
         // Such a character must not be printed. A shell without these quotes still runs nothing.
         let escaped = |byte: u8| match byte {

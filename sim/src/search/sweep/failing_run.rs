@@ -2,15 +2,16 @@
 //! explained, and the commands to examine it are listed.
 
 use super::{Failure, Outcome, Panic, Source, catch_panic, difference, replay_command, verify_command};
-use crate::base::program::test_command;
+use crate::base::program::{program, test_command};
+use crate::base::safe_text::path_argument;
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict, run_identity};
 use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
-use crate::output::explanation::explain;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
+use crate::output::explanation::{debug_line, explain};
 use std::path::{Path, PathBuf};
 
 /// The outcome of a run, with what its repetition has added.
@@ -115,7 +116,10 @@ impl<'a> ExaminedRun<'a> {
         match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
-                commands.map(|(what, command)| format!("{what:8} {command}")).collect()
+                let replay = format!("{} replay {}", program(), path_argument(folder));
+                let recording = self.recording.as_ref().filter(|_| test_command(self.seed).is_none());
+                let debug = recording.and_then(|recording| debug_line(&replay, report, recording));
+                commands.map(|(what, command)| format!("{what:8} {command}")).chain(debug).collect()
             }
             (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],
             (Outcome::Differed { first, second }, _) => not_deterministic(simulator, source, first, second),

@@ -140,7 +140,7 @@ Examples:
   seaworthy bugs
   seaworthy bugs votes_twice commits_earlier_term
   seaworthy bugs --seeds 5000..6000 --searches 5 --format json
-  seaworthy bugs --study --seeds 0..750 --searches 20";
+  seaworthy bugs --study --seeds 0..5 --searches 20";
 
 const REPLAY_EXAMPLES: &str = "\
 Exits with 1 if the run still fails, and with 0 if it does not.

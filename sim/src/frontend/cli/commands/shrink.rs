@@ -18,7 +18,7 @@ use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
-use crate::output::explanation::explanation_text;
+use crate::output::explanation::{debug_line, explanation_text};
 use crate::scenario::Scenario;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
 use std::fs;
@@ -147,9 +147,14 @@ fn write(
     stderr.flush()?;
     write_page(arguments.html.as_deref(), scenario, &report, &recording)?;
     let Some(file) = file.as_deref().map(path_argument) else { return Ok(()) };
-    let commands = if named.is_some() && !is_json { output } else { stderr };
-    commands.line(format_args!("Replay:  {} replay {file} --seed {seed}", program()))?;
-    commands.line(format_args!("View:    {} replay {file} --seed {seed} --html run.html", program()))?;
+    let commands = if named.is_some() && !is_json { output } else { &mut *stderr };
+    let replay = format!("{} replay {file} --seed {seed}", program());
+    commands.line(format_args!("Replay:  {replay}"))?;
+    commands.line(format_args!("View:    {replay} --html run.html"))?;
     commands.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
-    Ok(commands.flush()?)
+    commands.flush()?;
+    if let Some(line) = debug_line(&replay, &report, &recording) {
+        stderr.line(line)?;
+    }
+    Ok(stderr.flush()?)
 }

@@ -44,7 +44,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         output.line(format_args!(
             "wrote {shown}; its protocol in src/lib.rs has a bug. To find it, by a sweep or by the fuzzer:"
         ))?;
-        output.line(format_args!("cd {shown} && cargo run -- sweep swarm"))?;
+        output.line(format_args!("cd {shown} && cargo run -- sweep --max-failures 1"))?;
         output.line(format_args!("cd {shown} && cargo fuzz run --sanitizer none message_orders"))?;
     }
     output.flush()?;
