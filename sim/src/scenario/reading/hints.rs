@@ -11,11 +11,11 @@ pub(super) fn action_for(name: &str) -> &'static str {
         "remove" | "remove_node" | "remove_nodes" | "remove_voter" | "remove_member" | "remove_server"
         | "remove_peer" | "leave" => r#"{ "change_membership": { "remove": [3] } }"#,
         "kill" | "kill_node" | "stop" | "stop_node" | "fail" | "shutdown" | "shut_down" => {
-            r#"{ "crash": [1] }"#
+            r#"{ "crash": 1 }"#
         }
-        "start" | "start_node" | "recover" | "revive" | "uncrash" => r#"{ "restart": [1] }"#,
-        "freeze" | "suspend" | "sleep" => r#"{ "pause": [1] }"#,
-        "unpause" | "unfreeze" | "continue" | "wake" => r#"{ "resume": [1] }"#,
+        "start" | "start_node" | "recover" | "revive" | "uncrash" => r#"{ "restart": 1 }"#,
+        "freeze" | "suspend" | "sleep" => r#"{ "pause": 1 }"#,
+        "unpause" | "unfreeze" | "continue" | "wake" => r#"{ "resume": 1 }"#,
         "disconnect" => r#"{ "isolate": 1 }"#,
         "connect" | "reconnect" | "unpartition" | "unisolate" | "uncut" | "heal_partition"
         | "stop_partition" | "end_partition" | "repair" => r#""heal""#,
