@@ -68,6 +68,11 @@ pub(crate) fn path_argument(path: impl AsRef<Path>) -> String {
     shell_quoted(&if path.starts_with('-') && path != "-" { format!("./{path}").into() } else { path })
 }
 
+/// A value as a part of one line, so that it cannot pass for a line of the report.
+pub(crate) fn in_one_line(text: &str) -> String {
+    text.replace('\n', "\\n")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,6 +5,7 @@ use super::model::Predicate;
 use crate::base::history::{ClientId, Completion};
 use crate::base::observation::View;
 use crate::base::property::Property;
+use crate::base::safe_text::in_one_line;
 use crate::base::shared_sort::SharedSort;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
@@ -222,10 +223,14 @@ fn answered(client: u32, with: &str, state: &RunState<'_>) -> Result<(), String>
         Some(Completion::Failed) => "(failed)".to_owned(),
         None => {
             let found = || format!("no operation of client {client} has ended");
-            return verdict(false, || format!("client {client} to be answered {with}"), found);
+            return verdict(false, || format!("client {client} to be answered {}", in_one_line(with)), found);
         }
     };
-    verdict(found == with, || format!("client {client} to be answered {with}"), || format!("it was {found}"))
+    verdict(
+        found == with,
+        || format!("client {client} to be answered {}", in_one_line(with)),
+        || format!("it was {}", in_one_line(&found)),
+    )
 }
 
 fn at_least(least: u64, what: &str, found: u64) -> Result<(), String> {

@@ -31,6 +31,7 @@ pub use trace_event::{InstructionName, Record};
 pub(crate) use written_log::{Write, WrittenLog, entries_text};
 
 use crate::base::history::{Completion, HistoryEvent, RecordedEvent};
+use crate::base::safe_text::in_one_line;
 use crate::base::short_text::{debug_up_to, printable};
 use crate::base::time::Time;
 use crate::interface::replica::{MessageKind, MessageName};
@@ -265,11 +266,11 @@ fn with_texts(mut lines: Vec<TraceLine>, has_own_words: bool) -> Vec<TraceLine> 
 fn client_text(event: &RecordedEvent) -> String {
     match event {
         HistoryEvent::Invoked { operation, client, command, .. } => {
-            format!("c{} #{} asks {}", client.0, operation.0, command.text)
+            format!("c{} #{} asks {}", client.0, operation.0, in_one_line(&command.text))
         }
         HistoryEvent::Completed { operation, client, completion, .. } => {
             let end = match completion {
-                Completion::Ok(answer) => answer.clone(),
+                Completion::Ok(answer) => in_one_line(answer),
                 Completion::Failed => "refused".into(),
                 Completion::Unknown => "unknown".into(),
             };

@@ -62,6 +62,7 @@ fn the_text_of_a_system_stays_text() {
         ] {
             let line = format!("seaworthy --system \"'{}' -S '{script}'\" {command}", *PYTHON);
             let result = safe_output(&folder, field, &text, &line);
+            assert!(field != "answer" || !result.text().contains("\n\\u003a"), "{}", result.text());
             assert!(result.code == code || names.contains(&field), "{field}: {}", result.text());
         }
     }
