@@ -44,6 +44,8 @@ pub trait Library: SharedCalls + 'static {
     const CAPABILITIES: Capabilities;
     /// See [`Replica::BUGS`].
     const BUGS: &'static [&'static str];
+    /// Whether committed entries may wait. If not, the library has output until they are applied.
+    const CAN_APPLY_LATER: bool = true;
 
     /// Starts the library on a disk whose snapshot has been applied.
     fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self;

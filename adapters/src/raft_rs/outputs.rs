@@ -123,7 +123,7 @@ impl<L: Library> RaftRs<L> {
             effects.write(write);
             self.commit_of_change = (index, effects.last_write());
         }
-        self.commit_of_change.1 <= self.durable
+        self.commit_of_change.1 <= self.durable || !L::CAN_APPLY_LATER
     }
 
     fn change_membership(&mut self, entry: &Entry, effects: &mut Effects<Self>) {

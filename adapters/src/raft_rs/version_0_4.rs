@@ -33,6 +33,7 @@ impl Library for RawNode<DiskStorage> {
     };
     const BUGS: &'static [&'static str] =
         &[bugs::SENDS_EARLY, bugs::READS_ON_LEASE, bugs::FORGETS_TERM_AT_START];
+    const CAN_APPLY_LATER: bool = false;
 
     fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self {
         let mut config = shared_config!(raft_0_4, boot.config, ticks, disk);
