@@ -38,7 +38,8 @@ impl LogCompaction {
         self.nodes_at_work.remove(&node);
         self.long_logs.retain(|(owner, _), _| *owner != node);
         if let Some(last) = snapshot.map(|snapshot| snapshot.last.index)
-            && limits.trailing_entries < last.0 - log.base.index.0
+            && let covered = log.entries.iter().take_while(|entry| entry.id.index <= last)
+            && is_long(limits, last.0 - log.base.index.0, covered.map(|entry| entry.bytes).sum())
         {
             self.long_logs.insert((node, last), log.base.index);
         }
@@ -55,15 +56,19 @@ impl LogCompaction {
         compacted: LogIndex,
     ) -> Result<(), Violation> {
         let kept = last.0.saturating_sub(compacted.0);
-        if kept <= limits.trailing_entries {
+        let leader = observed.node(node);
+        let bytes = leader.log.bytes(compacted, last).unwrap_or(0);
+        if !is_long(limits, kept, bytes) {
             return Ok(());
         }
-        let leader = observed.node(node);
         let lacks = |follower: NodeId| follower != node && leader.matched(follower) <= compacted;
         let is_needed = leader.leads() && leader.membership.nodes().any(lacks);
-        let bytes = leader.log.bytes(compacted, last).unwrap_or(0);
         if is_needed && bytes <= limits.transfer_log_bytes {
             self.long_logs.insert((node, last), compacted);
+            return Ok(());
+        }
+        if kept <= limits.trailing_entries {
+            // The bytes are judged by what the node reports to hold.
             return Ok(());
         }
         let me = NodeAtTerm(node, leader.last_view.term);
@@ -89,4 +94,9 @@ impl LogCompaction {
             self.long_logs.retain(|(node, last), _| *node != view.node || current <= *last);
         }
     }
+}
+
+/// Whether a snapshot that leaves so much of what it covers leaves more than usual.
+fn is_long(limits: &Limits, entries: u64, bytes: u64) -> bool {
+    limits.trailing_entries < entries || limits.snapshot_bytes.is_some_and(|limit| limit.get() < bytes)
 }
