@@ -88,6 +88,22 @@ named_bugs! {
     LearnerNeverCampaigns = "learner_never_campaigns",
     /// A former voter campaigns, although it knows that its removal is committed.
     RemovedVoterCampaigns = "removed_voter_campaigns",
+    /// A new leader drops reads without a reply until it has committed an entry.
+    NewLeaderDropsReads = "new_leader_drops_reads",
+    /// A request that failed at a change of leader stays in the cache of retries.
+    RetryCacheOutlivesLeader = "retry_cache_outlives_leader",
+    /// The answer of a learner counts towards the quorum that confirms a read.
+    LearnerConfirmsRead = "learner_confirms_read",
+    /// A learner that sees another one promoted in a snapshot takes itself for a voter.
+    LearnerPromotesItself = "learner_promotes_itself",
+    /// Learners count when a leader checks that a quorum still answers.
+    LearnersKeepLeader = "learners_keep_leader",
+    /// After a lost chunk, a snapshot begins again at its first byte.
+    SnapshotRestartsAfterLoss = "snapshot_restarts_after_loss",
+    /// Recovery does not check the data in the file of a snapshot.
+    SnapshotWithoutChecksum = "snapshot_without_checksum",
+    /// Half of an even number of voters elect a leader and commit an entry.
+    HalfElectsAndCommits = "half_elects_and_commits",
 }
 
 impl NamedBug {

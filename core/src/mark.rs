@@ -71,6 +71,8 @@ marks! {
     LeaderRetired = "leader_retired",
     /// A leadership transfer times out (thesis §3.10).
     TransferExpired = "transfer_expired",
+    /// A follower asks for a snapshot again, because the bytes that it has received have the wrong checksum.
+    SnapshotDamaged = "snapshot_damaged",
 }
 
 /// A set of marks.

@@ -8,7 +8,7 @@ use super::record_body::{RecordKind, first_appended, replay};
 use super::segment::{HEADER_SIZE, Header, Segment, start};
 use super::{Identity, JournalConfig, ReadableFile, RecoveryError};
 use crate::durable_state::DurableState;
-use crate::injected_bug::{Bug, Bugs, NoBugs};
+use crate::injected_bug::{Bug, Bugs, NamedBug, NoBugs};
 use crate::log::Log;
 use crate::snapshot::Snapshot;
 use crate::types::{EntryId, LogIndex};
@@ -83,7 +83,7 @@ impl<F: Bugs> Journal<F> {
         let mut replayed = segments.replay(bugs)?;
         let snapshot = replayed.durable.snapshot.as_mut();
         let named = snapshot.as_deref().and_then(File::of_snapshot);
-        snapshot.map_or(Ok(()), |snapshot| find_data(snapshot, &contents))?;
+        snapshot.map_or(Ok(()), |snapshot| find_data(snapshot, &contents, bugs))?;
         let (first, last) = (segments.first(), segments.last().segment);
         let report = RecoveryReport {
             segments: last - first.segment + 1,
@@ -118,6 +118,7 @@ impl<F: Bugs> Journal<F> {
 fn find_data(
     snapshot: &mut Snapshot,
     files: &BTreeMap<File, impl ReadableFile>,
+    bugs: impl Bugs,
 ) -> Result<(), RecoveryError> {
     let Some(file) = File::of_snapshot(snapshot) else { return Ok(()) };
     let content = files.get(&file).ok_or(RecoveryError::MissingSnapshot { file })?;
@@ -126,6 +127,9 @@ fn find_data(
         return Err(RecoveryError::Shortened { file, length });
     }
     snapshot.data = snapshot.data.read_from(content.open_state().ok_or(RecoveryError::NotRead { file })?);
+    if NamedBug::SnapshotWithoutChecksum.is_in(bugs) {
+        return Ok(());
+    }
     if length != snapshot.data.size() || !snapshot.data.is_intact().ok_or(RecoveryError::NotRead { file })? {
         return Err(RecoveryError::WrongSnapshot { file });
     }

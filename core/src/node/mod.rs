@@ -109,6 +109,8 @@ pub struct Node<B: Bugs = NoBugs> {
     blocks_candidate: bool,
     /// Whether a message within [`REPEATED_TERM_INCREASE_MAX`] was dropped since the node last adopted a term.
     heard_far_term: bool,
+    /// Only an injected bug sets and reads it.
+    takes_itself_for_voter: bool,
     /// The marks that were not taken yet.
     marks: Marks,
 }
@@ -149,6 +151,7 @@ impl<B: Bugs> Node<B> {
             election_timer,
             blocks_candidate: false,
             heard_far_term: false,
+            takes_itself_for_voter: false,
             marks: Marks::default(),
             config,
             bugs,

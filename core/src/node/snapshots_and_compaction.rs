@@ -258,6 +258,7 @@ impl<B: Bugs> Node<B> {
                 }
             }
             SnapshotCheck::Damaged => {
+                self.marks.note::<B>(Mark::SnapshotDamaged);
                 // The leader starts again from the first byte.
                 let again = IncomingSnapshot::new(id, incoming.membership, incoming.sender);
                 self.incoming_snapshot = Some(again);

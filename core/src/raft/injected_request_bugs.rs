@@ -5,7 +5,7 @@ use super::{Effects, Input, Raft, Reply};
 use crate::application::Application;
 use crate::config::{Config, StartError};
 use crate::durable_state::DurableState;
-use crate::injected_bug::{Bug, Bugs, InjectedBugs};
+use crate::injected_bug::{Bug, Bugs, InjectedBugs, NamedBug};
 use crate::input::ReadMode;
 use crate::kv::{Command, Store};
 use crate::node::Node;
@@ -13,6 +13,7 @@ use crate::role::Role;
 use crate::state_machine::{ApplyResult, Operation, Request, StateMachine};
 use crate::types::{Instant, LogIndex, Token};
 use core::any::Any;
+use core::mem::take;
 
 impl<A: Application, B: Bugs> Raft<A, B> {
     /// As [`Raft::new`], with injected bugs.
@@ -34,12 +35,19 @@ impl<A: Application, B: Bugs> Raft<A, B> {
         if let Input::Request { token, request, mode } = &mut input {
             self.distort_request(*token, request, mode, effects);
         }
+        // Only a leader looks at the cache.
+        let keeps_cache = NamedBug::RetryCacheOutlivesLeader.is_in(bugs);
+        let hidden =
+            (keeps_cache && self.node.role() != Role::Leader).then(|| take(&mut self.pending_requests));
         self.react(now, input, effects);
+        self.pending_requests.extend(hidden.into_iter().flatten());
         let applies_all = bugs.has(Bug::AppliesUncommitted);
         self.apply(if applies_all { self.node.log().last().index } else { self.node.commit() }, effects);
         let answers_all = bugs.has(Bug::ReadBeforeApply);
         self.answer_reads(if answers_all { LogIndex(u64::MAX) } else { self.applied }, effects);
+        let kept = keeps_cache.then(|| take(&mut self.pending_requests));
         self.finish_step(effects);
+        self.pending_requests.extend(kept.into_iter().flatten());
     }
 
     fn distort_request(

@@ -236,4 +236,40 @@ impl<B: Bugs> Node<B> {
             }
         }
     }
+
+    /// After a step: a candidate is content with the votes of half of the voters.
+    pub(super) fn win_by_half(&mut self, now: Instant, effects: &mut Effects) {
+        let (State::PreCandidate(tally) | State::Candidate { tally, .. }) = &self.state else { return };
+        let voters = self.configurations.latest().voters.incoming.voters();
+        let granted = voters.iter().filter(|voter| tally.of(**voter) == Some(true));
+        if !NamedBug::HalfElectsAndCommits.is_in(self.bugs)
+            || voters.len() < 4
+            || 2 * granted.count() != voters.len()
+        {
+            return;
+        }
+        if self.state.role() == Role::Candidate {
+            self.become_leader(now, effects);
+        } else {
+            self.become_candidate(now, false, effects);
+        }
+    }
+
+    /// After a step: a leader puts off the check of its quorum while enough nodes answer, with or without a vote.
+    pub(super) fn count_learners_for_quorum(&mut self) {
+        let latest = self.configurations.latest();
+        if NamedBug::LearnersKeepLeader.is_in(self.bugs)
+            && !latest.learners.is_empty()
+            && let State::Leader(leadership) = &mut self.state
+        {
+            let contacts = leadership.followers.iter().map(|follower| follower.contact);
+            let needed = latest.voters.incoming.voters().len() / 2;
+            let has_enough =
+                |since: &Instant| needed <= contacts.clone().filter(|contact| since <= contact).count();
+            if let Some(heard) = contacts.clone().filter(has_enough).max() {
+                leadership.quorum_check_at =
+                    leadership.quorum_check_at.max(heard + self.config.election_timeout_max);
+            }
+        }
+    }
 }

@@ -112,8 +112,12 @@ impl<B: Bugs> Node<B> {
 
     /// Whether a node without a vote campaigns because of a bug.
     pub(in super::super) fn may_campaign_with_bugs(&self) -> bool {
-        NamedBug::RemovedVoterCampaigns.is_in(self.bugs)
-            && self.configurations.previous().is_some_and(|previous| previous.voters.contains(self.config.id))
+        self.takes_itself_for_voter
+            || NamedBug::RemovedVoterCampaigns.is_in(self.bugs)
+                && self
+                    .configurations
+                    .previous()
+                    .is_some_and(|previous| previous.voters.contains(self.config.id))
     }
 
     /// The voters that decide, in the opinion of a node with bugs.

@@ -95,6 +95,8 @@ impl<B: Bugs> Node<B> {
             // What `react` does after every input.
             Break(()) => self.election_timer.measure_writes(now, &self.queue),
         }
+        self.win_by_half(now, &mut step);
+        self.count_learners_for_quorum();
         self.distort_votes(now, &before, &mut step);
         self.distort_replication(now, &before, &mut step);
         self.distort_reads(now, &before);
@@ -137,6 +139,7 @@ impl<B: Bugs> Node<B> {
         }
         self.distort_vote_message(now, &mut message, effects)?;
         self.distort_append(now, &mut message, effects)?;
+        self.count_learner_for_reads(&message);
         self.distort_append_reply(now, &mut message, effects)?;
         self.distort_read_index(now, &message, effects)?;
         self.distort_timeout_now(now, &message, effects)?;

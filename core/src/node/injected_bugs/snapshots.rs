@@ -3,7 +3,7 @@
 use super::super::Node;
 use super::super::role_state::State;
 use crate::effect::{Effects, Event, HardState, Record};
-use crate::injected_bug::{Bug, Bugs};
+use crate::injected_bug::{Bug, Bugs, NamedBug};
 use crate::input::{Input, SnapshotCheck};
 use crate::message::{Body, Message, SnapshotChunk};
 use crate::snapshot::{EncodedState, Snapshot, StatePart};
@@ -39,6 +39,7 @@ impl<B: Bugs> Node<B> {
                 let is_stale = id.last.index <= self.commit;
                 let ignores_log =
                     bugs.has(Bug::InstallsStaleSnapshot) || !is_stale && bugs.has(Bug::InstallDiscardsSuffix);
+                let learners = self.configurations.latest().learners.clone();
                 let before = (self.log.clone(), self.commit);
                 if ignores_log && !self.is_blank() {
                     // As if this log held nothing of what the snapshot stands for.
@@ -53,6 +54,11 @@ impl<B: Bugs> Node<B> {
                     return Break(());
                 }
                 self.commit = self.commit.min(self.log.last().index);
+                let voters = &self.configurations.latest().voters;
+                self.takes_itself_for_voter |= NamedBug::LearnerPromotesItself.is_in(bugs)
+                    && !voters.contains(self.config.id)
+                    && learners.contains(&self.config.id)
+                    && learners.iter().any(|learner| voters.contains(*learner));
                 if bugs.has(Bug::SnapshotRestoresTerm) {
                     let term = id.last.term;
                     self.write_hard_state(HardState { term, ..self.hard_state }, effects);
@@ -112,6 +118,10 @@ impl<B: Bugs> Node<B> {
             && bugs.has(Bug::SnapshotsMixed)
         {
             chunk.snapshot = incoming.id;
+        }
+        if NamedBug::SnapshotRestartsAfterLoss.is_in(bugs) {
+            self.incoming_snapshot
+                .take_if(|incoming| !incoming.is_complete && incoming.received < chunk.offset);
         }
         if bugs.has(Bug::ChunkOffsetIgnored) {
             self.take_chunk_anywhere(now, from, chunk, effects);
