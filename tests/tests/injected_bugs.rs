@@ -145,6 +145,19 @@ fn every_scenario_with_a_bug_violates_its_property_only_because_of_the_bug() {
     }
 }
 
+#[test]
+fn each_of_these_rules_finds_the_bug_of_its_scenario() {
+    for (name, rule) in [
+        ("new-leader-drops-reads", "[requests_answered.reply]"),
+        ("retry-cache-outlives-leader", "[requests_answered.refusals]"),
+        ("learner-promotes-itself", "[membership_safety.only_voters]"),
+        ("snapshot-restarts-after-loss", "[catch_up.lossy_link]"),
+    ] {
+        let found = run_bounded(&scenario(&format!("injected/{name}.json")), 0).violation.unwrap();
+        assert!(found.detail.ends_with(rule), "{name}: {}", found.detail);
+    }
+}
+
 /// Schedules whose like few random runs draw. Each holds, and finds this bug with every seed.
 #[test]
 fn rare_schedules_find_the_bugs_that_they_are_made_for() {
@@ -259,6 +272,7 @@ fn proof(property: Property) -> Proof {
         P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
         P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
         P::CONVERGENCE | P::NO_LOST_UPDATES | P::READ_YOUR_WRITES | P::MONOTONIC_READS => Proof::GossipSet,
+        P::REQUESTS_ANSWERED => Scenario("new-leader-drops-reads"),
         P::FACTS_AGREE => Proof::Detector,
         P::Custom(_) => panic!("{property} has no proof"),
     }

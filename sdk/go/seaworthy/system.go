@@ -34,9 +34,11 @@ type System struct {
 	LateProposals      bool     `json:"late_proposals,omitempty"`
 	LeaderReplacesVote bool     `json:"leader_replaces_vote,omitempty"`
 	RemovalIsFinal     bool     `json:"removal_is_final,omitempty"`
+	LearnersCampaign   bool     `json:"learners_campaign,omitempty"`
 	NoInitialLogs      bool     `json:"-"` // Every run begins with empty disks.
 
 	// For other systems.
+	AnswersEveryRequest bool `json:"answers_every_request,omitempty"`
 
 	Guarantee         Guarantee `json:"guarantee,omitempty"`
 	NoClients         bool      `json:"-"`

@@ -33,6 +33,8 @@ class Hello(TypedDict, total=False):
     late_proposals: bool
     leader_replaces_vote: bool
     removal_is_final: bool
+    learners_campaign: bool
+    answers_every_request: bool
     initial_logs: bool
 
     # For other systems.

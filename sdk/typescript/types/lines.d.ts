@@ -26,6 +26,8 @@ export interface Hello {
   late_proposals?: boolean;
   leader_replaces_vote?: boolean;
   removal_is_final?: boolean;
+  learners_campaign?: boolean;
+  answers_every_request?: boolean;
   initial_logs?: boolean;
 
   // For other systems.

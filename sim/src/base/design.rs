@@ -27,6 +27,8 @@ pub struct Design {
     pub(crate) late_proposals: bool,
     pub(crate) leader_replaces_vote: bool,
     pub(crate) removal_is_final: bool,
+    pub(crate) learners_campaign: bool,
+    pub(crate) answers_every_request: bool,
     pub(crate) timeouts: Option<Timeouts>,
     /// Numbers of voters; empty for any.
     pub(crate) cluster_sizes: Vec<u64>,
@@ -87,6 +89,17 @@ impl Design {
     /// A node stops for good when it learns of its removal, or its id must not be used again. No operator adds it back.
     pub fn removal_is_final(self) -> Self {
         Self { removal_is_final: true, ..self }
+    }
+
+    /// A learner may campaign after a candidate with an older log has asked for its vote.
+    pub fn learners_campaign(self) -> Self {
+        Self { learners_campaign: true, ..self }
+    }
+
+    /// Every node replies to every request, even a follower, and even after a fault or a change of leader. Without this
+    /// declaration, only a steady leader must reply.
+    pub fn answers_every_request(self) -> Self {
+        Self { answers_every_request: true, ..self }
     }
 
     /// The system has these timeouts, whatever a scenario sets. Random and bundled scenarios are scaled to them.

@@ -27,6 +27,7 @@ pub(crate) mod convergent;
 mod what_checkers_see;
 mod step_checks;
 mod sent_message_checks;
+mod progress_checks;
 
 #[cfg(test)]
 mod tests;
@@ -39,7 +40,7 @@ pub(crate) use general::linearizable::LinearizableStore;
 pub(crate) use general::linearizable_by_search::LinearizableBySearch;
 pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
 pub(crate) use observed::node_and_membership_text::{MembershipText, list_nodes};
-pub(crate) use progress::{ProgressSettings, Reliability};
+pub(crate) use progress::{ClientRequest, ProgressSettings, Reliability};
 pub use raft::availability::Patience;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
@@ -47,7 +48,7 @@ use crate::base::capabilities::{Activation, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
 use crate::base::property::{Property, PropertyRule, Violation, rule};
-use crate::base::time::{Span, Time};
+use crate::base::time::Span;
 use general::crash_consistency;
 use general::crash_consistency::{CrashConsistency, DiskState};
 use general::exactly_once::ExactlyOnce;
@@ -58,11 +59,12 @@ use general::without_raft_state::WithoutRaftState;
 use observed::inflight_messages::InflightMessages;
 use observed::observed_cluster::{BootState, ObservedCluster};
 use observed::open_requests::OpenRequests;
-use progress::ProgressCheckers;
+use progress::{ProgressCheckers, RequestsAnswered};
 use raft::appends_in_term::AppendsInTerm;
 use raft::availability::Availability;
 use raft::log_matching::LogMatching;
 use raft::log_size_after_snapshots::LogCompaction;
+use raft::only_voters_campaign::OnlyVotersCampaign;
 use raft::state_machine_safety::StateMachineSafety;
 use raft::{durability, leader_completeness, log_matching, monotonicity, snapshot_matches_log, vote_once};
 use seaworthy_core::kv;
@@ -83,6 +85,7 @@ pub struct Checkers {
     inflight_messages: InflightMessages,
     snapshot_progress: LogCompaction,
     log_matching: LogMatching,
+    only_voters_campaign: OnlyVotersCampaign,
     state_machine_safety: StateMachineSafety,
     crash_consistency: CrashConsistency,
     exactly_once: ExactlyOnce,
@@ -92,6 +95,8 @@ pub struct Checkers {
     availability: Availability,
     /// `None` if progress is not checked, or all faults have ended: then `liveness` sets the deadline.
     progress: Option<ProgressCheckers>,
+    /// `None` if the system promises no progress.
+    requests_answered: Option<RequestsAnswered>,
     appends_in_term: AppendsInTerm,
     /// How long a cluster may still change its leader after a disturbance; `None` if leader stability is not checked.
     settling: Option<Span>,
@@ -114,6 +119,7 @@ impl Checkers {
             inflight_messages: InflightMessages::new(count),
             snapshot_progress: LogCompaction::default(),
             log_matching: LogMatching::new(),
+            only_voters_campaign: OnlyVotersCampaign::default(),
             state_machine_safety: StateMachineSafety::new(),
             crash_consistency: CrashConsistency::new(&observed),
             exactly_once: ExactlyOnce::new(),
@@ -122,6 +128,7 @@ impl Checkers {
             liveness: Liveness::default(),
             availability: Availability::new(count),
             progress: None,
+            requests_answered: None,
             appends_in_term: AppendsInTerm::new(count),
             settling: None,
             observed,
@@ -170,19 +177,14 @@ impl Checkers {
         Self { progress: Some(ProgressCheckers::new(self.observed.nodes().count(), settings)), ..self }
     }
 
-    /// Tells which hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
-    pub(crate) fn on_reliability(&mut self, at: Time, reliability: Reliability) {
-        self.appends_in_term.on_reliability(at, &reliability);
-        if let Some(progress) = &mut self.progress {
-            progress.on_reliability(reliability);
-        }
-    }
-
     /// Restricts the facts that the checkers use.
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
         if let Visibility::AllExcept(property) = visibility {
             self.observed.unchecked.by_user.push(property);
+        }
+        if visibility == Visibility::Clients && self.without_raft_state.is_none() {
+            self.requests_answered = None;
         }
         // A system without Raft's state shows less already.
         Self { visibility: self.visibility.max(visibility), ..self }
@@ -271,13 +273,6 @@ impl Checkers {
                 .unchecked
                 .filter(self.liveness.on_end(Some(&self.observed), &self.observed.unchecked)),
         }
-    }
-
-    /// Checks that each node serves, which needs no state of Raft.
-    #[inline(always)]
-    fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        let Some(progress) = &mut self.progress else { return Ok(()) };
-        self.observed.unchecked.filter(progress.observe_service(fact))
     }
 
     fn on_snapshot_written(

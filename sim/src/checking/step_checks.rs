@@ -12,7 +12,7 @@ use crate::base::property::Violation;
 use crate::base::time::Time;
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{EntryId, NodeId};
 
 impl Checkers {
     /// A node has applied an entry.
@@ -29,6 +29,11 @@ impl Checkers {
         }
         self.observed.apply(node, id.index);
         Ok(())
+    }
+
+    /// The next step of `voter` handles a request for its vote, from a candidate whose log ends with `last`.
+    pub(crate) fn on_vote_request(&mut self, voter: NodeId, last: EntryId) {
+        self.only_voters_campaign.on_vote_request(&self.observed, voter, last);
     }
 
     /// A node has taken a step.
@@ -70,6 +75,7 @@ impl Checkers {
         if let Some(settling) = self.settling {
             self.if_checked(leader_stability::on_step(observed, view, at, settling))?;
         }
+        observed.unchecked.filter(self.only_voters_campaign.on_step(observed, view))?;
         self.if_checked(membership_safety::on_step(observed, view, self.activation))?;
         self.if_checked(snapshot_matches_log::on_step(observed, &self.replicas_agree, view))?;
         self.observed.unchecked.filter(self.replicas_agree.on_step(observed, view))?;

@@ -29,6 +29,8 @@ pub struct SystemDescription {
     /// The declared marks.
     pub(crate) marks: &'static [&'static str],
     pub(crate) fault_points: &'static [&'static str],
+    /// Whether any random scenario may switch them on. Otherwise only a move of a generator does.
+    pub(crate) draws_fault_points: bool,
     pub(crate) commands: Arc<dyn CommandText>,
     pub(crate) properties: Vec<(Property, When)>,
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
@@ -81,6 +83,7 @@ impl SystemDescription {
             bugs: bugs.into(),
             marks: &[],
             fault_points: &[],
+            draws_fault_points: true,
             commands,
             properties: Vec::new(),
             type_in_tests: None,
@@ -206,7 +209,7 @@ impl SystemDescription {
         }
         self.adapt_commands(&mut scenario.timeline, seed);
         self.reset_fields_of_the_store(scenario);
-        if scenario.fault_points.is_empty() {
+        if self.draws_fault_points && scenario.fault_points.is_empty() {
             let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
             scenario.fault_points.extend(rules);
         }

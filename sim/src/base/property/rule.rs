@@ -209,6 +209,8 @@ rules! {
         "A leader steps down when its removal is committed.", or("the cluster depends on a node that is no voter");
     REMOVED_IS_SILENT = MembershipSafety, "membership_safety.no_campaign",
         "A node that knows of its committed removal does not campaign.", or("it can depose one leader after the other");
+    ONLY_VOTERS_CAMPAIGN = MembershipSafety, "membership_safety.only_voters",
+        "Only a node that may be a voter campaigns.", or("a node without a vote can become the leader"), unless("learners_campaign");
     SNAPSHOT_IS_COMMITTED = SnapshotMatchesLog, "snapshot_matches_log.committed",
         "The last entry of a snapshot is committed.", or(OTHER_STATES), essential();
     SNAPSHOT_IS_APPLIED = SnapshotMatchesLog, "snapshot_matches_log.applied",
@@ -262,10 +264,16 @@ rules! {
         "A healthy member gets the committed entries that it lacks.";
     NO_SNAPSHOT_LOOP = Property::CATCH_UP, "catch_up.snapshots",
         "A healthy member does not need one slow snapshot after another.";
+    CATCHES_UP_UNDER_LOSS = Property::CATCH_UP, "catch_up.lossy_link",
+        "A member catches up over a link that loses up to a fifth of its messages.";
     NO_LATER_ENTRIES = Property::APPENDS_IN_TERM, "appends_in_term.entries",
         "A former leader sends no later entries in the name of its term.", or(OTHER_ENTRIES);
     NO_LATE_MESSAGES = Property::APPENDS_IN_TERM, "appends_in_term.late",
         "A former leader soon stops sending in the name of its term.", or(OTHER_ENTRIES);
+    REPLY_IS_SENT = Property::REQUESTS_ANSWERED, "requests_answered.reply",
+        "A healthy node answers or refuses each request.", or("a client must wait for its timeout");
+    REFUSALS_END = Property::REQUESTS_ANSWERED, "requests_answered.refusals",
+        "A steady leader does not refuse one request for ever.";
 }
 
 #[cfg(test)]

@@ -135,7 +135,7 @@ properties! {
         SessionLifetime = "session_lifetime", needs [RaftState];
         /// Replicas that have applied the same entries are in the same state (Raft §2).
         ReplicasAgree = "replicas_agree", needs [AppliedEntries];
-        /// A leader gives up a follower only if that has lost its disk (Protocol-Aware Recovery, FAST'18).
+        /// A leader stops replicating to a follower only if the follower has lost its disk (Protocol-Aware Recovery, FAST'18).
         LostDisks = "lost_disks", needs [RaftState];
         /// Configurations change one at a time, and the quorums of one and the next always overlap (thesis §4; Ongaro,
         /// raft-dev, 2015).
@@ -156,7 +156,7 @@ properties! {
         Liveness = "liveness", needs [],
             without_raft: Some("After the last fault every operation soon ends, and all nodes catch up.");
         /// While faults last, requests are still answered if a majority of the voters works and its members reach each other
-        /// (Raft §2). Without CheckQuorum Raft cannot keep this, so it is checked only with it.
+        /// (Raft §2). Raft needs CheckQuorum for this, so the check runs only if CheckQuorum is on.
         Availability = "availability", needs [RaftState, CheckQuorum];
         /// A leader keeps its leadership if no fault, no operator and no change of the membership has disturbed any node for
         /// a while, however busy the nodes and however slow their disks are.
@@ -176,7 +176,7 @@ properties! {
         NODE_AVAILABILITY = "node_availability", needs [AppliedEntries, FollowerReads],
             without_raft: Some("Each healthy node answers reads, if the system has reads at all nodes.");
         /// While clients write, a healthy member that reaches its leader gets the entries that it lacks, and does not
-        /// need one slow snapshot after another (thesis §4.2.1, §5.1).
+        /// need one slow snapshot after another (thesis §4.2.1, §5.1). It also catches up over a lossy link.
         CATCH_UP = "catch_up", needs [RaftState];
         /// While faults last, a healthy majority of the committed configuration elects a leader, whatever
         /// configurations its other members still use, and however their election timeouts differ (Raft §5.2, thesis
@@ -197,6 +197,8 @@ properties! {
         MONOTONIC_READS = "monotonic_reads", needs [MonotonicReads];
         /// All nodes state the same value for each key of a fact, for the whole run. Only for a system that states facts.
         FACTS_AGREE = "facts_agree", needs [];
+        /// A healthy node answers or refuses each request, and a steady leader does not refuse one request for ever.
+        REQUESTS_ANSWERED = "requests_answered", needs [Clients];
     }
 }
 

@@ -177,7 +177,7 @@ impl CatchUp {
         let may_get_snapshot = || {
             node.is_blank() || leader.snapshot.is_some_and(|snapshot| node.last_view.commit < snapshot.index)
         };
-        if at <= deadline || !self.settings.snapshots_are_quick && may_get_snapshot() {
+        if at <= deadline || !self.settings.snapshots_are_quick() && may_get_snapshot() {
             return Ok(());
         }
         let detail = format!(

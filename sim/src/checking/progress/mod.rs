@@ -2,14 +2,18 @@
 //! `liveness` looks only at a cluster whose faults and writes have ended. These checkers see what both miss.
 //!
 //! They accuse only hosts and links that are reliable: nothing is lost there, and nothing is late. So chance is no
-//! excuse, and a few attempts that fail are evidence.
+//! excuse, and a few attempts that fail are evidence. Only `catch_up_under_loss` judges lossy links, and waits much longer.
 
 mod reliability;
 mod node_availability;
 mod catch_up;
+mod catch_up_under_loss;
 mod election_progress;
+mod requests_answered;
+mod repeated_refusals;
 
 pub(crate) use reliability::{ProgressSettings, Reliability};
+pub(crate) use requests_answered::{ClientRequest, RequestsAnswered};
 
 use crate::base::capabilities::Activation;
 use crate::base::observation::{Fact, View};
@@ -17,17 +21,19 @@ use crate::base::property::Violation;
 use crate::base::time::Time;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use catch_up::CatchUp;
+use catch_up_under_loss::CatchUpUnderLoss;
 use election_progress::ElectionProgress;
 use node_availability::NodeAvailability;
 use seaworthy_core::types::{LogIndex, NodeId};
 
-/// The three checkers, and the environment that they share.
+/// The checkers that end with the last fault, and the environment that they share.
 #[derive(Clone, Debug)]
 pub(super) struct ProgressCheckers {
     reliability: Reliability,
     /// `None` if followers need not answer reads.
     node_availability: Option<NodeAvailability>,
     catch_up: CatchUp,
+    catch_up_under_loss: CatchUpUnderLoss,
     election_progress: ElectionProgress,
 }
 
@@ -39,6 +45,7 @@ impl ProgressCheckers {
                 .followers_read
                 .then(|| NodeAvailability::new(nodes, settings.timeout, settings.quorums)),
             catch_up: CatchUp::new(nodes, settings),
+            catch_up_under_loss: CatchUpUnderLoss::new(nodes, settings),
             election_progress: ElectionProgress::new(nodes, settings),
         }
     }
@@ -56,6 +63,11 @@ impl ProgressCheckers {
         checker.observe(fact, &self.reliability)
     }
 
+    /// A node has stored a snapshot of this size.
+    pub(super) fn on_snapshot(&mut self, bytes: u64) {
+        self.catch_up_under_loss.on_snapshot(bytes);
+    }
+
     /// A leader sends a message about the entries after `previous`.
     pub(super) fn on_leader_message(&mut self, from: NodeId, to: NodeId, previous: LogIndex) {
         self.catch_up.on_leader_message(from, to, previous);
@@ -70,6 +82,7 @@ impl ProgressCheckers {
         activation: Activation,
     ) -> Result<(), Violation> {
         observed.unchecked.filter(self.catch_up.on_step(observed, &self.reliability, view, at))?;
+        observed.unchecked.filter(self.catch_up_under_loss.on_step(observed, &self.reliability, view, at))?;
         observed.unchecked.filter(self.election_progress.on_step(
             observed,
             &self.reliability,

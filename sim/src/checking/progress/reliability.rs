@@ -19,8 +19,8 @@ pub(crate) struct ProgressSettings {
     pub(crate) pre_vote: bool,
     /// Whether followers answer linearizable reads, and the limit of pending reads has room for those of all clients.
     pub(crate) followers_read: bool,
-    /// Whether a snapshot fits into a few messages.
-    pub(crate) snapshots_are_quick: bool,
+    /// The most bytes of a snapshot in one message.
+    pub(crate) chunk_bytes: u64,
     pub(crate) quorums: Quorums,
 }
 
@@ -33,6 +33,8 @@ pub(crate) struct Reliability {
     pub(crate) hosts: Nodes,
     /// For each node, itself and the nodes of which every message arrives there in time.
     pub(crate) hears: Vec<Nodes>,
+    /// The links, as sender and receiver, that would be reliable if they did not lose up to a fifth of their messages.
+    pub(crate) lossy_links: Vec<(NodeId, NodeId)>,
     /// How long a message usually takes at most, on the slowest of these links.
     pub(crate) latency: Span,
     /// How long a sync usually takes at most, on the slowest of these hosts.
@@ -40,6 +42,14 @@ pub(crate) struct Reliability {
 }
 
 impl ProgressSettings {
+    /// The size of a state that few runs exceed.
+    pub(crate) const LARGE_STATE: u64 = 64 << 10;
+
+    /// Whether a snapshot fits into a few messages.
+    pub(super) fn snapshots_are_quick(&self) -> bool {
+        Self::LARGE_STATE <= self.chunk_bytes
+    }
+
     pub(super) fn timeouts(&self, count: u64) -> Span {
         Span(self.timeout.0.saturating_mul(count))
     }
@@ -55,5 +65,16 @@ impl Reliability {
     pub(super) fn connects(&self, one: NodeId, other: NodeId) -> bool {
         let both = only(one) | only(other);
         both & !self.hosts == 0 && both & self.hears[position(one)] & self.hears[position(other)] == both
+    }
+
+    /// Whether two hosts are reliable, and their links too, except that one or both are lossy.
+    pub(super) fn connects_with_loss(&self, one: NodeId, other: NodeId) -> bool {
+        let passes =
+            |from, to| self.hears[position(to)] & only(from) != 0 || self.lossy_links.contains(&(from, to));
+        !self.lossy_links.is_empty()
+            && passes(one, other)
+            && passes(other, one)
+            && one != other
+            && !self.connects(one, other)
     }
 }

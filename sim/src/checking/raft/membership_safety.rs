@@ -6,7 +6,6 @@
 //! - Before that, the leader must also have committed an entry of its own term (Ongaro, raft-dev, 2015).
 //! - Every quorum of a configuration overlaps every quorum of the next.
 //! - A leader that removes itself steps down when that configuration is committed, not before (thesis §4.2.2).
-//! - A node that knows of its committed removal does not campaign. One that cannot know may (thesis §4.2.3).
 //!
 //! With [`Activation::WhenApplied`] a node uses the last configuration that it has applied. Its leader needs no entry of
 //! its own term before a change: that rule protects against uncommitted configurations in use, and there are none.
@@ -29,11 +28,6 @@ pub(crate) fn on_step(
     let node = observed.node(view.node);
     if node.is_blank() {
         return Ok(());
-    }
-    if view.role == Role::Candidate && node.last_view.term < view.term && node.knows_of_its_removal() {
-        let (me, (index, _)) = (NodeAtTerm(view.node, view.term), node.configurations.latest());
-        let detail = format!("{me} campaigns, but has committed its own removal by index {index}");
-        observed.unchecked.report(rule::REMOVED_IS_SILENT, view.node, detail)?;
     }
     if activation == Activation::WhenApplied {
         return check_applied_configuration(observed, view);

@@ -16,6 +16,7 @@ pub(super) mod persist_before_send;
 pub(super) mod monotonicity;
 pub(super) mod index_order;
 pub(super) mod membership_safety;
+pub(super) mod only_voters_campaign;
 pub(super) mod snapshot_matches_log;
 pub(super) mod log_size_after_snapshots;
 pub(super) mod lost_disks;

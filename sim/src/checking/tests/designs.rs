@@ -6,6 +6,8 @@ use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::observation::Promise;
 use crate::base::property::PropertyRule;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::{EntryId, NodeId};
 
 /// The rule that four nodes with this design break.
 fn broken(design: Design, steps: impl Fn(&mut ScriptedCluster)) -> Option<&'static str> {
@@ -95,4 +97,33 @@ fn a_rule_that_is_off_hides_no_other_rule_of_the_same_step() {
     assert_eq!(broken(without(&[]), forgets), Some("monotonicity.vote"));
     assert_eq!(broken(without(&["monotonicity.vote"]), forgets), Some("monotonicity.match_index"));
     assert_eq!(broken(without(&["monotonicity.vote", "monotonicity.match_index"]), forgets), None);
+}
+
+#[test]
+fn a_learner_campaigns_only_if_that_is_declared_and_it_blocks_a_candidate() {
+    let campaigns = |knows_of_demotion: bool, candidate_has: u64| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.elect(1, &[2, 3]);
+            for index in 1..=2 {
+                if index == 2 {
+                    let voters = Membership::new((1..=3).map(NodeId::new));
+                    cluster.reconfigure(1, &Membership { learners: vec![NodeId::new(4)], ..voters });
+                }
+                cluster.sync(1);
+                (2..=4).for_each(|follower| cluster.catch_up(1, follower));
+                cluster.commit(1, index);
+            }
+            cluster.commit(4, 1 + u64::from(knows_of_demotion));
+            *cluster = std::mem::replace(cluster, ScriptedCluster::new(1)).map_checkers(|mut checkers| {
+                checkers.on_vote_request(NodeId::new(4), EntryId::new(1, candidate_has));
+                checkers
+            });
+            cluster.campaign(4);
+        }
+    };
+    let rule = Some("membership_safety.only_voters");
+    assert_eq!(broken(Design::new(), campaigns(false, 2)), None);
+    assert_eq!(broken(Design::new(), campaigns(true, 1)), rule);
+    assert_eq!(broken(Design::new().learners_campaign(), campaigns(true, 1)), None);
+    assert_eq!(broken(Design::new().learners_campaign(), campaigns(true, 2)), rule);
 }

@@ -10,6 +10,7 @@ mod leases;
 mod leader_stability;
 mod availability;
 mod progress;
+mod requests_answered;
 mod appends_in_term;
 mod logs;
 mod membership;

@@ -8,6 +8,7 @@ use crate::base::property::Property;
 use crate::base::time::{Span, Time};
 use crate::checking::{Checkers, ProgressSettings, Reliability};
 use seaworthy_core::raft::ReadMode;
+use seaworthy_core::types::NodeId;
 
 const SETTINGS: ProgressSettings = ProgressSettings {
     quorums: crate::base::quorums::Quorums::MAJORITIES,
@@ -16,16 +17,23 @@ const SETTINGS: ProgressSettings = ProgressSettings {
     timeout_spread: Span(50),
     pre_vote: true,
     followers_read: true,
-    snapshots_are_quick: true,
+    chunk_bytes: ProgressSettings::LARGE_STATE,
 };
 
 /// Three nodes on reliable hosts and links.
-fn healthy() -> Reliability {
-    Reliability { responding: 0b111, hosts: 0b111, hears: vec![0b111; 3], latency: Span(1), sync: Span(1) }
+pub(super) fn healthy() -> Reliability {
+    Reliability {
+        responding: 0b111,
+        hosts: 0b111,
+        hears: vec![0b111; 3],
+        lossy_links: Vec::new(),
+        latency: Span(1),
+        sync: Span(1),
+    }
 }
 
 /// The same, but some messages from n1 to n3 are lost.
-fn lossy() -> Reliability {
+pub(super) fn lossy() -> Reliability {
     Reliability { hears: vec![0b111, 0b111, 0b110], ..healthy() }
 }
 
@@ -133,7 +141,7 @@ fn a_member_must_get_entries_unless_a_snapshot_or_a_fault_explains_the_wait() {
     assert!(!stands_still(with(SETTINGS, healthy()), 3_000, lags));
     let compacts = |cluster: &mut ScriptedCluster, _| cluster.take_snapshot(1);
     assert!(stands_still(with(SETTINGS, healthy()), 1_100, compacts));
-    let in_chunks = ProgressSettings { snapshots_are_quick: false, ..SETTINGS };
+    let in_chunks = ProgressSettings { chunk_bytes: 10, ..SETTINGS };
     assert!(!stands_still(with(in_chunks, healthy()), 3_000, compacts));
     let after_fault = || {
         let mut cluster = with(SETTINGS, lossy());
@@ -142,6 +150,30 @@ fn a_member_must_get_entries_unless_a_snapshot_or_a_fault_explains_the_wait() {
     };
     assert!(!stands_still(after_fault(), 2_500, |_, _| {}));
     assert!(stands_still(after_fault(), 2_600, |_, _| {}));
+}
+
+#[test]
+fn a_member_has_more_time_over_a_lossy_link_and_still_more_for_each_chunk() {
+    let is_accused_at = |end: u64, snapshot_bytes: Option<u64>| {
+        let reliability = Reliability { lossy_links: vec![(NodeId::new(1), NodeId::new(3))], ..lossy() };
+        let mut cluster = led(cluster(ProgressSettings { chunk_bytes: 10, ..SETTINGS }, reliability));
+        write(&mut cluster, 1);
+        if let Some(bytes) = snapshot_bytes {
+            cluster.take_snapshot(1);
+            cluster = cluster.map_checkers(|mut checkers| {
+                checkers.on_snapshot_size(bytes);
+                checkers
+            });
+        }
+        for at in (100..=end).step_by(100) {
+            cluster.now = Time(at);
+            cluster.step(1);
+        }
+        is_accused(&cluster, Property::CATCH_UP)
+    };
+    assert!(!is_accused_at(3_000, None) && is_accused_at(3_500, None));
+    assert!(!is_accused_at(5_000, Some(200)) && is_accused_at(5_500, Some(200)));
+    assert!(!is_accused_at(9_000, Some(0)), "the number of chunks is unknown");
 }
 
 #[test]

@@ -270,21 +270,19 @@ impl Network {
             && !self.rules.verdicts_in_effect(now).any(stops_messages)
     }
 
-    /// The usual longest latency of a usable link that loses no message, and delays none beyond four times `limit`.
-    /// `None` for any other link.
-    pub(crate) fn latency_if_reliable(
+    /// The usual longest latency and the loss of a usable link that delays no message beyond four times `limit`. `None` for
+    /// any other link.
+    pub(crate) fn latency_and_loss(
         &self,
         now: Time,
         from: NodeId,
         to: NodeId,
         limit: Span,
-    ) -> Option<Span> {
+    ) -> Option<(Span, Ppm)> {
         let link = &self.links[position(from) * self.nodes + position(to)];
         let latency = link.latency.unwrap_or(self.latency);
-        let is_reliable = link.loss.unwrap_or(self.loss) == Ppm::ZERO
-            && self.is_usable(now, from, to, limit)
-            && latency.longest().0 / 4 <= limit.0;
-        is_reliable.then(|| latency.usual_longest())
+        let is_prompt = self.is_usable(now, from, to, limit) && latency.longest().0 / 4 <= limit.0;
+        is_prompt.then(|| (latency.usual_longest(), link.loss.unwrap_or(self.loss)))
     }
 
     /// Whether every message between nodes arrives within `limit`.

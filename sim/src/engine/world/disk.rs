@@ -65,6 +65,7 @@ impl<R: Replica> World<'_, R> {
         let node = host.id;
         self.log.clear();
         let (log, observers) = (&mut self.log, &mut self.observers);
+        let mut is_snapshot = false;
         host.disk.persist_next(|write| {
             let facts = R::describe_write(write, log);
             observers.observe(&match facts {
@@ -76,10 +77,14 @@ impl<R: Replica> World<'_, R> {
                 }
                 WriteFacts::Append => Fact::DurableAppend { node, log },
                 WriteFacts::Snapshot { snapshot, compacted } => {
+                    is_snapshot = true;
                     Fact::DurableSnapshot { node, snapshot, compacted }
                 }
             })
         })?;
+        if is_snapshot && let Some(checkers) = &mut observers.checkers {
+            checkers.on_snapshot_size(R::state_size(host.disk.durable()));
+        }
         if host.held_facts.is_empty() { Ok(()) } else { self.count_durable_facts(position(node)) }
     }
 

@@ -10,6 +10,7 @@ use crate::engine::host::Host;
 use crate::interface::replica::{Replica, Work};
 use crate::scenario::Scenario;
 use crate::scenario::model::Clock;
+use crate::scenario::scalar::Ppm;
 use seaworthy_core::types::NodeId;
 
 /// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
@@ -20,9 +21,6 @@ pub(super) fn patience(scenario: &Scenario) -> Patience {
     let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
     Patience { election: timeouts(10), answer: timeouts(4) }
 }
-
-/// The size of a state that few runs exceed.
-const LARGE_STATE: u32 = 64 << 10;
 
 /// What the checkers of progress may expect of a system in a scenario.
 pub(super) fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> ProgressSettings {
@@ -40,7 +38,7 @@ pub(super) fn progress_settings(scenario: &Scenario, declaration: &Declaration) 
         )),
         pre_vote: cluster.pre_vote && system.has(Feature::PreVote),
         followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
-        snapshots_are_quick: LARGE_STATE <= cluster.max_chunk_bytes,
+        chunk_bytes: cluster.max_chunk_bytes.into(),
         quorums: declaration.design.quorums,
     }
 }
@@ -96,8 +94,8 @@ impl<R: Replica> World<'_, R> {
             let is_reliable = facts.disk_works
                 && host.disk.sync.longest().0 <= timeout.0 / 2
                 && self.is_fast(host)
-                && !self.effects.fault_points.can_fire(host.id, self.now())
-                && host.cpu.state_duration(LARGE_STATE.into()) <= timeout;
+                && !self.effects.fault_points.can_fire_again(host.id, self.now())
+                && host.cpu.state_duration(ProgressSettings::LARGE_STATE) <= timeout;
             let mut hears = bit(host.id);
             if facts.responds {
                 reliability.responding |= bit(host.id);
@@ -106,10 +104,13 @@ impl<R: Replica> World<'_, R> {
                 reliability.hosts |= bit(host.id);
                 reliability.sync = reliability.sync.max(host.disk.sync.usual_longest());
                 for from in self.hosts.iter().map(|from| from.id).filter(|from| *from != host.id) {
-                    if let Some(usual) = self.network.latency_if_reliable(self.now(), from, host.id, latency)
-                    {
-                        hears |= bit(from);
-                        reliability.latency = reliability.latency.max(usual);
+                    match self.network.latency_and_loss(self.now(), from, host.id, latency) {
+                        Some((usual, Ppm::ZERO)) => {
+                            hears |= bit(from);
+                            reliability.latency = reliability.latency.max(usual);
+                        }
+                        Some(_) => reliability.lossy_links.push((from, host.id)),
+                        None => {}
                     }
                 }
             }

@@ -4,12 +4,13 @@ use super::{Stop, World};
 use crate::base::breakpoint;
 use crate::base::observation::{Fact, RequestKind};
 use crate::base::property::rule;
+use crate::checking::ClientRequest;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
-use crate::interface::replica::{Input, InputOf, Replica, Work};
+use crate::interface::replica::{Input, InputOf, MessageKind, Replica, Work};
 use seaworthy_core::Application;
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
@@ -65,6 +66,11 @@ impl<R: Replica> World<'_, R> {
                 if self.scenario_use.watches_kinds {
                     self.scenario_use.note_delivered(facts.kind);
                 }
+                if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote)
+                    && let Some(checkers) = &mut self.observers.checkers
+                {
+                    checkers.on_vote_request(to, facts.about);
+                }
                 self.observers.note(Record::Delivered { message: facts });
                 if self.options.record {
                     self.describe_delivery(facts.kind, &message);
@@ -84,6 +90,17 @@ impl<R: Replica> World<'_, R> {
                     }
                 };
                 self.observers.observe(&Fact::Requested { node: at, token, asks })?;
+                if let Some(checkers) = &mut self.observers.checkers {
+                    let (now, id, is_write) = (self.observers.now, (*session, *sequence), writes.is_some());
+                    checkers.on_client_request(ClientRequest {
+                        at: now,
+                        node: at,
+                        token,
+                        client,
+                        id,
+                        is_write,
+                    });
+                }
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, writes });
                 self.step_replica(node, Input::Request { token, request, mode })
             }

@@ -8,6 +8,7 @@
 use super::membership_operator::MembershipGoal;
 use super::{Stop, World};
 use crate::base::time::{Span, Time};
+use crate::checking::Checkers;
 use crate::engine::event::Event;
 use crate::engine::host::position;
 use crate::engine::nemesis::target::ClusterStatus;
@@ -88,10 +89,12 @@ impl RecoveryCheck {
 }
 
 impl<R: Replica> World<'_, R> {
-    /// Continues the recovery check of a cluster that has converged. Ends the run after the last step.
+    /// Continues the recovery check of a cluster that has converged. Ends the run after the last step, once no
+    /// node owes a reply.
     pub(super) fn continue_recovery_check(&mut self) -> Result<(), Stop> {
         if self.recovery_check.remaining.is_empty() && self.recovery_check.pending.is_none() {
-            return Err(Stop::Ended);
+            let awaits_reply = self.observers.checkers.as_ref().is_some_and(Checkers::awaits_reply);
+            return if awaits_reply { Ok(()) } else { Err(Stop::Ended) };
         }
         if let Some(PendingInstruction { expected, retry_at }) = self.recovery_check.pending {
             if !self.is_done(expected) {

@@ -63,9 +63,11 @@ pub(super) fn checkers(
     {
         checkers = checkers.with_availability_checks(patience);
     }
-    let checkers =
-        checkers.with_progress_checks(environment_report::progress_settings(scenario, declaration));
-    checkers.for_system(declaration)
+    let settings = environment_report::progress_settings(scenario, declaration);
+    checkers
+        .with_progress_checks(settings)
+        .with_request_checks(declaration, settings.timeout)
+        .for_system(declaration)
 }
 
 /// The limits with which all members start.

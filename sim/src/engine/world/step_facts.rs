@@ -83,6 +83,9 @@ impl<R: Replica> World<'_, R> {
                 refusal: result.as_ref().err().map(short_debug),
             });
             self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
+            if let Some(checkers) = &mut self.observers.checkers {
+                checkers.on_client_reply(self.observers.now, node, *token, result.as_ref().err())?;
+            }
         }
         Ok(())
     }

@@ -74,10 +74,10 @@ impl FaultPoints {
         self.points.iter().any(|point| point.name == name)
     }
 
-    /// Whether a point can fire at `node`, at some time from `now` on.
-    pub(crate) fn can_fire(&self, node: NodeId, now: Time) -> bool {
+    /// Whether a point that has fired can do so again at `node`, at some time from `now` on.
+    pub(crate) fn can_fire_again(&self, node: NodeId, now: Time) -> bool {
         let is_open = |trigger: &Trigger| {
-            now < trigger.times.end && trigger.nth.is_none_or(|nth| trigger.matched < nth)
+            trigger.fired && now < trigger.times.end && trigger.nth.is_none_or(|nth| trigger.matched < nth)
         };
         let applies = |trigger: &&Trigger| trigger.node.is_none_or(|only| only == node.get());
         !self.ended && self.triggers.iter().filter(applies).any(is_open)

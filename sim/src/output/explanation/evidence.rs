@@ -12,6 +12,7 @@ use crate::base::observation::{Promise, RequestKind, View};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
+use crate::base::time::Span;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Write;
 use crate::interface::replica::MessageKind;
@@ -30,6 +31,9 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
         Some(Property::Availability | Property::ELECTION_PROGRESS) => selection.lack_of_progress(None),
         Some(Property::NODE_AVAILABILITY | Property::CATCH_UP) => {
             selection.lack_of_progress(subjects.nodes.first().copied());
+        }
+        Some(Property::REQUESTS_ANSWERED) => {
+            report.violation.iter().for_each(|found| selection.neglected_request(found.node, &found.detail))
         }
         Some(Property::FACTS_AGREE) => selection.disagreement(),
         None | Some(Property::Liveness) => {
@@ -59,6 +63,22 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
 }
 
 impl Selection<'_> {
+    /// The arrivals of the request that `detail` names, and the election before them.
+    fn neglected_request(&mut self, node: Option<NodeId>, detail: &str) {
+        let is_named = |step: &Step| {
+            let Input::Request(Some((caller, _))) = step.input else { return false };
+            let (client, at) = (caller.client.0, Span(step.at.0));
+            let names = [
+                format!("client {client} that arrived at {at};"),
+                format!("same request of client {client} "),
+            ];
+            step.node == node && names.iter().any(|name| detail.contains(name))
+        };
+        for arrival in self.last_in(0..self.run.steps.len(), Fact, 3, is_named) {
+            self.last_in(0..arrival, Cause, 2, |step| step.becomes(Role::Leader).is_some());
+        }
+    }
+
     fn violation_at(&mut self, node: NodeId, property: Property) {
         let term = self.run.nodes.get(&node).and_then(|node| node.view).map_or(Term::ZERO, |view| view.term);
         let term = self.subjects.terms.iter().find(|named| named.0 == node).map_or(term, |named| named.1);

@@ -14,6 +14,8 @@ pub(crate) fn describe<A: Application>(
     description: SystemDescription,
     specification: &Specification<A>,
 ) -> SystemDescription {
+    // A seed of `swarm` must give this Raft the scenario that `swarm::generate` returns, which has no fault points.
+    let description = SystemDescription { draws_fault_points: false, ..description };
     if !specification.has_store_commands {
         // The scenarios and properties in the catalogue are those of the store.
         let for_any_application = |bug: &InjectedBug| {

@@ -2,6 +2,7 @@
 
 use super::bug_catalogue::CATALOGUE;
 use crate::base::capabilities::Capabilities;
+use crate::base::design::Design;
 use crate::base::observation::{
     EntryFact, FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact, View,
 };
@@ -24,7 +25,7 @@ use seaworthy_core::mark::{self, WithMarks};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::message::{AppendOutcome, Body, Entry, Message, Payload};
 use seaworthy_core::raft::{self, Raft, founding_disk};
-use seaworthy_core::snapshot::Snapshot;
+use seaworthy_core::snapshot::{EncodedState, Snapshot, StatePart};
 use seaworthy_core::types::{EntryId, Instant, LogIndex, NodeId, WriteSeq};
 use std::fmt;
 use std::sync::Arc;
@@ -32,6 +33,11 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// The name of the system that the command line runs.
 pub const SYSTEM: &str = "seaworthy-core";
+
+/// A fault point: a bit flips in a received part of a snapshot, so that the snapshot fails to load.
+const CHUNK_IS_DAMAGED: &str = "snapshot_chunk_is_damaged";
+/// A fault point: a leader cannot read a part of its snapshot, and does not send it.
+const CHUNK_IS_UNREADABLE: &str = "snapshot_chunk_is_unreadable";
 
 /// A [`Raft`] as a replica, without or with injected bugs.
 pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
@@ -87,6 +93,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     const SYSTEM: &'static str = SYSTEM;
     const CAPABILITIES: Capabilities = Capabilities::FULL_RAFT;
     const MARKS: &'static [&'static str] = mark::NAMES;
+    const FAULT_POINTS: &'static [&'static str] = &[CHUNK_IS_DAMAGED, CHUNK_IS_UNREADABLE];
 
     type Application = A;
     type Message = Message;
@@ -95,6 +102,10 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
 
     fn declared_bugs() -> Vec<InjectedBug> {
         if F::INJECTED { CATALOGUE.concat() } else { Vec::new() }
+    }
+
+    fn design() -> Design {
+        Design::new().learners_campaign().answers_every_request()
     }
 
     fn founding_disk(initial: &InitialState) -> DurableState {
@@ -140,7 +151,14 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
         let input = match input {
             Input::Timeout => Input::Timeout,
-            Input::Message(message) => Input::Message(message),
+            Input::Message(mut message) => {
+                if let Some(chunk) = chunk_of(&mut message)
+                    && effects.fault_point(CHUNK_IS_DAMAGED)
+                {
+                    flip_a_bit(chunk);
+                }
+                Input::Message(message)
+            }
             Input::Request { token, request, mode } => Input::Request { token, request, mode },
             Input::Instruct { token, instruction } => Input::Instruct { token, instruction },
             Input::Persisted { seq } => Input::Persisted { seq },
@@ -157,6 +175,9 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
             effects.marks.count(name);
         }
         move_all(&mut out.writes, &mut effects.writes, |write| (write.seq, write.record));
+        out.sends.retain_mut(|send| {
+            chunk_of(&mut send.message).is_none() || !effects.fault_point(CHUNK_IS_UNREADABLE)
+        });
         move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
         move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
         effects.applied.append(&mut out.applied);
@@ -295,6 +316,18 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         describe_entries(durable.log.entries(), log);
         (hard_state_fact(durable.hard_state), durable.snapshot.as_ref().map(snapshot_fact))
     }
+}
+
+/// The bytes of a snapshot that a message carries, if any.
+fn chunk_of(message: &mut Message) -> Option<&mut StatePart> {
+    let Body::InstallSnapshot(chunk) = &mut message.body else { return None };
+    (!chunk.bytes.is_empty()).then_some(&mut chunk.bytes)
+}
+
+fn flip_a_bit(chunk: &mut StatePart) {
+    let mut bytes = chunk.read().expect("a simulated snapshot is in memory");
+    bytes[chunk.len() / 2] ^= 1;
+    *chunk = EncodedState::from(bytes).part(0, chunk.len());
 }
 
 /// Moves all elements of `from` to the end of `to`. Checks first whether there are any, because in most steps there are

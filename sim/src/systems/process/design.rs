@@ -15,6 +15,8 @@ pub(super) struct DesignJson {
     late_proposals: Option<bool>,
     leader_replaces_vote: Option<bool>,
     removal_is_final: Option<bool>,
+    learners_campaign: Option<bool>,
+    answers_every_request: Option<bool>,
     timeouts: Option<TimeoutsJson>,
     cluster_sizes: Option<Vec<u64>>,
 }
@@ -44,6 +46,8 @@ impl From<DesignJson> for Design {
             late_proposals: json.late_proposals.unwrap_or(false),
             leader_replaces_vote: json.leader_replaces_vote.unwrap_or(false),
             removal_is_final: json.removal_is_final.unwrap_or(false),
+            learners_campaign: json.learners_campaign.unwrap_or(false),
+            answers_every_request: json.answers_every_request.unwrap_or(false),
             ..Self::new()
         };
         for QuorumsJson { voters, election, commit } in json.quorums.into_iter().flatten() {

@@ -238,4 +238,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::ELECTION_PROGRESS, P::Liveness, P::Availability],
         2,
     ),
+    bug(
+        "half_elects_and_commits",
+        &[Bug::HalfIsQuorum],
+        "half of an even number of voters elect a leader and commit an entry",
+        "a solution of a course on Raft",
+        &[P::LeaderQuorum, P::CommitJustified, P::ElectionSafety],
+        4,
+    ),
 ];

@@ -232,4 +232,20 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::MembershipSafety],
         1,
     ),
+    bug(
+        "learner_promotes_itself",
+        &[],
+        "a learner that sees another one promoted in a snapshot takes itself for a voter",
+        "lni/dragonboat#94",
+        &[P::MembershipSafety],
+        3,
+    ),
+    bug(
+        "learners_keep_leader",
+        &[],
+        "learners count when a leader checks that a quorum still answers",
+        "hashicorp/raft#308",
+        NO_PROGRESS,
+        6,
+    ),
 ];

@@ -214,4 +214,28 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::NODE_AVAILABILITY],
         2,
     ),
+    bug(
+        "new_leader_drops_reads",
+        &[],
+        "a new leader drops reads without a reply until it has committed an entry",
+        "restatedev/restate#2950",
+        &[P::REQUESTS_ANSWERED, P::BoundedResources],
+        2,
+    ),
+    bug(
+        "retry_cache_outlives_leader",
+        &[],
+        "a request that failed at a change of leader stays in the cache of retries",
+        "RATIS-2385",
+        &[P::REQUESTS_ANSWERED, P::BoundedResources, P::Liveness],
+        3,
+    ),
+    bug(
+        "learner_confirms_read",
+        &[],
+        "the answer of a learner counts towards the quorum that confirms a read",
+        "MicroRaft 0.6",
+        &[P::Linearizability, P::LeaseExclusivity],
+        4,
+    ),
 ];

@@ -161,4 +161,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::CATCH_UP, P::Availability],
         2,
     ),
+    bug(
+        "snapshot_restarts_after_loss",
+        &[],
+        "after a lost chunk, a snapshot begins again at its first byte",
+        "camunda#11496",
+        NO_PROGRESS,
+        3,
+    ),
 ];

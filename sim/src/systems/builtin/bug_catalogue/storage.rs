@@ -54,4 +54,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::BoundedResources],
         1,
     ),
+    bug(
+        "snapshot_without_checksum",
+        &[],
+        "recovery does not check the data in the file of a snapshot",
+        "canonical/raft#201",
+        &[P::SnapshotMatchesLog, P::NoPanic, P::ReplicasAgree, P::Liveness],
+        1,
+    ),
 ];

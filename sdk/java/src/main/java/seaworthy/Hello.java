@@ -159,6 +159,16 @@ public final class Hello {
         return set("removal_is_final", true);
     }
 
+    /** A learner of a Raft may campaign after a candidate with an older log has asked for its vote. */
+    public Hello learnersCampaign() {
+        return set("learners_campaign", true);
+    }
+
+    /** Every node replies to every request. Without this, only a steady leader must reply. */
+    public Hello answersEveryRequest() {
+        return set("answers_every_request", true);
+    }
+
     /** For a Raft. With false, every run begins with empty disks. */
     public Hello initialLogs(boolean value) {
         return set("initial_logs", value);

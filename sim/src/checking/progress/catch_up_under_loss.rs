@@ -1,0 +1,127 @@
+//! Catch-up over a lossy link: a lost message may cost a retry, but not the progress so far. A transfer that begins again after
+//! each loss never ends if it has many parts.
+//!
+//! A member is watched while it lacks a committed entry, one leader with one snapshot stays, both hosts are reliable, and their
+//! links are fast and lose some messages, but at most one in five. It is accused if its log does not change for a time in which
+//! each message that it needs could be lost and sent again.
+
+use super::{ProgressSettings, Reliability};
+use crate::base::observation::View;
+use crate::base::property::{Violation, rule};
+use crate::base::time::Time;
+use crate::checking::observed::node_and_membership_text::NodeAtTerm;
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{EntryId, LogIndex, Term};
+
+/// The election timeouts for one round trip that succeeds. With one attempt in each, all fail once in 10^13 times.
+const TIMEOUTS: u64 = 30;
+
+/// The progress of all members.
+#[derive(Clone, Debug)]
+pub(super) struct CatchUpUnderLoss {
+    settings: ProgressSettings,
+    /// The size of the largest snapshot so far; 0 if the system does not tell it.
+    snapshot_bytes: u64,
+    /// Node n is at position n - 1.
+    nodes: Vec<Member>,
+    next_check: Time,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Member {
+    /// Its last entry and its commit index.
+    position: (EntryId, LogIndex),
+    /// When it was last seen to move, or to lack nothing.
+    moved_at: Time,
+    standstill: Option<Standstill>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Standstill {
+    since: Time,
+    /// The term and the snapshot of the leader.
+    leader: (Term, Option<EntryId>),
+    /// The entries through which the leader may go back one by one, to find the place where the logs agree.
+    entries: u64,
+}
+
+impl CatchUpUnderLoss {
+    pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
+        Self { settings, snapshot_bytes: 0, nodes: vec![Member::default(); nodes], next_check: Time::ZERO }
+    }
+
+    pub(super) fn on_snapshot(&mut self, bytes: u64) {
+        self.snapshot_bytes = self.snapshot_bytes.max(bytes);
+    }
+
+    #[inline]
+    pub(super) fn on_step(
+        &mut self,
+        observed: &ObservedCluster,
+        reliability: &Reliability,
+        view: &View,
+        at: Time,
+    ) -> Result<(), Violation> {
+        if at < self.next_check || view.role != Role::Leader {
+            return Ok(());
+        }
+        self.next_check = at + self.settings.timeout;
+        let leader = observed.node(view.node);
+        for node in observed.nodes() {
+            let member = &mut self.nodes[position(node.id)];
+            let position = (node.last_view.last, node.last_view.commit);
+            let lacks = position.1 < view.commit && node.log.id(view.commit) != leader.log.id(view.commit);
+            if position != member.position || !lacks {
+                *member = Member { position, moved_at: at, standstill: None };
+            }
+            let is_watched = lacks
+                && reliability.connects_with_loss(view.node, node.id)
+                && view.membership.contains(node.id)
+                && node.last_view.term == view.term
+                && !node.has_ever_lost_disk;
+            member.standstill.take_if(|standstill| {
+                !is_watched
+                    || standstill.leader != (view.term, leader.snapshot)
+                    || standstill.since <= observed.environment.unchanged_since
+            });
+            if is_watched {
+                self.check(view, leader.snapshot, node, at)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check(
+        &mut self,
+        view: &View,
+        snapshot: Option<EntryId>,
+        node: &ObservedNode,
+        at: Time,
+    ) -> Result<(), Violation> {
+        let (member, commit) = (&mut self.nodes[position(node.id)], node.last_view.commit);
+        let new =
+            Standstill { since: at, leader: (view.term, snapshot), entries: view.last.index.0 - commit.0 };
+        let Standstill { since, entries, .. } = *member.standstill.get_or_insert(new);
+        let may_get_snapshot = node.is_blank() || snapshot.is_some_and(|snapshot| commit < snapshot.index);
+        let chunks =
+            if may_get_snapshot { self.snapshot_bytes.div_ceil(self.settings.chunk_bytes) } else { 0 };
+        let is_size_unknown = may_get_snapshot && chunks == 0 && !self.settings.snapshots_are_quick();
+        let backoff = since - member.moved_at;
+        if is_size_unknown
+            || at <= since + self.settings.timeouts(TIMEOUTS + entries + chunks) + backoff + backoff
+        {
+            return Ok(());
+        }
+        let detail = format!(
+            "{} does not catch up: its log has ended at {} for {}; but {} has committed up to index {}, and at most one in \
+             five messages between them is lost",
+            node.id,
+            node.last_view.last,
+            at - since,
+            NodeAtTerm(view.node, view.term),
+            view.commit,
+        );
+        Err(rule::CATCHES_UP_UNDER_LOSS.violation(node.id, detail))
+    }
+}

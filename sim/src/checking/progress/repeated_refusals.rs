@@ -1,0 +1,67 @@
+//! A steady leader does not refuse one request for ever, while it carries out others.
+
+use super::ClientRequest;
+use crate::base::history::ClientId;
+use crate::base::property::{Violation, rule};
+use crate::base::time::{Span, Time};
+
+/// The number of refusals, each at least an election timeout after the one before, that is a violation.
+const REFUSALS: u32 = 6;
+
+/// For each client, the refusals of its current request that have no visible reason.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Refusals(Vec<Series>);
+
+#[derive(Clone, Copy, Debug)]
+struct Series {
+    /// The request, with the time of its first refusal.
+    first: ClientRequest,
+    count: u32,
+    latest_at: Time,
+    /// The writes that the node had carried out at the first refusal, and at the latest.
+    writes: [u64; 2],
+}
+
+impl Refusals {
+    pub(super) fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    pub(super) fn forget(&mut self, client: ClientId) {
+        self.0.retain(|series| series.first.client != client);
+    }
+
+    /// Counts a refusal at the time `request.at`, by a node that has carried out so many `writes`. Unless it shows that it
+    /// `leads`, it must prove that by a write between any two refusals.
+    pub(super) fn count(
+        &mut self,
+        request: ClientRequest,
+        writes: u64,
+        leads: bool,
+        timeout: Span,
+    ) -> Result<(), Violation> {
+        let ClientRequest { at, node, client, id, .. } = request;
+        let is_same = |series: &&mut Series| {
+            (series.first.client, series.first.node, series.first.id) == (client, node, id)
+        };
+        let Some(series) = self.0.iter_mut().find(is_same) else {
+            self.forget(client);
+            self.0.push(Series { first: request, count: 1, latest_at: at, writes: [writes; 2] });
+            return Ok(());
+        };
+        if at < series.latest_at + timeout || writes <= series.writes[usize::from(!leads)] {
+            return Ok(());
+        }
+        (series.count, series.latest_at, series.writes[1]) = (series.count + 1, at, writes);
+        if series.count < REFUSALS {
+            return Ok(());
+        }
+        let detail = format!(
+            "{node} has refused the same request of client {} again and again for {}; but it has carried out other writes \
+             meanwhile, and no message is lost or late",
+            client.0,
+            at - series.first.at,
+        );
+        Err(rule::REFUSALS_END.violation(node, detail))
+    }
+}

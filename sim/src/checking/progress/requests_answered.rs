@@ -1,0 +1,291 @@
+//! Requests are answered or refused. A client that gets no reply tries again after its timeout, and one that is refused tries
+//! another node. Both hide a node that loses requests from all other checkers.
+//!
+//! A node is accused only while all nodes that respond are reliable, and so are all links between them, and only once the
+//! cluster is known to **work**: it has carried out a write that arrived after the last change of the environment, or the
+//! node leads and all nodes have applied its log.
+//!
+//! Many protocols ignore some requests on purpose, at a backup or during a change of leader. So by default a node **owes** a
+//! reply only for the first copy of a request, while its client waits for nothing else, and only if it is a steady leader.
+//! A node that shows no role counts as that if it has carried out a write in a cluster that has long been calm. With the
+//! declaration `answers_every_request`, each node owes a reply to each request until it crashes.
+
+use super::Reliability;
+use super::repeated_refusals::Refusals;
+use crate::base::history::ClientId;
+use crate::base::observation::{Fact, View};
+use crate::base::property::{Violation, rule};
+use crate::base::time::{Span, Time};
+use crate::checking::observed::node_sets::{Nodes, only};
+use crate::checking::observed::observed_cluster::position;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::raft::Refusal;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::{LogIndex, NodeId, SessionId, Term, Token};
+use std::sync::Arc;
+
+/// For how many election timeouts a node may owe a reply. A cluster is calm as long after a change of its environment.
+const TIMEOUTS: u64 = 10;
+
+/// A request at its arrival.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClientRequest {
+    pub(crate) at: Time,
+    pub(crate) node: NodeId,
+    pub(crate) token: Token,
+    pub(crate) client: ClientId,
+    /// The session and the sequence number, which a retry keeps.
+    pub(crate) id: (SessionId, u64),
+    pub(crate) is_write: bool,
+}
+
+/// The requests without a reply, and what excuses their nodes.
+#[derive(Clone, Debug)]
+pub(crate) struct RequestsAnswered {
+    /// The longest election timeout.
+    timeout: Span,
+    answers_every_request: bool,
+    /// Node n is at position n - 1.
+    nodes: Vec<ServingNode>,
+    open: Vec<OpenRequest>,
+    /// By the number of the client: its latest request that may have had an effect.
+    latest: Vec<(SessionId, u64)>,
+    refusals: Refusals,
+    /// The nodes that respond, if they and their links are all reliable. Otherwise none.
+    healthy: Nodes,
+    /// When the environment or a configuration last changed.
+    changed_at: Time,
+    /// The longest time that a request has taken since then. A system may have slower timers than the scenario says.
+    slowest: Span,
+    next_check: Time,
+}
+
+#[derive(Clone, Debug, Default)]
+struct ServingNode {
+    /// The term in which it leads.
+    leads: Option<Term>,
+    applied: LogIndex,
+    last: LogIndex,
+    membership: Option<Arc<Membership>>,
+    /// The writes that have arrived since the last change, and that it has carried out.
+    writes: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct OpenRequest {
+    request: ClientRequest,
+    is_owed: bool,
+    wait: Wait,
+}
+
+/// What an open request may be waiting for.
+#[derive(Clone, Copy, Debug)]
+enum Wait {
+    ForCluster,
+    /// Its node must apply what the `cluster` had applied, and what its `own` log held.
+    ForEntries {
+        cluster: LogIndex,
+        own: LogIndex,
+    },
+    ForNothing {
+        since: Time,
+    },
+}
+
+impl RequestsAnswered {
+    pub(crate) fn new(nodes: usize, timeout: Span, answers_every_request: bool) -> Self {
+        Self {
+            timeout,
+            answers_every_request,
+            nodes: vec![ServingNode::default(); nodes],
+            open: Vec::new(),
+            latest: Vec::new(),
+            refusals: Refusals::default(),
+            healthy: 0,
+            changed_at: Time::ZERO,
+            slowest: Span::ZERO,
+            next_check: Time::ZERO,
+        }
+    }
+
+    pub(crate) fn on_reliability(&mut self, at: Time, reliability: &Reliability) {
+        let healthy = if reliability.covers(reliability.responding) { reliability.responding } else { 0 };
+        let is_worse = self.healthy & !healthy != 0;
+        for open in &mut self.open {
+            let leads = self.nodes[position(open.request.node)].leads.is_some();
+            open.is_owed &= self.answers_every_request || leads && !is_worse;
+        }
+        self.healthy = healthy;
+        self.begin_again(at);
+    }
+
+    /// The cluster may have lost its quorum.
+    fn begin_again(&mut self, at: Time) {
+        (self.changed_at, self.slowest) = (at, Span::ZERO);
+        self.nodes.iter_mut().for_each(|node| node.writes = 0);
+        self.open.iter_mut().for_each(|open| open.wait = Wait::ForCluster);
+        self.refusals.clear();
+    }
+
+    pub(crate) fn on_request(&mut self, request: ClientRequest) {
+        let is_owed = self.answers_every_request || {
+            self.open.retain(|open| open.request.client != request.client);
+            let client = request.client.0 as usize;
+            self.latest.resize(self.latest.len().max(client + 1), (SessionId::ZERO, 0));
+            let is_first_copy = self.latest[client] < request.id;
+            self.latest[client] = self.latest[client].max(request.id);
+            is_first_copy && self.is_steady_leader(&request)
+        };
+        self.open.push(OpenRequest { request, is_owed, wait: Wait::ForCluster });
+    }
+
+    fn is_steady_leader(&self, request: &ClientRequest) -> bool {
+        let node = &self.nodes[position(request.node)];
+        // In some protocols another node answers the reads, such as the tail of a chain.
+        let serves =
+            || request.is_write && 0 < node.writes && self.changed_at + self.patience() <= request.at;
+        self.healthy & only(request.node) != 0 && (node.leads.is_some() || serves())
+    }
+
+    pub(crate) fn on_reply(
+        &mut self,
+        at: Time,
+        from: NodeId,
+        token: Token,
+        refusal: Option<&Refusal>,
+    ) -> Result<(), Violation> {
+        let is_answered = |open: &OpenRequest| (open.request.token, open.request.node) == (token, from);
+        let Some(place) = self.open.iter().position(is_answered) else { return Ok(()) };
+        let request = self.open.swap_remove(place).request;
+        let Some(refusal) = refusal else {
+            self.refusals.forget(request.client);
+            if self.changed_at < request.at {
+                self.slowest = self.slowest.max(at - request.at);
+                self.nodes[position(from)].writes += u64::from(request.is_write);
+            }
+            return Ok(());
+        };
+        if !self.is_steady_leader(&request) || self.has_reason(at, from, refusal) {
+            return Ok(());
+        }
+        let node = &self.nodes[position(from)];
+        self.refusals.count(ClientRequest { at, ..request }, node.writes, node.leads.is_some(), self.timeout)
+    }
+
+    /// Whether the request itself, a better node for it, or the load may explain a refusal.
+    fn has_reason(&self, at: Time, from: NodeId, refusal: &Refusal) -> bool {
+        let node = &self.nodes[position(from)];
+        match *refusal {
+            Refusal::TooLarge => true,
+            Refusal::NotLeader { leader } | Refusal::Unknown { leader }
+                if node.leads.is_some() || leader.is_some() =>
+            {
+                leader.is_some_and(|leader| leader != from)
+            }
+            _ => {
+                node.applied < node.last
+                    || self.open.iter().any(|open| at < open.request.at + self.patience())
+            }
+        }
+    }
+
+    /// Whether a node that has caught up owes a reply, so that the run should go on.
+    pub(crate) fn awaits_reply(&self) -> bool {
+        let is_awaited = |open: &OpenRequest| {
+            self.is_judged(open)
+                && self.applied_by_cluster() <= self.nodes[position(open.request.node)].applied
+        };
+        self.open.iter().any(is_awaited)
+    }
+
+    #[inline]
+    pub(crate) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        match *fact {
+            Fact::Stepped { at, view } => return self.on_step(at, view),
+            Fact::Crashed { node } => {
+                self.open.retain(|open| open.request.node != node);
+                self.nodes[position(node)] = ServingNode::default();
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
+        let node = &mut self.nodes[position(view.node)];
+        (node.applied, node.last) = (view.applied, view.last.index);
+        let leads = (view.role == Role::Leader).then_some(view.term);
+        if node.leads != leads {
+            (node.leads, node.writes) = (leads, 0);
+            self.open.retain(|open| self.answers_every_request || open.request.node != view.node);
+            self.refusals.clear();
+        }
+        if node.membership.as_ref().is_none_or(|known| !Arc::ptr_eq(known, &view.membership))
+            && node
+                .membership
+                .replace(Arc::clone(&view.membership))
+                .is_some_and(|known| known != view.membership)
+        {
+            self.begin_again(at);
+        }
+        if at < self.next_check {
+            return Ok(());
+        }
+        self.next_check = at + self.timeout;
+        (0..self.open.len()).try_for_each(|place| self.check(place, at))
+    }
+
+    fn check(&mut self, place: usize, at: Time) -> Result<(), Violation> {
+        let open @ OpenRequest { request, wait, .. } = self.open[place];
+        let node = &self.nodes[position(request.node)];
+        self.open[place].wait = match wait {
+            // A read learns its index only a round trip after its arrival.
+            _ if !self.is_judged(&open) || at < request.at + self.timeout => Wait::ForCluster,
+            Wait::ForCluster => Wait::ForEntries { cluster: self.applied_by_cluster(), own: node.last },
+            Wait::ForEntries { cluster, own } if cluster.max(own.min(node.last)) <= node.applied => {
+                Wait::ForNothing { since: at }
+            }
+            Wait::ForNothing { since } if since + self.patience() <= at => {
+                // If the rule is switched off, the run goes on, and must not wait for this request.
+                self.open[place].is_owed = false;
+                let detail = format!(
+                    "{} has neither answered nor refused the {} of client {} that arrived at {}; but the cluster works, \
+                     the node does not lag, and no message has been lost or late for {}",
+                    request.node,
+                    if request.is_write { "write" } else { "read" },
+                    request.client.0,
+                    request.at - Time::ZERO,
+                    at - self.changed_at,
+                );
+                return Err(rule::REPLY_IS_SENT.violation(request.node, detail));
+            }
+            unchanged => unchanged,
+        };
+        Ok(())
+    }
+
+    fn is_judged(&self, open: &OpenRequest) -> bool {
+        let node = open.request.node;
+        let servers =
+            if self.answers_every_request { &self.nodes } else { &self.nodes[position(node)..][..1] };
+        open.is_owed
+            && self.healthy & only(node) != 0
+            && (servers.iter().any(|server| 0 < server.writes) || self.is_followed_by_all(node))
+    }
+
+    fn is_followed_by_all(&self, leader: NodeId) -> bool {
+        let ServingNode { leads, last, .. } = self.nodes[position(leader)];
+        leads.is_some()
+            && LogIndex::ZERO < last
+            && self.healthy.count_ones() as usize == self.nodes.len()
+            && self.nodes.iter().all(|node| node.applied == last)
+    }
+
+    fn applied_by_cluster(&self) -> LogIndex {
+        self.nodes.iter().map(|node| node.applied).max().unwrap_or_default()
+    }
+
+    fn patience(&self) -> Span {
+        Span(self.timeout.max(self.slowest).0.saturating_mul(TIMEOUTS))
+    }
+}
