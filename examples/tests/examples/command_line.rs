@@ -185,3 +185,10 @@ fn each_mistake_of_a_protocol_has_a_scenario_that_fails_only_with_it() {
         }
     }
 }
+
+#[test]
+fn answers_and_applied_entries_suffice_to_find_the_bugs_of_a_raft() {
+    let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_opaque_raft"));
+    assert!(run(&folder, program, "bugs --searches 1 --seeds 100", 0).contains("3 of 3 bugs found"));
+    run(&folder, program, "sweep --seeds 0..0 --swarm-seeds 10", 0);
+}

@@ -5,12 +5,17 @@ use super::language::draw::Odds::Always;
 use super::language::script::{ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenario::model::{CommandName, Distribution, ReadModeName, Workload};
+use crate::scenario::model::{Action, CommandName, Distribution, Link, ReadModeName, Workload};
+use crate::scenario::scalar::{Ppm, Target};
 
 pub(super) fn write(script: &mut Script<'_>) {
     let system = script.system;
+    if system.shows_raft_state() && system.supports(FaultKind::Drop) && script.varies(10) {
+        return lossy_link(script);
+    }
     let nodes = script.draw.of(&[(2, 2), (3, 6), (4, 1), (5, 1)]);
     script.cluster_of(nodes, 100);
     script.choose(&[HeartbeatMillis(&[(30, 1)])]);
@@ -59,4 +64,40 @@ pub(super) fn write(script: &mut Script<'_>) {
         ..Workload::default()
     });
     script.schedule.wait(script.time_to_notice(3));
+    // Where no node shows that it leads, only a cluster that has long been calm owes replies.
+    if !system.shows_raft_state() && script.varies(3) {
+        script.make_clients_patient();
+        script.schedule.wait(script.time_to_notice(0));
+    }
+}
+
+/// A node returns over a link that stays lossy, and needs many messages to catch up.
+fn lossy_link(script: &mut Script<'_>) {
+    script.variations = None;
+    script.cluster_of(3, 100);
+    // Without these, lost heartbeats would depose the leader.
+    script.choose(&[PreVote(Always), CheckQuorum(Always), HeartbeatMillis(&[(30, 1)])]);
+    script.choose(&[ChunkBytes(&[(2, 1), (4, 2), (65_536, 1)]), TrailingEntries(&[(0, 1)])]);
+    script.prepare_moves();
+    let (leader, victim) = (script.leader, script.victim);
+    let loss = Some(Ppm::new(script.draw.of(&[(100_000, 1), (200_000, 3)])));
+    let links = [(leader, victim), (victim, leader)].map(|(from, to)| Link {
+        from,
+        to,
+        loss,
+        latency: None,
+        duplicate: None,
+    });
+    script.scenario.network.links = links[..script.draw.between(1, 2) as usize].to_vec();
+    script.start();
+    script.settle();
+    script.absence();
+    if !script.draw.one_in(4) {
+        script.schedule.act(Action::TakeSnapshot(Target::Node(leader)));
+    }
+    script.schedule.wait(script.time_to_notice(if script.scenario.cluster.max_chunk_bytes < 100 {
+        90
+    } else {
+        30
+    }));
 }

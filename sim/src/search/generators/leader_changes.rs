@@ -155,8 +155,11 @@ impl Script<'_> {
         self.victim = quorum.partners.first().copied().unwrap_or(self.victim);
         if round.troubles.contains(&Trouble::OtherVoters) {
             let voters = self.quorum_of(quorum.leader, Some(quorum));
-            self.exclude(round, &voters.outsiders, layout.write / 3);
-            self.go_to(round, layout.write / 3);
+            // Without a leader, the first round trip of each write takes the place of the election.
+            let is_leaderless = !self.system.shows_raft_state() && self.varies(2);
+            let elected = if is_leaderless { layout.write + 9 } else { layout.write / 3 };
+            self.exclude(round, &voters.outsiders, elected);
+            self.go_to(round, elected);
         }
         self.exclude(round, &quorum.outsiders, layout.end);
         if round.start == Span::ZERO || round.previous_leader != quorum.leader || self.draw.one_in(2) {

@@ -10,6 +10,8 @@ pub(super) mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
 mod storms;
+mod storage_histories;
+mod handovers;
 mod message_orders;
 mod transitions;
 mod swarm;
@@ -22,6 +24,7 @@ use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::engine::specification::TestedApplication;
 use crate::scenario::{Scenario, SystemDescription};
+use language::draw::Draw;
 use language::script::Script;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
@@ -69,7 +72,7 @@ macro_rules! generators {
 generators! {
     SWARM {
         name: "swarm",
-        description: "Random scenarios: each seed draws its own cluster, workload and faults.",
+        description: "Long random scenarios: each seed draws its own cluster, workload and faults.",
         shares: Shares { raft: 1, other: 1 },
         applies_to: |_| true,
         write: swarm::write,
@@ -91,7 +94,7 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 56, other: 30 },
+        shares: Shares { raft: 40, other: 24 },
         applies_to: |_| true,
         write: staged::write,
     }
@@ -111,7 +114,7 @@ generators! {
     }
     AFTERMATHS {
         name: "aftermaths",
-        description: "Random scenarios of few nodes, in which one fault lasts until a standstill is noticed.",
+        description: "Random scenarios of few nodes, with one long fault, under which the cluster must make progress.",
         shares: Shares { raft: 2, other: 1 },
         applies_to: |_| true,
         write: aftermaths::write,
@@ -122,6 +125,20 @@ generators! {
         shares: Shares { raft: 1, other: 11 },
         applies_to: |_| true,
         write: storms::write,
+    }
+    STORAGE_HISTORIES {
+        name: "storage-histories",
+        description: "Small random scenarios, in which one node truncates its log, stores snapshots and restarts, in any order.",
+        shares: Shares { raft: 10, other: 3 },
+        applies_to: |_| true,
+        write: storage_histories::write,
+    }
+    HANDOVERS {
+        name: "handovers",
+        description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
+        shares: Shares { raft: 6, other: 3 },
+        applies_to: |_| true,
+        write: handovers::write,
     }
     LOSS {
         name: "crash-test/loss",
@@ -214,6 +231,10 @@ impl Generator {
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
     pub(crate) fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
         let mut script = Script::new(seed, system);
+        // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
+        if 0 < self.shares.raft && self.name != SWARM.name {
+            script.variations = Some(Draw::seeded(!seed));
+        }
         (self.write)(&mut script);
         script.finish(self.name.rsplit_once('/').map_or(self.name, |(_, name)| name))
     }

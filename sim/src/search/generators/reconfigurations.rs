@@ -86,6 +86,8 @@ pub(super) fn write(script: &mut Script<'_>) {
 /// that. Then it campaigns among a majority of the first voters, while the others take a write.
 fn disjoint_quorums(script: &mut Script<'_>) {
     let system = script.system;
+    // The plot needs exactly these members.
+    script.variations = None;
     let grows = !script.draw.one_in(3);
     script.cluster_of(5, 600);
     script.choose(&[Learner(Never), CheckQuorum(Never), Leases(Never)]);

@@ -2,7 +2,7 @@
 //! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
 //! which a client looks.
 //!
-//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of five plots, each of which
+//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of six plots, each of which
 //! leads to a situation that every protocol with a leader has to handle.
 
 use super::language::draw::Odds::Always;
@@ -22,6 +22,7 @@ enum Plot {
     MinorityWrite,
     ForgottenWrite,
     TroubledTransfer,
+    LateMessage,
     Free,
 }
 
@@ -36,10 +37,13 @@ pub(super) fn write(script: &mut Script<'_>) {
         (Plot::TroubledTransfer, transfers),
         (Plot::Free, 3),
     ]);
+    let plot = if script.varies(12) { Plot::LateMessage } else { plot };
     let nodes = script.draw.of(match plot {
         // A minority of two needs five nodes.
         Plot::MinorityWrite => &[(3, 2), (5, 3)],
-        Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite => &[(3, 6), (4, 1), (5, 1)],
+        Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite | Plot::LateMessage => {
+            &[(3, 6), (4, 1), (5, 1)]
+        }
         Plot::TroubledTransfer | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
     });
     // With the longer timeout, the leader mostly changes when the schedule says so.
@@ -82,6 +86,7 @@ pub(super) fn write(script: &mut Script<'_>) {
             script.forgotten_write(next);
         }
         Plot::TroubledTransfer => script.troubled_transfer(),
+        Plot::LateMessage => script.late_message(),
         Plot::Free => script.free_stages(),
     }
 }
@@ -301,6 +306,33 @@ impl Script<'_> {
                 self.probe(old);
             }
         }
+    }
+
+    /// A leader and a bare majority commit entries, while an earlier message of the same leader is held. It arrives, and its
+    /// sender is lost at once, so that nothing repairs what it has done. The next majority depends on its receiver.
+    fn late_message(&mut self) {
+        let (old, victim) = (self.leader, self.victim);
+        let mut outsiders = self.voters.clone();
+        outsiders.retain(|node| ![old, victim].contains(node));
+        let partners = outsiders.split_off(((self.voters.len().max(1) - 1) / 2).min(outsiders.len()));
+        self.schedule.cut_off(&outsiders);
+        let within = Span::millis(self.draw.between(2, 20));
+        self.delay(Messages { within: Some(within), ..Messages::of_link(old, victim) }, victim);
+        self.write();
+        self.schedule.wait(ROUNDS);
+        self.acts(0, 1);
+        self.write();
+        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+        self.release(100);
+        self.schedule.cut_off(&[&[old], &partners[..]].concat());
+        self.schedule.wait_for_released();
+        if self.draw.one_in(2) {
+            self.restart(Target::Node(victim));
+        }
+        outsiders.push(victim);
+        let next = self.draw.any_of(&outsiders);
+        self.wait_for_election(next);
+        self.probe(old);
     }
 
     /// The stages with every move drawn freely.

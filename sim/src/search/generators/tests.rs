@@ -6,7 +6,6 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::run::run;
 use crate::scenario::CommandText;
 use crate::scenario::model::Action;
-use language::draw::Draw;
 use std::time::Duration;
 
 fn system_with(capabilities: Capabilities) -> SystemDescription {
@@ -122,8 +121,10 @@ fn each_generator_has_its_own_name() {
 fn a_seed_gives_all_systems_the_same_actions_as_far_as_they_support_them() {
     let basic = system_with(Capabilities::BASIC);
     for generator in [SWARM, MESSAGE_ORDERS, TRANSITIONS] {
+        // Outside the mix there are no variations, which depend on the features.
+        let generator = Generator { shares: Shares::NONE, ..generator };
         for seed in 0..300 {
-            let mut supported = (generator.for_full_raft)(seed).timeline;
+            let mut supported = generator.scenario(seed, &FULL_RAFT).timeline;
             supported.retain(|event| basic.declaration.capabilities.supports_action(&event.action));
             assert_eq!(generator.scenario(seed, &basic).timeline, supported, "{} {seed}", generator.name);
         }
@@ -161,7 +162,7 @@ fn an_operation_whose_text_cannot_be_read_back_is_left_out() {
 #[test]
 fn leaders_change_and_clients_are_answered() {
     for Generator { name, for_full_raft, .. } in
-        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, AFTERMATHS, STORMS]
+        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, AFTERMATHS, STORMS, STORAGE_HISTORIES, HANDOVERS]
     {
         let reports = Vec::from_iter((0..40).map(|seed| run(&for_full_raft(seed), seed)));
         let count = |holds: fn(&RunReport) -> bool| reports.iter().filter(|report| holds(report)).count();
@@ -196,4 +197,24 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
         (Some(to), Some(Span::millis(before)), crate::scenario::model::Verdict::Delay(Span::millis(delay)))
     });
     assert_eq!(Vec::from_iter(rules), expected);
+}
+
+#[test]
+fn every_generator_of_the_mix_has_learners_even_clusters_and_demotions() {
+    use crate::scenario::model::Fault;
+    for generator in GENERATORS.iter().filter(|generator| 0 < generator.shares.raft) {
+        let scenarios = Vec::from_iter((0..500).map(generator.for_full_raft));
+        let demotes_in_a_joint_change = |action: &Action| matches!(action, Action::ChangeMembership { add, learn, remove, .. } if !learn.is_empty() && 1 < add.len() + learn.len() + remove.len());
+        let changes = |it: &Scenario| {
+            it.timeline.iter().any(|event| demotes_in_a_joint_change(&event.action))
+                || it.nemesis.iter().any(|nemesis| nemesis.fault == Fault::Reconfigure)
+        };
+        assert!(scenarios.iter().any(changes), "{}", generator.name);
+        assert!(scenarios.iter().any(|it| !it.cluster.learners.is_empty()), "{}", generator.name);
+        assert!(
+            scenarios.iter().any(|it| it.cluster.nodes == 4 && it.cluster.learners.is_empty()),
+            "{}",
+            generator.name
+        );
+    }
 }

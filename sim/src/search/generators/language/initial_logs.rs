@@ -22,6 +22,13 @@ impl Script<'_> {
         }
     }
 
+    /// If the victim has an initial disk, it may have campaigned alone for some terms.
+    pub(crate) fn raise_term_of_victim(&mut self) {
+        for disk in self.scenario.cluster.initial.iter_mut().filter(|disk| disk.node == self.victim) {
+            disk.term += self.draw.below(8);
+        }
+    }
+
     /// Gives the nodes logs that earlier leaders have left, if the system can start from those. The first leader gets one
     /// with which it can be elected.
     pub(crate) fn diverge_logs(&mut self) {

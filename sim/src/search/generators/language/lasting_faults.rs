@@ -59,6 +59,11 @@ impl Script<'_> {
         let Some(&first) = minority.first().filter(|_| self.system.has(Feature::MinorityDown)) else {
             return;
         };
+        if self.varies(5) {
+            minority[1..].iter().for_each(|node| self.schedule.impair(&[Impairment::Down(*node)]));
+            let peer = self.draw.any_of(&[others.first().copied().unwrap_or(self.victim), self.victim]);
+            return self.keep_one_link(first, peer);
+        }
         match self.draw.below(10) {
             0 => {}
             1..5 => minority.iter().for_each(|node| self.schedule.impair(&[Impairment::Down(*node)])),
@@ -68,6 +73,18 @@ impl Script<'_> {
                 self.schedule.impair(&[Impairment::Down(first)]);
             }
             _ => _ = self.lasting_fault(LastingFault::PartialPartition),
+        }
+    }
+
+    /// Of the voters, a node reaches only `peer`, and perhaps in one direction only. Its links to learners stay.
+    fn keep_one_link(&mut self, node: u64, peer: u64) {
+        let lost = self.voters.iter().filter(|voter| ![node, peer].contains(voter));
+        let and = lost.copied().map(Target::Node).collect();
+        self.schedule.act(Action::Sever { between: vec![Target::Node(node)], and });
+        if self.draw.one_in(2) {
+            let [from, to] =
+                self.draw.any_of(&[[node, peer], [peer, node]]).map(|end| vec![Target::Node(end)]);
+            self.schedule.act(Action::Cut { from, to });
         }
     }
 

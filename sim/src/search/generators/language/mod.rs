@@ -14,4 +14,7 @@ pub(crate) mod absences;
 pub(crate) mod lasting_faults;
 pub(crate) mod timed_runs;
 mod contested_election;
+mod operators;
+mod variations;
+mod leaders_learners;
 pub(crate) mod claim;

@@ -29,7 +29,7 @@ pub(crate) struct Schedule<'a> {
     pub(crate) now: Span,
     /// The end of the faults, if it is set in advance. Actions from then on are left out.
     pub(super) end: Option<Span>,
-    events: Vec<TimelineEvent>,
+    pub(super) events: Vec<TimelineEvent>,
     rules: Vec<Rule>,
     impairments: Vec<Period>,
     operations: u32,
@@ -201,6 +201,18 @@ impl<'a> Schedule<'a> {
     /// A new client writes a key of its own.
     pub(crate) fn write_other_key(&mut self, node: Target) {
         self.ask(format!("SET a{0} v{0}", self.operations + 1), node);
+    }
+
+    /// A new client writes a value of about this length.
+    pub(crate) fn write_bytes(&mut self, node: Target, length: u64) {
+        self.ask(format!("SET a0 {}{}", "v".repeat(length as usize), self.operations + 1), node);
+    }
+
+    /// The client of the last operation asks no other node than its first.
+    pub(crate) fn insist(&mut self) {
+        if let Some(TimelineEvent { action: Action::Invoke { stay, .. }, .. }) = self.events.last_mut() {
+            *stay = true;
+        }
     }
 
     /// A new client reads the value, and asks `node` first.

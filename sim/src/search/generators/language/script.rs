@@ -20,6 +20,8 @@ pub(crate) const FIRST_LEADER: u64 = 1;
 pub(crate) struct Script<'a> {
     seed: u64,
     pub(crate) draw: Draw,
+    /// Random numbers for the [variations](super::variations); `None` if there are none. They leave `draw` as it is.
+    pub(crate) variations: Option<Draw>,
     pub(crate) system: &'a SystemDescription,
     /// The settings. The timeline, the rules and the duration come from the schedule.
     pub(crate) scenario: Scenario,
@@ -64,6 +66,7 @@ impl<'a> Script<'a> {
         Self {
             seed,
             draw: Draw::seeded(seed),
+            variations: None,
             system,
             scenario,
             schedule: Schedule::new(&system.declaration.capabilities),
@@ -131,9 +134,10 @@ impl<'a> Script<'a> {
     }
 
     /// The scenario, named `<name>-<seed>`, with the commands and fault points of the system.
-    pub(crate) fn finish(self, name: &str) -> Scenario {
-        let patience = self.timeouts(80);
-        let Self { seed, system, mut scenario, schedule, .. } = self;
+    pub(crate) fn finish(mut self, name: &str) -> Scenario {
+        let patience = self.time_to_recover();
+        let empty = Schedule::new(&self.system.declaration.capabilities);
+        let (schedule, scenario) = (std::mem::replace(&mut self.schedule, empty), &mut self.scenario);
         let ends_after_last_move = schedule.end.is_none();
         (scenario.timeline, scenario.rules, scenario.duration) = schedule.finish();
         if ends_after_last_move {
@@ -148,9 +152,18 @@ impl<'a> Script<'a> {
                 ..Workload::default()
             });
         }
+        self.vary();
+        let Self { seed, system, mut scenario, .. } = self;
         system.declaration.design.scale(&mut scenario);
         system.add_commands_and_fault_points(&mut scenario, seed);
         Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario), ..scenario }
+    }
+
+    /// Enough for many elections, and for a patient client to wait in vain at each node with each of its last requests.
+    fn time_to_recover(&self) -> Span {
+        let attempt = self.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.attempt_timeout);
+        let attempts = if self.timeouts(2) < attempt { 12 * self.scenario.cluster.servers() } else { 0 };
+        Span(self.timeouts(80).0 + attempts * attempt.0)
     }
 
     /// This many of the shortest election timeouts.

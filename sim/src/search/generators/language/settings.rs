@@ -21,7 +21,7 @@ type Weighted<'a, T> = &'a [(T, u32)];
 /// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenario::model::Cluster).
 #[derive(Clone, Copy)]
 pub(crate) enum Setting<'a> {
-    /// One of the sizes that the system allows, or else the nearest that it does.
+    /// One of the sizes that the system allows, or else the nearest that it does. A variation makes four of three.
     Nodes(Weighted<'a, u64>),
     /// Whether the last node is a learner, if that leaves enough voters.
     Learner(Odds),
@@ -62,12 +62,21 @@ impl Script<'_> {
 
     fn choose_one(&mut self, setting: Setting<'_>) {
         let Self {
-            draw, system, wanted, scenario: Scenario { cluster, network, disk, liveness, .. }, ..
+            draw,
+            variations,
+            system,
+            wanted,
+            scenario: Scenario { cluster, network, disk, liveness, .. },
+            ..
         } = self;
         match setting {
             Nodes(sizes) => {
                 let allowed = draw.of_allowed(sizes, |nodes| system.declaration.supports_voters(nodes));
                 cluster.nodes = allowed.unwrap_or_else(|| system.declaration.voters_near(sizes[0].0));
+                let is_even = variations.as_mut().is_some_and(|draw| draw.one_in(12));
+                if is_even && cluster.nodes == 3 && system.declaration.supports_voters(4) {
+                    cluster.nodes = 4;
+                }
                 self.voters = Vec::from_iter(1..=cluster.nodes);
             }
             Learner(odds) => {

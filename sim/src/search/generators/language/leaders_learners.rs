@@ -1,0 +1,98 @@
+//! Learners at the side of the first leader. Each fault of its links hits theirs too, and none separates them from it. So a
+//! leader that is cut off from its voters still gets answers, which must not count.
+
+use super::schedule::rule_for_all;
+use super::script::{FIRST_LEADER, Script};
+use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
+use crate::scenario::model::{Action, Rule, Verdict};
+use crate::scenario::scalar::Target;
+use crate::scenario::{MAX_NODES, Scenario};
+
+impl Script<'_> {
+    /// Adds one or two such learners to a scenario whose timeline and rules are complete.
+    pub(super) fn add_leaders_learners(&mut self) {
+        let count = self.draw.of(&[(1, 3), (2, 1)]);
+        let Self { system, scenario, .. } = self;
+        if !system.has(Feature::Learners)
+            || !system.declaration.roles.0.is_empty()
+            || MAX_NODES < scenario.cluster.servers() + count
+        {
+            return;
+        }
+        let first_candidate = scenario.timeline.iter().find_map(|event| match event.action {
+            Action::Campaign(Target::Node(node)) => Some(node),
+            _ => None,
+        });
+        let leader = first_candidate.unwrap_or(FIRST_LEADER);
+        let learners = insert_learners(scenario, count);
+        let targets = || learners.iter().copied().map(Target::Node);
+        let join = |group: &mut Vec<Target>| {
+            if group.contains(&Target::Node(leader)) {
+                group.extend(targets());
+            }
+        };
+        for event in &mut scenario.timeline {
+            if event.action == Action::Isolate(Target::Node(leader)) && system.supports(FaultKind::Partition)
+            {
+                event.action = Action::Partition { groups: vec![vec![Target::Node(leader)]] };
+            }
+            match &mut event.action {
+                Action::Partition { groups } => groups.iter_mut().for_each(join),
+                Action::Cut { from, to } | Action::Sever { between: from, and: to } => {
+                    [from, to].into_iter().for_each(join)
+                }
+                _ => {}
+            }
+        }
+        share_rules(scenario, leader, &learners);
+    }
+}
+
+/// Adds learners behind the other members, and gives the spares higher numbers. Returns the learners.
+fn insert_learners(scenario: &mut Scenario, count: u64) -> Vec<u64> {
+    let members = scenario.cluster.nodes;
+    let renumber = |node: u64| if members < node { node + count } else { node };
+    let mut retarget = |target| match target {
+        Target::Node(node) => vec![Target::Node(renumber(node))],
+        role => vec![role],
+    };
+    for event in &mut scenario.timeline {
+        if let Some(action) = event.action.map_targets(&mut retarget).pop() {
+            event.action = action;
+        }
+    }
+    for rule in &mut scenario.rules {
+        (rule.from, rule.to) = (rule.from.map(renumber), rule.to.map(renumber));
+    }
+    let learners = Vec::from_iter(members + 1..=members + count);
+    scenario.cluster.nodes += count;
+    scenario.cluster.learners.extend(&learners);
+    learners
+}
+
+fn share_rules(scenario: &mut Scenario, leader: u64, learners: &[u64]) {
+    let is_shared = |rule: &Rule| [rule.from, rule.to].contains(&Some(leader));
+    if !scenario.rules.iter().any(is_shared) {
+        return;
+    }
+    let deliver = |(from, to)| Rule {
+        from: Some(from),
+        to: Some(to),
+        ..rule_for_all(scenario.duration, Verdict::Deliver)
+    };
+    let mut rules = Vec::from_iter(
+        learners.iter().flat_map(|learner| [(leader, *learner), (*learner, leader)]).map(deliver),
+    );
+    for rule in &scenario.rules {
+        for node in [leader].iter().chain(learners.iter().filter(|_| is_shared(rule))) {
+            let [from, to] =
+                [rule.from, rule.to].map(|end| if end == Some(leader) { Some(*node) } else { end });
+            let copy = Rule { from, to, ..rule.clone() };
+            if !rules.iter().any(|earlier| earlier.covers(&copy)) {
+                rules.push(copy);
+            }
+        }
+    }
+    scenario.rules = rules;
+}

@@ -1,0 +1,199 @@
+//! The history of one node's storage: its log is truncated, compacted or replaced by a snapshot, and in between it restarts, a
+//! write is interrupted, an operation fails, or a file is damaged. Each of these is simple alone. The bugs are in their orders,
+//! where one leaves a state that the next does not expect. In the end the node leads, so that what it has stored counts.
+
+use super::language::draw::Odds::{Never, OneIn};
+use super::language::schedule::{Impairment, Messages};
+use super::language::script::{ROUNDS, Script};
+use super::language::settings::Setting::*;
+use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::scenario::model::{Action, CRASH_POINTS, FaultPointRule};
+use crate::scenario::scalar::Target;
+
+#[derive(Clone, Copy)]
+enum Event {
+    Snapshot,
+    Restart,
+    SlowWrites,
+    InterruptedWrite,
+    FailedOperation,
+    Damage,
+    Write,
+}
+
+pub(super) fn write(script: &mut Script<'_>) {
+    let is_passed_on = script.draw.one_in(4);
+    let nodes = if is_passed_on { 5 } else { script.draw.of(&[(3, 8), (4, 1), (5, 1)]) };
+    script.cluster_of(nodes, 600);
+    script.choose(&[CheckQuorum(Never), Leases(Never), HeartbeatMillis(&[(50, 1)])]);
+    script.choose(&[Files(OneIn(2)), ChunkBytes(&[(65_536, 3), (64, 1)])]);
+    script.scenario.disk.segment_size = script.draw.any_of(&[300, 4_096]);
+    if is_passed_on {
+        script.choose(&[
+            Learner(Never),
+            SnapshotInterval(&[(1_000, 1)]),
+            BatchEntries(&[(1, 1)]),
+            InflightMessages(&[(1, 1)]),
+        ]);
+    }
+    if let [learner] = script.scenario.cluster.learners[..]
+        && script.system.declaration.supports_voters(learner - 2)
+        && 2 < learner
+        && script.draw.one_in(2)
+    {
+        // One of them can miss the promotion of the other.
+        script.scenario.cluster.learners.insert(0, learner - 1);
+    }
+    script.prepare_moves();
+    if is_passed_on || script.draw.one_in(6) {
+        script.diverge_logs();
+    }
+    if is_passed_on {
+        return script.pass_storage_on();
+    }
+    script.start();
+    script.settle();
+    for _ in 0..script.draw.of(&[(1, 3), (2, 2), (3, 1)]) {
+        script.leave_and_return();
+    }
+    if script.draw.one_in(2) {
+        let old = script.leader;
+        script.elect(script.victim);
+        script.probe(old);
+    }
+}
+
+impl Script<'_> {
+    /// The victim misses entries, and may keep others. The rest of the cluster may compact its logs.
+    fn leave_and_return(&mut self) {
+        if self.draw.one_in(2) {
+            self.keep_uncommitted_entries();
+        } else {
+            self.isolate_victim();
+        }
+        self.storage_events(0, 1);
+        if !self.draw.one_in(4) {
+            self.append_entries();
+            self.schedule.wait(ROUNDS);
+        }
+        if !self.draw.one_in(3) {
+            self.schedule.act(Action::TakeSnapshot(Target::Node(self.leader)));
+            self.schedule.wait(Span::millis(5));
+        }
+        self.storage_events(0, 1);
+        self.schedule
+            .release(&mut |impairment| matches!(impairment, Impairment::Separate(..) | Impairment::Down(_)));
+        self.wait_up_to(14);
+        self.storage_events(0, 3);
+        self.wait_one_of(&[Span::ZERO, self.heartbeat()]);
+        self.release(100);
+        self.schedule.act(Action::Restart(vec![Target::Node(self.victim)]));
+        self.schedule.wait(self.heartbeat());
+    }
+
+    /// The victim leads, appends entries that reach no other node, and is replaced.
+    fn keep_uncommitted_entries(&mut self) {
+        let (victim, voters) = (self.victim, self.voters.clone());
+        self.elect(victim);
+        self.schedule.wait(ROUNDS);
+        // If it still hears the others, its entries are replaced at once, perhaps while it writes them.
+        let listens = self.draw.one_in(3);
+        let choices = [Impairment::Drop(Messages::from(victim)), Impairment::Separate(victim, victim)];
+        self.schedule.impair(&choices[usize::from(!listens)..]);
+        if listens || self.draw.one_in(4) {
+            let sync = Span::millis(8 + self.draw.any_magnitude(6));
+            self.schedule.impair(&[Impairment::SlowDisk(victim, sync)]);
+        }
+        self.append_entries();
+        let next = self.bystander();
+        self.wait_for_election(next);
+        (self.victim, self.voters) = (victim, voters);
+    }
+
+    /// The leader gets writes of any size, or a change of the membership.
+    fn append_entries(&mut self) {
+        let leader = Target::Node(self.leader);
+        // With a lost disk, a smaller configuration may have no quorum.
+        if !self.wanted.lost_disk && self.draw.one_in(3) {
+            self.change_roles(leader);
+        }
+        for _ in 0..self.draw.between(1, 3) {
+            let length = self.draw.any_magnitude(8);
+            self.schedule.write_bytes(leader, length);
+            self.wait_up_to(1);
+        }
+    }
+
+    fn storage_events(&mut self, least: u64, most: u64) {
+        for _ in 0..self.draw.between(least, most) {
+            let files = u32::from(self.scenario.disk.files);
+            let may_damage =
+                self.may_lose_disk() && 2 < self.voters.len() && self.system.supports(FaultKind::CorruptDisk);
+            let event = self.draw.of(&[
+                (Event::Snapshot, 4 * u32::from(self.system.has(Feature::Snapshots))),
+                (Event::Restart, 4),
+                (Event::SlowWrites, 3),
+                (Event::InterruptedWrite, 1 + 3 * files),
+                (Event::FailedOperation, 3 * u32::from(!self.system.fault_points.is_empty())),
+                (Event::Damage, 2 * files * u32::from(may_damage)),
+                (Event::Write, 2),
+            ]);
+            self.storage_event(event);
+            self.wait_up_to(3);
+        }
+    }
+
+    fn storage_event(&mut self, event: Event) {
+        let node = Target::Node(self.victim);
+        match event {
+            Event::Snapshot => self.schedule.act(Action::TakeSnapshot(node)),
+            Event::Restart => self.restart(node),
+            Event::SlowWrites => self.impair_disk(self.victim),
+            Event::InterruptedWrite if self.scenario.disk.files => {
+                let point = self.draw.any_of(&CRASH_POINTS);
+                self.schedule.act(match self.draw.below(5) {
+                    0 => Action::FailSync(node),
+                    1 | 2 => Action::KillAt { node, point },
+                    _ => Action::CrashAt { node, point },
+                });
+            }
+            Event::InterruptedWrite => self.schedule.act(Action::CrashMidStep(node)),
+            Event::FailedOperation => {
+                let rule = FaultPointRule::named(self.draw.any_of(self.system.fault_points));
+                let nth = Some(self.draw.of(&[(1, 3), (2, 1), (3, 1)]));
+                self.scenario.fault_points.push(FaultPointRule {
+                    nth,
+                    after: Some(self.schedule.now),
+                    ..rule
+                });
+            }
+            Event::Damage => {
+                // A node that refuses its disk stays down, and the others may be no quorum.
+                (self.wanted.lost_disk, self.scenario.liveness.check) = (true, false);
+                self.schedule.act(Action::CorruptDisk(node));
+            }
+            Event::Write => self.write(),
+        }
+    }
+
+    /// One node is away from the start. Another stores a snapshot at any point of its own catch-up, becomes the leader, and
+    /// brings the first one up to date.
+    fn pass_storage_on(&mut self) {
+        let heir = self.bystander();
+        self.isolate_victim();
+        let late = Span(self.draw.between(2, 5) * ROUNDS.0);
+        let slow_disk = Impairment::SlowDisk(heir, Span::millis(self.draw.between(10, 60)));
+        self.schedule.impair_for(&[self.draw.any_of(&[Impairment::Down(heir), slow_disk])], late);
+        self.start();
+        self.schedule.wait(late);
+        self.wait_up_to(12);
+        self.schedule.act(Action::TakeSnapshot(Target::Node(heir)));
+        self.schedule.wait(self.heartbeat());
+        self.elect(heir);
+        self.release(100);
+        self.wait_up_to(14);
+        self.storage_events(0, 2);
+    }
+}
