@@ -94,7 +94,7 @@ class Row:
         for finding in sorted(self.findings, key=lambda finding: list(STAKES).index(finding["stake"])):
             lines += self.finding(finding)
         totals = f"{self.total('runs'):,} runs, {self.total('steps') / 1e6:.0f} million steps, {self.total('elections'):,} leaders."
-        lines += ["## Sweeps", totals, "", table(["class", "seeds that hold", "findings"], map(self.verdict, COLUMNS)), ""]
+        lines += ["## Sweeps", totals, "", table(["class", "runs that hold", "findings"], map(self.verdict, COLUMNS)), ""]
         return "\n".join([*lines, "## Limits of this test", *(f"- {limit}" for limit in self.notes["limits"]), ""])
 
     def finding(self, finding):

@@ -12,7 +12,7 @@ from collections import Counter
 from typing import Any
 
 from rediscovery import SEEDS_PER_SEARCH, defects, last_object, median, record, search
-from systems import ROOT
+from systems import GENERATORS, ROOT
 
 ROWS = ["defects", "protocols", "mistakes", "catalogue", "generators"]
 
@@ -22,22 +22,18 @@ DEFECT_BUDGET, LONG_BUDGET, PROTOCOL_BUDGET, MISTAKE_BUDGET, CATALOGUE_BUDGET = 
 ALONE_BUDGETS = (0.2, 1.0)
 
 PROTOCOLS = ["viewstamped", "chain_replication"]
-# Mistakes that were reported for other systems, and that only a check of progress notices.
+# Mistakes that were reported for other systems. `bounded_resources` is off, because few systems report their usage.
 MISTAKES = [
     "sole_voter_ignores_read_index",
     "compacts_past_sent_snapshot",
     "unknown_candidate_refused",
     "refusal_restarts_timer",
-]
-GENERATORS = [
-    "swarm",
-    "message-orders",
-    "transitions",
-    "staged",
-    "leader-changes",
-    "reconfigurations",
-    "aftermaths",
-    "storms",
+    "new_leader_drops_reads",
+    "retry_cache_outlives_leader",
+    "learner_promotes_itself",
+    "snapshot_restarts_after_loss",
+    "learners_keep_leader",
+    "snapshot_without_checksum",
 ]
 
 
@@ -89,7 +85,7 @@ def times(command: list[str], budget: float, searches: int) -> dict[str, float |
 def injected(title: str, command: list[str], budget: float, options: argparse.Namespace) -> None:
     seconds = times(command, budget, options.searches)
     for name, time in seconds.items():
-        if time is None or len(seconds) < 10:
+        if time is None or len(seconds) <= len(MISTAKES):
             print(f"  {name:55} {'MISSED' if time is None else f'{time:5.2f} CPU-s'}")
     found = [time for time in seconds.values() if time is not None]
     middle = statistics.median([*found, *[float("inf")] * (len(seconds) - len(found))])
@@ -130,7 +126,9 @@ def main() -> None:
     for name in PROTOCOLS if "protocols" in rows else []:
         injected(name, [program(options, name), "bugs"], PROTOCOL_BUDGET, options)
     if "mistakes" in rows:
-        injected("reported mistakes", [program(options, "seaworthy"), "bugs", *MISTAKES], MISTAKE_BUDGET, options)
+        command = [program(options, "seaworthy"), "bugs", *MISTAKES, "--without=bounded_resources"]
+        injected("reported mistakes", command, MISTAKE_BUDGET, options)
+        injected("without Raft's state", [program(options, "opaque_raft"), "bugs"], MISTAKE_BUDGET, options)
     if "catalogue" in rows:
         injected("catalogue", [program(options, "seaworthy"), "bugs"], CATALOGUE_BUDGET, options)
     if "generators" in rows:

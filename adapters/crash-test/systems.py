@@ -14,6 +14,21 @@ TOOLS_MISSING = 77
 # Set by .ci/run: whatever would be skipped is an error.
 FAIL_ON_SKIP = "FAIL_ON_SKIP" in os.environ
 
+# The column of the default search. Each of its seeds stands for up to 100 runs of these generators.
+MIX = "mix"
+GENERATORS = [
+    "swarm",
+    "message-orders",
+    "transitions",
+    "staged",
+    "leader-changes",
+    "reconfigurations",
+    "aftermaths",
+    "storms",
+    "storage-histories",
+    "handovers",
+]
+
 # The argument of `seaworthy sweep` for each column, with its heading and its number of seeds.
 COLUMNS = {
     "crash-test/loss": ("loss", 200),
@@ -26,8 +41,8 @@ COLUMNS = {
     "crash-test/membership": ("membership", 200),
     "crash-test/snapshots": ("snapshots", 200),
     "crash-test/transfers": ("transfers", 200),
-    "swarm": ("all mixed", 1_000),
-    "message-orders": ("message orders", 8_000),
+    "swarm": ("swarm", 1_000),
+    MIX: ("the mix", 100),
 }
 
 
