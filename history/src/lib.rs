@@ -49,6 +49,8 @@ mod search;
 pub mod brute_force;
 pub mod formats;
 pub mod report;
+#[doc(hidden)]
+pub mod safe_text;
 
 pub use check::{Budget, Undecided, Verdict, Violation, check};
 pub use explanation::{Explanation, FailedOrder};

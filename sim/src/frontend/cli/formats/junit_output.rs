@@ -4,9 +4,9 @@
 //! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds.
 
 use super::human_output;
-use crate::base::safe_text::with_escapes;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
+use seaworthy_history::safe_text::with_escapes;
 use std::fmt::{self, Write};
 use std::io;
 
