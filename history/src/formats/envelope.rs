@@ -5,7 +5,8 @@ use super::notation::{Notation, Stop};
 use super::parsed_value::Data;
 use super::record::RecordReader;
 use super::role::{Field, Role};
-use super::words::{ANY, Meaning, for_shell};
+use super::words::{ANY, Meaning};
+use crate::safe_text::shell_quoted;
 
 /// What a value in a document is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -135,7 +136,7 @@ impl Envelope {
             Some(first) if first != name || self.shared().next().is_none() => {
                 let help = format!(
                     "choose one, such as --column operations={}, or take all as one history with --column operations='*'",
-                    for_shell(&first)
+                    shell_quoted(&first)
                 );
                 Err(Mistake::new(at, format!("{name:?} is a second list of operations"), help))
             }

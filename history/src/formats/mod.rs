@@ -44,7 +44,7 @@ pub(crate) use operations_from_events::{Interpreter, Static, read_history_in_bat
 pub use options::ReadOptions;
 pub use parsed_value::Data;
 pub use role::Role;
-pub(crate) use words::{ANY, for_shell};
+pub(crate) use words::ANY;
 
 use conventions::{Conventions, Sample};
 use csv::TableReader;

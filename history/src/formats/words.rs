@@ -128,23 +128,3 @@ impl Words {
 pub(super) fn letters(name: &str) -> String {
     name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
-
-/// A text in quotes, so that a shell takes it as it is.
-pub(crate) fn for_shell(text: &str) -> String {
-    if text.chars().all(|letter| letter.is_alphanumeric() || " _-.".contains(letter)) {
-        format!("\"{text}\"")
-    } else if text.contains("##")
-        || text
-            .chars()
-            .any(|letter| matches!(letter, '\t' | '\n' | '\r' | '\0') || 2 < letter.escape_debug().len())
-    {
-        // Such a character must not be printed. A shell without these quotes still runs nothing.
-        let escaped = |byte: u8| match byte {
-            b' ' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
-            _ => format!("\\{byte:03o}"),
-        };
-        format!("$'{}'", text.bytes().map(escaped).collect::<String>())
-    } else {
-        format!("'{}'", text.replace('\'', r"'\''"))
-    }
-}

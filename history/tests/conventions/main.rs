@@ -207,7 +207,7 @@ fn a_column_that_matters_is_recognised_or_named() {
         )
     };
     assert_eq!(result(keys("Register")), "ok register");
-    assert_error("--column key=\"account\"", &keys("account"));
+    assert_error("--column key=account", &keys("account"));
     for (name, expected) in [("account", "ok register"), ("", "violation register")] {
         let mut options = FileOptions::default();
         options.reading.columns.push((Role::Key, name.to_owned()));
@@ -217,7 +217,7 @@ fn a_column_that_matters_is_recognised_or_named() {
         format!("process,type,f,value,{name}\n1,invoke,r,,5\n1,ok,r,1,6\n0,invoke,w,1,1\n0,ok,w,,2\n")
     };
     assert_eq!(result(times("timestamp_ms")), "ok register");
-    assert_eq!(result(times("wall")), "violation register --column time=\"wall\" --initial 1");
+    assert_eq!(result(times("wall")), "violation register --column time=wall --initial 1");
 }
 
 #[test]
@@ -276,5 +276,5 @@ fn a_number_for_each_operation_is_not_taken_for_its_key() {
         format!("process,type,f,value,trace\n1,invoke,w,1,a\n1,ok,w,,a\n1,invoke,r,,b\n1,ok,r,{read},b\n")
     };
     assert_eq!(result(table("1")), "ok register");
-    assert_eq!(result(table("")), "violation register --column key=\"trace\" --nil-read unknown");
+    assert_eq!(result(table("")), "violation register --column key=trace --nil-read unknown");
 }

@@ -46,26 +46,26 @@ fn assert_in_each_layout(expected: &str, header: &str, rows: &[&str]) {
 fn an_outcome_counts_in_any_field() {
     // The field, its words for two successes and for the write between them, and the result if that write is read.
     let cases = [
-        ("success", "true", "false", r#"violation register --outcome info="false""#),
-        ("OK", "1", "0", r#"violation register --outcome info="0""#),
-        ("ok", "true", "", r#"ok register --outcome fail="""#),
+        ("success", "true", "false", "violation register --outcome info=false"),
+        ("OK", "1", "0", "violation register --outcome info=0"),
+        ("ok", "true", "", "ok register --outcome fail=''"),
         ("status", "OK", "fail", "violation register"),
         ("status", "200", "504", "ok register"),
         ("result", "ok", "fail", "violation register"),
-        ("result", "true", "false", r#"violation register --outcome info="false""#),
+        ("result", "true", "false", "violation register --outcome info=false"),
         ("outcome", "success", "TIMED_OUT", "ok register"),
         ("error", "", "context deadline exceeded", "ok register"),
-        ("error", "", "write refused", r#"violation register --outcome info="write refused""#),
-        ("Err", "OK", "ErrWrongLeader", r#"ok register --outcome fail="ErrWrongLeader""#),
-        ("result", "", "BUSY", r#"ok register --outcome fail="BUSY""#),
+        ("error", "", "write refused", "violation register --outcome info='write refused'"),
+        ("Err", "OK", "ErrWrongLeader", "ok register --outcome fail=ErrWrongLeader"),
+        ("result", "", "BUSY", "ok register --outcome fail=BUSY"),
         ("indeterminate", "false", "true", "ok register"),
     ];
     for (field, good, bad, expected) in cases {
         for (read, expected) in [("b", expected), ("a", "ok register")] {
             let rows = [format!("put,a,{good}"), format!("put,b,{bad}"), format!("get,{read},{good}")];
             let expected = match (bad, read) {
-                ("", "a") => r#"ok register --outcome ok="""#,
-                ("BUSY", "a") => r#"violation register --outcome info="BUSY""#,
+                ("", "a") => "ok register --outcome ok=''",
+                ("BUSY", "a") => "violation register --outcome info=BUSY",
                 _ => expected,
             };
             assert_in_each_layout(
@@ -80,27 +80,23 @@ fn an_outcome_counts_in_any_field() {
 #[test]
 fn a_field_or_word_in_doubt_is_named_with_the_flag_that_settles_it() {
     let rows = ["put,a,true", "put,b,false", "get,b,true"];
-    assert_in_each_layout(r#"ok register --column outcome="acked""#, "op,value,acked", &rows);
+    assert_in_each_layout("ok register --column outcome=acked", "op,value,acked", &rows);
     let rows = ["put,a,false", "put,b,true", "get,b,false"];
-    assert_in_each_layout(r#"ok register --column failed="bounced""#, "op,value,bounced", &rows);
-    assert_in_each_layout(r#"ok register --column found="ok""#, "op,value,ok", &["put,a,true", "get,,false"]);
+    assert_in_each_layout("ok register --column failed=bounced", "op,value,bounced", &rows);
+    assert_in_each_layout("ok register --column found=ok", "op,value,ok", &["put,a,true", "get,,false"]);
     let mut options = FileOptions::default();
     options.reading.outcomes.push((EventKind::Fail, "busy".to_owned()));
     options.reading.operations.push((Function::Write, "store".to_owned()));
     for file in in_each_layout("op,value,status", &["put,b,busy", "store,a,ok", "get,b,ok"]) {
-        assert_error(r#"--outcome ok="busy""#, &file);
+        assert_error("--outcome ok=busy", &file);
         assert_eq!(result_with(file.as_bytes(), &options), "violation register", "{file}");
     }
     let rows = ["put,a,", "put,b,disk full", "get,b,"];
-    assert_in_each_layout(
-        r#"ok register --column error="reason" --outcome 'fail=*'"#,
-        "op,value,reason",
-        &rows,
-    );
+    assert_in_each_layout("ok register --column error=reason --outcome 'fail=*'", "op,value,reason", &rows);
     let nested = r#"{"version": 1}
         {"op": "put", "value": 1, "start": 1, "end": 2, "meta": {"ok": false}}
         {"op": "get", "value": 1, "start": 3, "end": 4, "meta": {"ok": true}}"#;
-    assert_eq!(result(nested), r#"ok register --column outcome="meta.ok""#);
+    assert_eq!(result(nested), "ok register --column outcome=meta.ok");
     assert_error("--column", "client,op,value,from,until\n1,put,a,1,2\n");
     assert_error("`process` and `f`", "{:type :invoke, :value [[:append 1 2]]}\n");
 }
@@ -189,7 +185,10 @@ fn a_history_without_the_answer_of_a_read_constrains_nothing() {
 
 #[test]
 fn a_suggested_flag_is_safe_to_paste() {
-    assert_eq!(result("1,invoke,read,\n1,ok,read,\"a\n'\"\n"), r"violation register --initial $'a\012\047'");
+    assert_eq!(
+        result("1,invoke,read,\n1,ok,read,\"a\n'\"\n"),
+        r#"violation register --initial "$(printf 'a\012\047')""#
+    );
     assert_eq!(result("1,invoke,read,\n1,ok,read,$(a)'`b`\n"), r"violation register --initial '$(a)'\''`b`'");
     assert_error(
         "--column key='$k!y'",

@@ -14,8 +14,9 @@ use super::mistake::Mistake;
 use super::parsed_value::Data;
 use super::role::{Field, Names, Role};
 use super::time::TimeUnit;
-use super::words::{Meaning, Words, for_shell};
+use super::words::{Meaning, Words};
 use super::{Format, ReadOptions};
+use crate::safe_text::shell_quoted;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use values::Content;
@@ -238,8 +239,10 @@ impl RecordReader {
                 Ok(Function::Transaction)
             }
             (_, Some(Data::Integer(_) | Data::Boolean(_))) => {
-                let help =
-                    format!("say what each number stands for, such as --operation read={}", for_shell(&word));
+                let help = format!(
+                    "say what each number stands for, such as --operation read={}",
+                    shell_quoted(&word)
+                );
                 Err(Mistake::new(record.at(name), "the operation is a number", help))
             }
             (_, None) if self.format != Format::Csv || self.has_operations == Some(true) => {

@@ -8,7 +8,8 @@ use crate::formats::event::{EventKind, Function, unknown_kind};
 use crate::formats::mistake::Mistake;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::{Field, Role};
-use crate::formats::words::{ANY, Meaning, for_shell, letters};
+use crate::formats::words::{ANY, Meaning, letters};
+use crate::safe_text::shell_quoted;
 
 /// The most words in doubt that are remembered one by one.
 const DOUBTS_MAX: usize = 4;
@@ -147,7 +148,7 @@ impl RecordReader {
         let help = format!(
             "say what it means, such as --outcome ok={}, with `fail` for no effect and `info` if that is unknown; or \
              give the field another role with --column",
-            for_shell(&word)
+            shell_quoted(&word)
         );
         Mistake::new(label.at, format!("unknown outcome in the field {name:?}"), help)
             .cut_if(usual.can_be_cut)

@@ -1,8 +1,9 @@
 //! The conventions on which a verdict can depend, and the other way to read a file for each of them.
 
 use super::{FileOptions, Pass};
-use crate::formats::{ANY, Doubt, EventKind, Format, Role, for_shell};
+use crate::formats::{ANY, Doubt, EventKind, Format, Role};
 use crate::report::{StandardModel, Workload};
+use crate::safe_text::shell_quoted;
 use crate::{Budget, Value};
 use std::fmt;
 
@@ -86,7 +87,7 @@ impl Readings<'_> {
     /// Adds the reading in which a field has this role.
     fn add_column(&mut self, convention: String, role: Role, field: &str) -> &mut OtherReading {
         let name = Role::named().find(|(named, _)| *named == role).map_or("", |(_, name)| name);
-        let other = self.add(convention, format!("--column {name}={}", for_shell(field)));
+        let other = self.add(convention, format!("--column {name}={}", shell_quoted(field)));
         other.options.reading.columns.push((role, field.to_owned()));
         other
     }
@@ -106,7 +107,7 @@ impl Readings<'_> {
                     let subject =
                         if word == ANY { "an unknown word".to_owned() } else { format!("{word:?}") };
                     let convention = format!("{subject} in the field {field:?} counts as `{}`", taken.name());
-                    let flag = format!("--outcome {}={}", other.name(), for_shell(word));
+                    let flag = format!("--outcome {}={}", other.name(), shell_quoted(word));
                     self.add(convention, flag).options.reading.outcomes.push((other, word.clone()));
                 }
             }
@@ -208,7 +209,7 @@ impl Readings<'_> {
         for other in others.into_iter().filter(|other| other != initial && other.text().len() <= INITIAL_MAX)
         {
             let flag = match &other {
-                Value::Text(text) => format!("--initial {}", for_shell(text)),
+                Value::Text(text) => format!("--initial {}", shell_quoted(text)),
                 _ => format!("--initial {other}"),
             };
             self.add(convention, flag).options.initial = Some(other);

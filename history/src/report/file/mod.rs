@@ -7,8 +7,8 @@ use super::standard_model::{answer_of_read, check_workload, usual_initial};
 use super::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use crate::formats::{
     Data, Event, EventKind, Events, Format, Function, Observed, Process, ReadError, ReadOptions, Role,
-    for_shell,
 };
+use crate::safe_text::shell_quoted;
 use crate::{Budget, Value};
 use dependence::{Dependence, OtherReading, other_readings};
 use rustc_hash::FxHashSet;
@@ -82,7 +82,7 @@ pub enum FileError {
     #[error(
         "the history is linearizable only if {0:?} is the key; say so with --column key={name}, or that there is no \
          key with --column key=",
-        name = for_shell(.0)
+        name = shell_quoted(.0)
     )]
     KeyUnclear(String),
 }
