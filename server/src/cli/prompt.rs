@@ -8,6 +8,7 @@ use rustyline::error::ReadlineError;
 use rustyline::history::MemHistory;
 use rustyline::{Editor, Helper, Highlighter, Hinter, Validator};
 use seaworthy_core::kv::{Command, ParseError, SYNOPSES};
+use seaworthy_history::safe_text::with_escapes;
 use std::io::{self, BufRead, IsTerminal, Read, Write};
 use std::process::ExitCode;
 use tokio::runtime::Runtime;
@@ -129,8 +130,8 @@ impl<'a> Prompt<'a> {
     fn print(&mut self, answer: std::result::Result<String, String>) -> Result<bool> {
         self.succeeded &= answer.is_ok();
         let text = match answer {
-            Ok(text) => escape_control_characters(&text),
-            Err(reason) => format!("(error) {}", escape_control_characters(&reason)),
+            Ok(text) => escaped(&text),
+            Err(reason) => format!("(error) {}", escaped(&reason)),
         };
         let mut out = io::stdout().lock();
         match writeln!(out, "{text}").and_then(|()| out.flush()) {
@@ -140,18 +141,9 @@ impl<'a> Prompt<'a> {
     }
 }
 
-/// Escapes control characters, since values and errors may come from other users and could change the terminal.
-fn escape_control_characters(text: &str) -> String {
-    let is_control = |c: char| {
-        c.is_control() && c != '\n' || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    text.chars()
-        .flat_map(|c| {
-            let (as_is, escaped) =
-                if is_control(c) { (None, Some(c.escape_unicode())) } else { (Some(c), None) };
-            as_is.into_iter().chain(escaped.into_iter().flatten())
-        })
-        .collect()
+/// Escapes what a terminal or a CI service would obey, since values and errors may come from other users.
+fn escaped(text: &str) -> String {
+    with_escapes(text, |character| character.escape_unicode().to_string()).replace('\t', r"\u{9}")
 }
 
 /// Completes the names of commands when the user presses Tab.
@@ -180,6 +172,11 @@ mod tests {
 
     #[test]
     fn control_characters_are_escaped_except_line_ends() {
-        assert_eq!(escape_control_characters("a\u{1b}[2Jb\nc\u{202e}"), "a\\u{1b}[2Jb\nc\\u{202e}");
+        assert_eq!(escaped("a\u{1b}[2Jb\nc\u{202e}"), "a\\u{1b}[2Jb\nc\\u{202e}");
+    }
+
+    #[test]
+    fn an_answer_forms_no_workflow_command() {
+        assert_eq!(escaped("::error::a ##[error]b"), r"\u{3a}:error::a ##\u{5b}error]b");
     }
 }
