@@ -42,7 +42,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// The names under which a server reports its health: as a whole, and for clients.
-const HEALTH_NAMES: [&str; 2] = ["", proto::store_server::SERVICE_NAME];
+pub(super) const HEALTH_NAMES: [&str; 2] = ["", proto::store_server::SERVICE_NAME];
 
 /// The version of the state with which a founder begins. Each founder writes that state itself, so that founders with
 /// different versions would have different states forever.

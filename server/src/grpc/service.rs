@@ -2,7 +2,7 @@
 
 use super::access::Access;
 use super::application_service::{ApplicationService, TypedService, answer, stopped};
-use super::founding::{Introductions, Reply};
+use super::founding::{HEALTH_NAMES, Introductions, Reply};
 use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
 use super::proto::{self, admin_server, founding_server, item, peer_server, store_server};
@@ -161,7 +161,7 @@ async fn report_health(
     reporter.set_service_status("", ServingStatus::NotServing).await;
     end_of_service.closed().await;
     // This ends the calls of `Health/Watch`, for which the shutdown would wait.
-    for name in ["", store_server::SERVICE_NAME] {
+    for name in HEALTH_NAMES {
         reporter.clear_service_status(name).await;
     }
 }
