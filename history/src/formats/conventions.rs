@@ -1,6 +1,7 @@
 //! Applies the conventions that all formats share, and notes which of them a file makes use of.
 
 use super::event::{Event, EventKind, Function, Visit};
+use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
 use super::parsed_value::Data;
 use super::role::{IgnoredField, Role};
@@ -14,6 +15,10 @@ pub(crate) struct Observed {
     /// The number of operations that ended with `ok`.
     pub(crate) answered: usize,
     pub(crate) has_keys: bool,
+    /// See [`JepsenSigns::is_evident`].
+    pub(crate) is_of_jepsen: bool,
+    /// See [`JepsenSigns::is_possible`].
+    pub(crate) may_be_of_jepsen: bool,
     /// Whether a read returned nil.
     pub(crate) has_nil_reads: bool,
     /// Whether a key or a value was a text of digits, or a whole number with `.0`.
@@ -52,6 +57,7 @@ pub(crate) enum Doubt {
 /// What the first events of a file show about all of them.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
+    pub(super) jepsen: JepsenSigns,
     writes_lists: bool,
     has_pairs: bool,
     has_appends: bool,
@@ -109,17 +115,23 @@ pub(crate) struct Conventions {
 
 impl Conventions {
     pub(super) fn new(format: Format, options: &ReadOptions, sample: Sample) -> Self {
+        let is_of_jepsen = sample.jepsen.is_evident(format);
         let needs_times = sample.has_unsorted_times && !sample.lacks_times;
         let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
         Self {
             are_pairs_keys,
             is_nil_unknown: options.is_nil_unknown,
-            uses_times: options.uses_times.unwrap_or(format != Format::Edn || needs_times),
+            uses_times: options.uses_times.unwrap_or(!is_of_jepsen && (format != Format::Edn || needs_times)),
             orders_same_time: options.orders_same_time,
             are_digits_text: options.are_digits_text,
             has_appends: sample.has_appends,
             locks_have_owners: sample.locks_have_owners,
-            observed: Observed { has_keys: are_pairs_keys && sample.has_pairs, ..Observed::default() },
+            observed: Observed {
+                has_keys: are_pairs_keys && sample.has_pairs,
+                is_of_jepsen,
+                may_be_of_jepsen: sample.jepsen.is_possible(),
+                ..Observed::default()
+            },
         }
     }
 

@@ -75,11 +75,14 @@ impl DocumentReader {
         record.start = notation.at as u32;
         notation.open()?;
         while !notation.closes(b'}')? {
-            let field = records.names.meet(&notation.name()?);
+            let name = notation.name()?;
+            let field = records.names.meet(&name);
             notation.peek()?;
             let (at, data) = (notation.at as u32, notation.value()?);
+            records.jepsen.add_field(&name, &data);
             record.add(field, data, at, &mut records.names);
         }
+        records.jepsen.end_map();
         for (field, data) in self.envelope.iter().flat_map(Envelope::shared) {
             record.add(*field, data.clone(), record.start, &mut records.names);
         }

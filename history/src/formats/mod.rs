@@ -19,6 +19,7 @@ mod role;
 mod time;
 mod find_byte;
 mod notation;
+mod jepsen_signs;
 mod record;
 mod envelope;
 mod document;
@@ -280,6 +281,9 @@ impl Reader {
                 })
             {
                 at += length;
+            }
+            if ahead.records.has_operations == Some(false) {
+                sample.jepsen = ahead.records.jepsen;
             }
             self.records.has_operations = ahead.records.has_operations;
             self.has_usual_names &=

@@ -15,7 +15,7 @@ pub struct ReadOptions {
     /// and in logs of Jepsen.
     pub is_nil_unknown: Option<bool>,
     /// Whether the times order the events, and not their lines. Usually they do, but in EDN only if they go back
-    /// somewhere: Jepsen writes its events in their exact order.
+    /// somewhere, and never in a file of Jepsen, which writes its events in their exact order.
     pub uses_times: Option<bool>,
     /// Whether the text `"4"` differs from the number `4`. In a table it never does.
     pub are_digits_text: bool,

@@ -239,6 +239,34 @@ fn times_order_the_events_of_edn_if_they_go_back() {
 }
 
 #[test]
+fn the_files_of_one_run_of_jepsen_have_the_verdict_of_their_lines() {
+    for (earlier, read, verdict) in
+        [(0, "2", "ok"), (0, "1", "violation"), (600, "2", "ok"), (600, "1", "violation")]
+    {
+        let mut operations = vec![["write", "1", "1"]; earlier + 1];
+        operations.extend([["write", "2", "2"], ["read", "nil", read]]);
+        let [edn, json, log, _] = in_each_format(&operations);
+        // By its times, the read comes before the last write.
+        let time = |index: usize| 10 * index - if index < 2 * earlier + 4 { 0 } else { 25 + 9 * (index % 2) };
+        let with = |file: &str, fields: fn(usize, usize) -> String| -> String {
+            let lines = file.lines().enumerate();
+            lines.map(|(index, line)| format!("{{{}, {}\n", fields(index, time(index)), &line[1..])).collect()
+        };
+        assert_eq!(result(log), format!("{verdict} register"));
+        for file in [
+            with(&edn, |index, time| format!(":index {index}, :time {time}")),
+            with(&json, |index, time| format!(r#""index":{index}, "time":{time}"#)),
+            "{:process :nemesis, :type :info, :f :start}\n".to_owned()
+                + &with(&edn, |_, time| format!(":time {time}")),
+        ] {
+            assert_eq!(result(file), format!("{verdict} register --order time"));
+        }
+        let joined = result(with(&json, |index, time| format!(r#""index":{}, "time":{time}"#, index % 4)));
+        assert!(!joined.starts_with(verdict) && joined.ends_with("--order lines"), "{joined}");
+    }
+}
+
+#[test]
 fn all_of_edn_is_read() {
     let ignored = r#"#'a/b ##Inf \; \newline 1.5M 2/3 ^{:a 1} [x] #:a{:b 1} #inst "2030" #_ #_ 1 2 {[1] #{}} (a;b
         )"#;

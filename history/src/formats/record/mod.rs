@@ -10,6 +10,7 @@ use super::conventions::Doubt;
 use super::event::{
     Event, EventKind, Function, Places, Process, Visit, parse_position, unknown_function, unknown_kind,
 };
+use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
 use super::parsed_value::Data;
 use super::role::{Field, Names, Role};
@@ -31,6 +32,7 @@ pub(super) struct RecordReader {
     /// Whether each record is a whole operation. The first one decides.
     pub(super) has_operations: Option<bool>,
     pub(super) habits: Habits,
+    pub(super) jepsen: JepsenSigns,
     pub(super) doubts: Vec<Doubt>,
     /// Whether it only learns the habits. It then passes over mistakes, which a later record may resolve.
     pub(super) is_learning: bool,
@@ -69,6 +71,7 @@ impl RecordReader {
             times: TimeUnit::default(),
             has_operations: None,
             habits: Habits::default(),
+            jepsen: JepsenSigns::default(),
             doubts: Vec::new(),
             is_learning: false,
             open: BTreeMap::new(),
@@ -84,6 +87,7 @@ impl RecordReader {
             _ => Process::parse(Cow::Owned(record.word(Role::Process).into_owned())),
         };
         if process.is_nemesis() {
+            self.jepsen.has_nemesis = true;
             return Ok(());
         }
         self.unpack_request(record);

@@ -254,7 +254,7 @@ impl Readings<'_> {
             self.add(convention, "--same-time lines").options.reading.orders_same_time = true;
         }
         let (convention, flag) = match (self.pass.uses_times, observed.has_unsorted_times) {
-            (true, true) if self.pass.format == Format::Edn => {
+            (true, true) if self.pass.format == Format::Edn || observed.may_be_of_jepsen => {
                 ("the times order the events", "--order lines")
             }
             (true, false) if observed.has_equal_times && self.is_linearizable => {

@@ -122,7 +122,8 @@ fn judge(
     let mut options = options.clone();
     let mut pass = Pass::over(open, &options, Detail::Counterexample)?;
     let are_times_open = options.reading.uses_times.is_none();
-    if can_be_opened_again && are_times_open && pass.observed.has_unsorted_times && !pass.uses_times {
+    let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_of_jepsen;
+    if can_be_opened_again && are_times_open && needs_times && !pass.uses_times {
         // The times go back only after the first events. If they cannot order the events, the lines do.
         let reading = ReadOptions { uses_times: Some(true), ..options.reading.clone() };
         let by_time = FileOptions { reading, ..options.clone() };

@@ -59,7 +59,7 @@ pub(crate) struct CheckArguments {
     /// Order of an end and a start of one client at the same time
     #[arg(long, value_name = "HOW", default_value = "concurrent")]
     same_time: SameTime,
-    /// What orders the events [default: time; in EDN only if times go back]
+    /// What orders the events; Jepsen's own files use lines [default: time; in EDN only if times go back]
     #[arg(long, value_name = "BY")]
     order: Option<Order>,
     /// What a read of nil has found; logs of Jepsen are read like EDN [default: absent; for registers in EDN unknown]
