@@ -11,8 +11,9 @@ const FIRST_CHUNK: usize = 1 << 20;
 /// The number of bytes that are read at once after that. They stay in the cache of the processor.
 const CHUNK: usize = 1 << 16;
 
-/// The longest event, in bytes. It bounds the memory if a bracket or a quote is not closed.
-const EVENT_MAX: usize = 16 << 20;
+/// The longest event, in bytes. It bounds the memory if a bracket or a quote is not closed. One read of a set with
+/// the first 4 million numbers fits.
+const EVENT_MAX: usize = 32 << 20;
 
 /// The number of bytes that are shown before and after a mistake in a long line.
 const MARGIN: usize = 200;

@@ -226,7 +226,7 @@ impl<R: Read> Events<R> {
                 Stop::Incomplete if is_last && rest.is_empty() => return Ok(()),
                 Stop::Incomplete if self.input.is_too_long() => {
                     let help = "close its bracket or quote; of a large value, record only a hash";
-                    let mistake = Mistake::new(start, "this event is longer than the limit of 16 MiB", help);
+                    let mistake = Mistake::new(start, "this event is longer than the limit of 32 MiB", help);
                     return Err(ReadError::Format(Box::new(self.input.error(mistake))));
                 }
                 Stop::Incomplete if !is_last => {

@@ -282,7 +282,7 @@ fn all_of_edn_is_read() {
 
 #[test]
 fn an_event_beyond_the_limit_is_refused_for_that_reason() {
-    assert_error("16 MiB", &format!("1,invoke,read,\n1,ok,read,{}\n", "a".repeat(16 << 20)));
+    assert_error("32 MiB", &format!("1,invoke,read,\n1,ok,read,{}\n", "a".repeat(32 << 20)));
 }
 
 #[test]

@@ -138,7 +138,7 @@ const SAVED_FILES: [(&str, i32, &str); 39] = [
     ("table-form.tsv", 1, "read 1 of process 1 is impossible"),
     ("csv-cells.csv", 0, "1 operation (register)"),
     ("wrong-cause.csv", 1, "\"tür\": read 1"),
-    ("event-size.jsonl.zst", 2, "16 MiB"),
+    ("event-size.jsonl.zst", 2, "32 MiB"),
     ("workflow-command.csv", 1, "a ::error::forged"),
     ("failed-cas.txt", 0, "2 operations (register)"),
     ("nemesis-vector.edn", 0, "1 operation (register)"),
