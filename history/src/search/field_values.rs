@@ -13,9 +13,11 @@ pub(super) struct FieldValues {
     overwritten: Vec<ValueNumber>,
     /// For each value the number of required items that read it and have not taken effect.
     needs: Vec<u32>,
+    /// The same for all items, also optional ones.
+    readers: Vec<u32>,
     /// For each value the number of items that write it and have not taken effect.
     sources: Vec<u32>,
-    /// Identifies `current`. Values that are never read count as equal.
+    /// Identifies `current`. Values that no remaining item reads count as equal.
     pub(super) fingerprint: u128,
 }
 
@@ -26,6 +28,7 @@ impl FieldValues {
         let Some(fields) = fields else { return };
         self.current.extend(0..fields.count as ValueNumber);
         self.needs.resize(fields.values(), 0);
+        self.readers.resize(fields.values(), 0);
         self.sources.resize(fields.values(), 0);
         for (number, item) in (0..).zip(items) {
             self.count(fields, number, item.is_required, |count| count + 1);
@@ -38,6 +41,11 @@ impl FieldValues {
             *steps += 1;
             self.holds(fields, *value)
         })
+    }
+
+    /// Whether no remaining item reads a value that this one writes.
+    pub(super) fn is_obsolete(&self, fields: &Fields, item: u32) -> bool {
+        fields.writes(item).iter().all(|value| self.readers[*value as usize] == 0)
     }
 
     /// Lets an item take effect.
@@ -72,13 +80,20 @@ impl FieldValues {
     /// Gives its field this value, and returns the old one.
     fn replace(&mut self, fields: &Fields, value: ValueNumber) -> ValueNumber {
         let old = std::mem::replace(&mut self.current[fields.field_of(value)], value);
-        for changed in [old, value].into_iter().filter(|value| !fields.is_unread(*value)) {
+        for changed in [old, value].into_iter().filter(|value| 0 < self.readers[*value as usize]) {
             self.fingerprint ^= scatter(Numbered::FieldValue, changed);
         }
         old
     }
 
     fn count(&mut self, fields: &Fields, item: u32, is_required: bool, change: impl Fn(u32) -> u32) {
+        for value in fields.reads(item) {
+            let before = self.readers[*value as usize];
+            self.readers[*value as usize] = change(before);
+            if (before == 0 || change(before) == 0) && self.holds(fields, *value) {
+                self.fingerprint ^= scatter(Numbered::FieldValue, *value);
+            }
+        }
         for value in fields.reads(item).iter().filter(|_| is_required) {
             self.needs[*value as usize] = change(self.needs[*value as usize]);
         }

@@ -10,6 +10,7 @@
 //! - **Of equal writes with an unknown outcome only the first unused one is looked at**: [`spare_writes`].
 //! - **A state is not left while answers still need it** and nothing can lead back to it: [`LookAhead`].
 //! - **A write whose value is never read comes before other writes**, which overwrite it without a trace.
+//! - **The value of a field is forgotten after its last read**, and so are the optional operations that write it.
 //! - **Operations wait unless they can influence the one that ends first**: [`Model::commute`].
 
 mod candidates;
@@ -46,7 +47,7 @@ pub(crate) struct Limits {
     pub(crate) optional_in_a_row: Option<usize>,
 }
 
-/// Marks an item in [`Search::order`] that was left out, because its time was over.
+/// Marks an item in [`Search::order`] that was left out, because its time was over or no answer needed it.
 const LEFT_OUT: u32 = 1 << 31;
 
 /// The steps that a call of [`Model::step`] counts for.
@@ -253,7 +254,7 @@ impl Search {
                 let current = next;
                 next = self.links[current as usize].next;
                 self.steps += 1;
-                if item.end < self.last_call {
+                if item.end < self.last_call || (!item.is_required && self.is_obsolete(part, current)) {
                     self.leave_out(part, current);
                     continue;
                 }
@@ -295,6 +296,11 @@ impl Search {
             }
             self.candidates.truncate(start);
         }
+    }
+
+    /// Whether no remaining answer can depend on an item.
+    fn is_obsolete<S>(&self, part: &Part<S>, item: u32) -> bool {
+        part.fields.as_ref().is_some_and(|fields| self.field_values.is_obsolete(fields, item))
     }
 
     /// Whether all operations with a smaller position have taken effect.
@@ -367,11 +373,20 @@ impl Search {
         self.last_call = self.last_call.max(part.items[item as usize].call);
     }
 
-    /// Removes an optional item that can take effect no more.
+    /// Removes an optional item that can take effect no more, or need not.
     fn leave_out<S>(&mut self, part: &Part<S>, item: u32) {
         self.unlink(item);
-        self.look_ahead.count(&part.items[item as usize], |count| count - 1);
+        self.count_left_out(part, item, |count| count - 1);
         self.order.push(item | LEFT_OUT);
+    }
+
+    fn count_left_out<S>(&mut self, part: &Part<S>, number: u32, change: fn(u32) -> u32) {
+        let item = &part.items[number as usize];
+        self.look_ahead.count(item, change);
+        if part.fields.is_some() {
+            // What can follow is the same as if the item had been used, so the combinations must not differ.
+            self.toggle(item, number);
+        }
     }
 
     fn unlink(&mut self, item: u32) {
@@ -394,7 +409,7 @@ impl Search {
             if entry == item {
                 self.count(part, item, false);
             } else {
-                self.look_ahead.count(&part.items[item as usize], |count| count + 1);
+                self.count_left_out(part, item, |count| count + 1);
             }
         }
         (self.state, self.last_call) = (before.state, before.last_call);
@@ -402,10 +417,7 @@ impl Search {
 
     fn count<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
         let item = &part.items[number as usize];
-        match self.optional_bit(item, number) {
-            Some(bit) => self.used ^= bit,
-            None => self.fingerprint ^= scatter(Numbered::Item, number),
-        }
+        self.toggle(item, number);
         let change = |count: u32| if is_done { count - 1 } else { count + 1 };
         self.required = match (item.is_required, is_done) {
             (false, _) => self.required,
@@ -420,6 +432,14 @@ impl Search {
         }
         if part.positions.get(number as usize).is_some_and(Option::is_some) {
             self.positioned = if is_done { self.positioned + 1 } else { self.positioned - 1 };
+        }
+    }
+
+    /// Adds an item to the set of those that have taken effect, or removes it.
+    fn toggle(&mut self, item: &Item, number: u32) {
+        match self.optional_bit(item, number) {
+            Some(bit) => self.used ^= bit,
+            None => self.fingerprint ^= scatter(Numbered::Item, number),
         }
     }
 
