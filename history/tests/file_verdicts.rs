@@ -97,7 +97,7 @@ fn a_read_that_ends_with_ok_has_an_answer() {
     assert_mistakes(
         "the answer is missing",
         &[
-            "process,type,operation,got,time\n1,invoke,read,,1\n1,ok,read,9,2\n",
+            "process,type,operation,seen,time\n1,invoke,read,,1\n1,ok,read,9,2\n",
             r#"{"process":1,"type":"invoke","f":"read"}{"process":1,"type":"ok","f":"read","got":9}"#,
             "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :got 9}",
             "1,invoke,contains,1\n1,ok,contains\n",

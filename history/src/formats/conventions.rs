@@ -15,6 +15,8 @@ pub(crate) struct Observed {
     /// The number of operations that ended with `ok`.
     pub(crate) answered: usize,
     pub(crate) has_keys: bool,
+    /// The name of the column or field that has them.
+    pub(crate) key_field: Option<String>,
     /// See [`JepsenSigns::is_evident`].
     pub(crate) is_of_jepsen: bool,
     /// See [`JepsenSigns::is_possible`].

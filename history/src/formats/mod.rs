@@ -163,6 +163,7 @@ impl<R: Read> Events<R> {
             has_spaces: matches!(&self.reader.syntax, Syntax::Table(table) if table.has_spaces),
             has_latin_1: self.input.has_latin_1,
             ignored_fields: self.reader.records.names.ignored().cloned().collect(),
+            key_field: self.reader.records.names.name_of(Role::Key).map(str::to_owned),
             doubts: self.reader.records.doubts.clone(),
             ..self.conventions.observed.clone()
         }

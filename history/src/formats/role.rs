@@ -84,7 +84,8 @@ const NAMES: [(Role, &str, &str); ROLES] = [
     (
         Role::Output,
         "output",
-        "answer output outputvalue outputval readvalue returnvalue resultvalue result response out res reply observed",
+        "answer output outputvalue outputval readvalue returnvalue resultvalue result response out res reply observed \
+         got actual",
     ),
     (Role::Command, "", "command"),
     (Role::ReadMode, "", "read"),
@@ -158,6 +159,14 @@ pub(crate) struct IgnoredField {
 const VALUES_MAX: usize = 8;
 
 impl IgnoredField {
+    /// Whether it may tell apart objects that have the same key.
+    pub(crate) fn may_be_part_of_key(&self) -> bool {
+        const SCOPES: &str = "table bucket namespace ns db database keyspace collection tenant shard partition group column field";
+        let name = letters(&self.name);
+        let name = name.trim_end_matches("id").trim_end_matches("name");
+        1 < self.values.len() && SCOPES.split(' ').any(|scope| scope == name)
+    }
+
     /// The roles in which its values could say that an operation did not succeed.
     pub(crate) fn outcome_roles(&self) -> &'static [Role] {
         let values = || self.values.iter().filter(|value| !value.word().is_empty());
@@ -165,7 +174,6 @@ impl IgnoredField {
         let words =
             values().filter(|value| self.values.len() < VALUES_MAX || !matches!(value, Data::Integer(_)));
         let meanings: Vec<_> = words.map(|value| Meaning::of_status(&value.word())).collect();
-        let is_named = |parts: &[&str]| parts.iter().any(|part| letters(&self.name).contains(part));
         if values().all(|value| value.to_flag().is_some()) {
             let is_constant_number = matches!(self.values[..], [Data::Integer(_)]);
             if self.is_remark || meanings.is_empty() || is_constant_number {
@@ -177,14 +185,27 @@ impl IgnoredField {
             &[]
         } else if meanings.contains(&Some(Meaning::Ok)) {
             if meanings.len() == 1 { &[] } else { &[Role::Outcome] }
-        } else if meanings.iter().any(Option::is_some) || is_named(&["err", "fail", "reason", "problem"]) {
+        } else if meanings.iter().any(Option::is_some) || suggests_error(&self.name) {
             &[Role::Error]
-        } else if 1 < meanings.len() && is_named(&["stat", "result", "outcome", "verdict", "code", "succe"]) {
+        } else if 1 < meanings.len() && suggests_outcome(&self.name) {
             &[Role::Outcome]
         } else {
             &[]
         }
     }
+}
+
+/// Whether a field with this name may have an error.
+pub(super) fn suggests_error(name: &str) -> bool {
+    let name = letters(name);
+    ["err", "fail", "reason", "problem", "exception"].iter().any(|part| name.contains(part))
+        || matches!(&*name, "rc" | "rv" | "exit" | "exc")
+}
+
+/// Whether a field with this name may say how an operation ended.
+pub(super) fn suggests_outcome(name: &str) -> bool {
+    let name = letters(name);
+    ["stat", "result", "outcome", "verdict", "code", "succe"].iter().any(|part| name.contains(part))
 }
 
 /// Finds the roles of names, and remembers the fields that are ignored.
@@ -266,16 +287,28 @@ impl Names {
         self.chosen.iter().any(|(chosen, _)| *chosen == role)
     }
 
+    /// The name of the field that has this role.
+    pub(super) fn name_of(&self, role: Role) -> Option<&str> {
+        let fields = self.known.iter().map(|(field, _)| *field).filter(|field| field.role == Some(role));
+        fields.min_by_key(|field| field.rank).map(|field| self.name(field))
+    }
+
     pub(super) fn has_met(&self, role: Role) -> bool {
         self.met[role as usize]
     }
 
     /// Notes a value that is not used.
     pub(super) fn ignore(&mut self, field: Field, data: &Data<'_>) {
-        let Some((_, IgnoredField { values, .. })) = self.known.get_mut(usize::from(field.number)) else {
+        let Some((_, IgnoredField { name, values, .. })) = self.known.get_mut(usize::from(field.number))
+        else {
             return;
         };
-        let data = if matches!(data, Data::List(_)) { &Data::Nil } else { data };
+        let data = match data {
+            // A list may be long, so a word stands for it.
+            Data::List(items) if !items.is_empty() && suggests_error(name) => &Data::Text("error".into()),
+            Data::List(_) => &Data::Nil,
+            _ => data,
+        };
         if values.len() < VALUES_MAX && values.iter().all(|known| known != data) {
             values.push(data.clone().into_owned());
         }

@@ -195,3 +195,29 @@ fn a_suggested_flag_is_safe_to_paste() {
         "client,op,$k!y,value,start,end\n1,w,x,1,1,2\n1,w,y,2,3,4\n1,r,x,1,5,6\n",
     );
 }
+
+#[test]
+fn a_code_a_list_or_a_map_that_may_be_an_error_is_named() {
+    for (good, bad, flag) in [
+        (r#""rc": 0"#, r#""rc": -1"#, "--column error=rc"),
+        (r#""errors": []"#, r#""errors": ["timeout"]"#, "--column error=errors"),
+        (r#""failure": null"#, r#""failure": {"why": "quorum"}"#, "--column error=failure"),
+        (r#""rpc": {"code": "OK"}"#, r#""rpc": {"code": "ABORTED"}"#, "--column outcome=rpc.code"),
+    ] {
+        let file = format!(
+            r#"{{"op": "put", "key": 7, "value": 1, "start": 1, "end": 2, {good}}}
+            {{"op": "put", "key": 7, "value": 2, "start": 3, "end": 4, {bad}}}
+            {{"op": "get", "key": 7, "value": 1, "start": 5, "end": 6, {good}}}"#
+        );
+        assert_eq!(result(file), format!("violation register {flag}"));
+    }
+}
+
+#[test]
+fn a_key_may_consist_of_several_fields() {
+    for (read, verdict) in [(1, "violation"), (2, "ok")] {
+        let table =
+            format!("op,table,key,value,start,end\nput,a,k,1,1,2\nput,b,k,2,3,4\nget,a,k,{read},5,6\n");
+        assert_eq!(result(table), format!("{verdict} register --column key=table --column key=key"));
+    }
+}

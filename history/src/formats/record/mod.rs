@@ -259,7 +259,7 @@ impl RecordReader {
     }
 
     fn key<'a>(&self, record: &mut Record<'a>) -> Option<Data<'a>> {
-        record.take(Role::Key).filter(|key| self.format != Format::Csv || *key != Data::Nil)
+        record.take_key().filter(|key| self.format != Format::Csv || *key != Data::Nil)
     }
 
     fn time(&mut self, record: &Record<'_>, role: Role) -> Result<Option<u64>, Mistake> {

@@ -46,6 +46,10 @@ impl RecordReader {
             (Some(Role::Failed | Role::Error), Some(false)) | (Some(Role::Unknown), _) => {
                 return Some(Meaning::Return);
             }
+            // A field such as `errors` has a list of them.
+            (Some(Role::Error), None) if word == "[]" && self.names.name(label.field).ends_with('s') => {
+                return Some(Meaning::Return);
+            }
             // Go writes most errors as an empty map.
             (Some(Role::Error), None) if word == "[]" => Some(Meaning::Error),
             (Some(Role::Error), Some(true)) => Some(Meaning::Error),

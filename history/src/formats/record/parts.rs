@@ -1,7 +1,7 @@
 //! The cells of a row, or the fields of a map, by their roles.
 
 use crate::formats::parsed_value::Data;
-use crate::formats::role::{Field, Names, ROLES, Role};
+use crate::formats::role::{Field, Names, ROLES, Role, suggests_error, suggests_outcome};
 use std::borrow::Cow;
 
 /// The longest name of a map whose fields are looked at. It is copied for each of them.
@@ -13,6 +13,8 @@ pub(in crate::formats) struct Record<'a> {
     parts: [Option<Part<'a>>; ROLES],
     /// The parts that may say how the operation ended. All of them count.
     pub(super) labels: Vec<Part<'a>>,
+    /// The other parts of a key for which the user has named several fields.
+    further_keys: Vec<Part<'a>>,
     /// Where it starts.
     pub(in crate::formats) start: u32,
     /// The place of the parts that it lacks.
@@ -39,6 +41,7 @@ impl<'a> Record<'a> {
                 Some(other) if field.rank < other.field.rank || field == other.field => {
                     std::mem::swap(other, &mut part)
                 }
+                Some(_) if role == Role::Key && names.is_chosen(role) => return self.further_keys.push(part),
                 Some(_) => {}
                 free => return *free = Some(part),
             },
@@ -46,7 +49,10 @@ impl<'a> Record<'a> {
             None if (1..=PATH_MAX).contains(&names.name(field).len()) => {
                 for (name, data) in part.data.fields().into_iter().flatten() {
                     let path = format!("{}.{name}", names.name(field));
-                    if names.peek(name).or_else(|| names.peek(&path)).is_some() {
+                    if names.peek(name).or_else(|| names.peek(&path)).is_some()
+                        || suggests_error(name)
+                        || suggests_outcome(name)
+                    {
                         self.add(names.meet(&path), data.clone(), at, names);
                     }
                 }
@@ -79,6 +85,19 @@ impl<'a> Record<'a> {
 
     pub(super) fn take(&mut self, role: Role) -> Option<Data<'a>> {
         self.slot(role).as_mut().map(|part| std::mem::replace(&mut part.data, Data::Nil))
+    }
+
+    /// Takes the key. One of several fields is a list, whose order is the same in all records.
+    pub(super) fn take_key(&mut self) -> Option<Data<'a>> {
+        if self.further_keys.is_empty() {
+            return self.take(Role::Key);
+        }
+        let mut parts = std::mem::take(&mut self.further_keys);
+        let Part { at, field, .. } = *self.part(Role::Key)?;
+        parts.push(Part { data: self.take(Role::Key)?, at, field });
+        parts.sort_by_key(|part| part.field.number);
+        let is_given = parts.iter().any(|part| part.data != Data::Nil);
+        is_given.then(|| Data::List(parts.into_iter().map(|part| part.data).collect()))
     }
 
     pub(super) fn at(&self, role: Role) -> u32 {

@@ -64,6 +64,7 @@ pub(super) fn other_readings(pass: &Pass, options: &FileOptions, are_times_open:
     pass.observed.doubts.iter().for_each(|doubt| readings.of_doubt(doubt));
     readings.of_ignored_outcomes();
     readings.of_columns(are_times_open);
+    readings.of_key_parts();
     readings.of_initial_value(workload);
     readings.of_values(workload);
     if are_times_open {
@@ -181,6 +182,19 @@ impl Readings<'_> {
                     _ => {}
                 }
             }
+        }
+    }
+
+    fn of_key_parts(&mut self) {
+        let observed = &self.pass.observed;
+        let Some(key) = observed.key_field.as_ref().filter(|_| self.is_open(Role::Key)) else { return };
+        for field in
+            observed.ignored_fields.iter().filter(|field| field.may_be_part_of_key()).take(COLUMNS_MAX)
+        {
+            let name = field.name.trim();
+            let other = self.add_column(format!("{name:?} is ignored"), Role::Key, name);
+            other.dependence.flag += &format!(" --column key={}", shell_quoted(key));
+            other.options.reading.columns.push((Role::Key, key.clone()));
         }
     }
 
