@@ -272,7 +272,7 @@ impl fmt::Display for Record {
                 write!(f, " ({})", cause.name())
             }
             Self::Delivered { message } => {
-                write!(f, "{} ← {}@{} ", message.to, message.from, message.term)?;
+                write!(f, "{} ← {} ", message.to, sender(&message))?;
                 write_content(f, &message)
             }
             Self::Timeout { node } => write!(f, "{node} timeout"),
@@ -338,8 +338,16 @@ impl fmt::Display for Record {
 }
 
 fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char) -> fmt::Result {
-    write!(f, "{}@{} {arrow} {} ", message.from, message.term, message.to)?;
+    write!(f, "{} {arrow} {} ", sender(message), message.to)?;
     write_content(f, message)
+}
+
+/// `n1@3`. A message that Raft does not have may carry no term.
+fn sender(message: &MessageFacts) -> impl fmt::Display {
+    fmt::from_fn(|f| match (message.kind, message.term) {
+        (MessageKind::Other(_), Term::ZERO) => write!(f, "{}", message.from),
+        (_, term) => write!(f, "{}@{term}", message.from),
+    })
 }
 
 pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) -> fmt::Result {
@@ -347,6 +355,7 @@ pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) 
     // The facts have zeros for the numbers that a message does not carry.
     let optional = |f: &mut fmt::Formatter<'_>, kind: &str, label: &str| match (about.index.0, about.term.0) {
         (0, 0) => f.write_str(kind),
+        (0, term) => write!(f, "{kind}{label} term {term}"),
         (index, 0) => write!(f, "{kind}{label} {index}"),
         _ => write!(f, "{kind}{label} {about}"),
     };
@@ -356,13 +365,16 @@ pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) 
         (MessageKind::PreVoteReply, _) => write!(f, "PreVoteReply {}", yes(message.granted)),
         (MessageKind::VoteReply, _) => write!(f, "VoteReply {}", yes(message.granted)),
         (MessageKind::AppendEntries, _) if message.entries == 0 => optional(f, "AppendEntries", " prev"),
-        (MessageKind::AppendEntries, _) => write!(f, "AppendEntries prev {about} +{}", message.entries),
+        (MessageKind::AppendEntries, _) => {
+            optional(f, "AppendEntries", " prev")?;
+            write!(f, " +{}", message.entries)
+        }
         (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
             write!(f, "AppendReply matched {matched}")
         }
         (MessageKind::AppendReply, _) if message.granted => f.write_str("AppendReply yes"),
         (MessageKind::AppendReply, _) => optional(f, "AppendReply no", ", try"),
-        (MessageKind::InstallSnapshot, _) => write!(f, "InstallSnapshot last {about}"),
+        (MessageKind::InstallSnapshot, _) => optional(f, "InstallSnapshot", " last"),
         (MessageKind::SnapshotReply, _) => optional(f, "SnapshotReply", " last"),
         (MessageKind::TimeoutNow, _) => f.write_str("TimeoutNow"),
         (MessageKind::ReadIndex, _) => f.write_str("ReadIndex"),
@@ -376,4 +388,26 @@ pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) 
 
 fn yes(granted: bool) -> &'static str {
     if granted { "yes" } else { "no" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_shows_only_the_numbers_that_it_carries() {
+        let named = MessageFacts::named(NodeId::new(1), NodeId::new(2), "Ping");
+        assert_eq!(Record::Delivered { message: named }.to_string(), "n2 ← n1 Ping");
+        for (kind, term, index, text) in [
+            (MessageKind::AppendEntries, 0, 0, "AppendEntries +2"),
+            (MessageKind::AppendEntries, 0, 7, "AppendEntries prev 7 +2"),
+            (MessageKind::AppendEntries, 3, 0, "AppendEntries prev term 3 +2"),
+            (MessageKind::AppendEntries, 3, 7, "AppendEntries prev 7@3 +2"),
+            (MessageKind::InstallSnapshot, 0, 0, "InstallSnapshot"),
+        ] {
+            let message =
+                MessageFacts { kind, term: Term(4), about: EntryId::new(term, index), entries: 2, ..named };
+            assert_eq!(Record::Delivered { message }.to_string(), format!("n2 ← n1@4 {text}"));
+        }
+    }
 }
