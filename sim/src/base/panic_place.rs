@@ -5,17 +5,11 @@ const EXTENSIONS: &str =
     "rs py go java kt scala clj js mjs cjs ts mts c cc cpp h hpp cs rb ex exs erl ml hs zig swift lua";
 
 /// Parts of the frames of standard libraries. The mistake is in their caller.
-const LIBRARIES: [&str; 9] = [
-    "at java.",
-    "at jdk.",
-    "at sun.",
-    "at kotlin.",
-    "node:",
-    "/lib/python3",
-    "/src/runtime/",
-    "/src/log/",
-    "/rustc/",
-];
+const LIBRARIES: [&str; 7] =
+    ["at java.", "at jdk.", "at sun.", "at kotlin.", "node:", "/lib/python3", "/rustc/"];
+
+/// Packages of Go's standard library that panic for their callers. A folder such as `src/log` may also be a user's.
+const GO_PACKAGES: [&str; 7] = ["runtime", "internal", "log", "sync", "time", "reflect", "sort"];
 
 /// Functions that panic for their callers, in lower case.
 const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf _assert assert_that asserttrue must check \
@@ -59,11 +53,21 @@ pub(crate) fn place_in_stack(lines: &[&str]) -> Option<String> {
     of_python.or_else(|| {
         exceptions.find_map(|frames| {
             // Go names the function in a line above its place.
-            let is_below_foreign =
-                |at: usize| 0 < at && frames[at].contains(" +0x") && is_foreign(frames[at - 1]);
+            let is_below_foreign = |at: usize| {
+                0 < at
+                    && frames[at].contains(".go:")
+                    && place_in(frames[at - 1]).is_none()
+                    && (is_foreign(frames[at - 1]) || is_of_go_library(frames[at - 1]))
+            };
             (0..frames.len()).filter(|at| !is_below_foreign(*at)).find_map(|at| own_place(&frames[at]))
         })
     })
+}
+
+/// Whether a line such as `log.Panicf(…)` or `runtime/debug.Stack()` calls into one of [`GO_PACKAGES`].
+fn is_of_go_library(call: &str) -> bool {
+    let call = call.trim_start().trim_start_matches("created by ");
+    call.split_once('/').or(call.split_once('.')).is_some_and(|(package, _)| GO_PACKAGES.contains(&package))
 }
 
 fn is_foreign(frame: &str) -> bool {
@@ -113,6 +117,13 @@ mod tests {
                 "A\n at a.B.run(B.java:1)\n caused by C\n at java.util.List.get(List.java:2)\n at a.D.f(D.java:3)",
                 "D.java:3",
             ),
+            ("Error: no\n at get (/a/src/log/store.js:4:2)\n at main (/a/main.js:1:1)", "store.js:4"),
+            (
+                "no\nruntime.goPanicIndex(...)\n\t/go/src/runtime/panic.go:9\nlog.Output(0x1)\n\t/go/src/log/log.go:3 +0x1\n\
+                 a.org/kv/src/log.Get(0x1)\n\t/a/src/log/log.go:12 +0x1\nmain.main()\n\t/a/main.go:5 +0x2",
+                "log.go:12",
+            ),
+            ("no\nkv/src/runtime.Run()\n\t/a/src/runtime/run.go:8 +0x1", "run.go:8"),
             ("no answer from example.org:80\n  input:  {\"file\":\"a.py:1\"}", ""),
         ] {
             assert_eq!(place_of_panic(text).unwrap_or_default(), place, "{text}");
