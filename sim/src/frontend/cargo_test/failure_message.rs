@@ -45,7 +45,8 @@ pub(super) fn failure_message(
         lines.extend([format!("{word} {rest}"), run_identity(report)]);
         let violated = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
         let shrunk = violated.and_then(|folder| save_shrunk(simulator, &source.scenario(seed), seed, folder));
-        lines.extend(shrunk.unwrap_or_else(|| explanation(Some(source), report, recording)));
+        let whole = || Some(explanation(Some(source), run.explained()?, recording));
+        lines.extend(shrunk.or_else(whole).unwrap_or_default());
     }
     lines.extend(run.advice());
     if let (Some(program), Some(folder)) = (simulator.system().program, folder) {

@@ -175,6 +175,12 @@ impl Explanation {
         }
         lines
     }
+
+    /// The line that says how to stop at one of the steps. `replay` is the command that repeats the run.
+    pub(crate) fn debug_line(&self, replay: &str) -> Option<String> {
+        let step = self.steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact)?;
+        Some(format!("Debug:   {replay} --break {}", step.number))
+    }
 }
 
 impl ShownStep {
@@ -237,10 +243,3 @@ fn before_and_after_content(clause: &str) -> [&str; 2] {
 
 #[cfg(test)]
 mod tests;
-
-/// The line that says how to stop at a step of the explanation. `replay` is the command that repeats the run.
-pub(crate) fn debug_line(replay: &str, report: &RunReport, recording: &Recording) -> Option<String> {
-    let steps = Explanation::new(report, recording).steps;
-    let step = steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact)?;
-    Some(format!("Debug:   {replay} --break {}", step.number))
-}

@@ -9,10 +9,11 @@ use crate::engine::report::{RunReport, Verdict, run_identity};
 use crate::engine::run::{ProcessUse, Simulator};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
+use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
-use crate::output::explanation::{debug_line, explain};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 /// The outcome of a run, with what its repetition has added.
 pub(crate) struct ExaminedRun<'a> {
@@ -26,6 +27,7 @@ pub(crate) struct ExaminedRun<'a> {
     /// The folder of a failing run, or why it could not be saved.
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
     failure: Option<Failure>,
+    explained: OnceLock<Explanation>,
 }
 
 impl<'a> ExaminedRun<'a> {
@@ -50,7 +52,16 @@ impl<'a> ExaminedRun<'a> {
         outcome: Outcome,
     ) -> Self {
         let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
-        Self { simulator, source, seed, outcome, recording: None, artifact: None, failure }
+        Self {
+            simulator,
+            source,
+            seed,
+            outcome,
+            recording: None,
+            artifact: None,
+            failure,
+            explained: OnceLock::new(),
+        }
     }
 
     /// Repeats the run with recording, if it has a report.
@@ -63,7 +74,7 @@ impl<'a> ExaminedRun<'a> {
             Ok((second, recording))
                 if second == *report || fails(report) && is_repetition(report, &second) =>
             {
-                self.recording = Some(recording);
+                (self.recording, self.explained) = (Some(recording), OnceLock::new());
             }
             Ok((second, _)) if second.is_interrupted() => {}
             Ok((second, _)) => self.replace_outcome(Outcome::Differed {
@@ -105,6 +116,14 @@ impl<'a> ExaminedRun<'a> {
         explanation_text(report, self.recording.as_ref()?)
     }
 
+    /// The explanation of a recorded run, which its report and its advice share.
+    pub(crate) fn explained(&self) -> Option<&Explanation> {
+        let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else {
+            return None;
+        };
+        Some(self.explained.get_or_init(|| Explanation::new(report, recording)))
+    }
+
     /// The folder in which the run was saved.
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.artifact.as_ref()?.as_deref().ok()
@@ -117,8 +136,8 @@ impl<'a> ExaminedRun<'a> {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
                 let replay = format!("{} replay {}", program(), path_argument(folder));
-                let recording = self.recording.as_ref().filter(|_| test_command(self.seed).is_none());
-                let debug = recording.and_then(|recording| debug_line(&replay, report, recording));
+                let explained = if test_command(self.seed).is_none() { self.explained() } else { None };
+                let debug = explained.and_then(|explained| explained.debug_line(&replay));
                 commands.map(|(what, command)| format!("{what:8} {command}")).chain(debug).collect()
             }
             (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],
@@ -133,9 +152,13 @@ fn fails(report: &RunReport) -> bool {
 }
 
 /// The explanation of a failing run, after the place of the expectation that it has missed.
-pub(crate) fn explanation(source: Option<&Source>, report: &RunReport, recording: &Recording) -> Vec<String> {
+pub(crate) fn explanation(
+    source: Option<&Source>,
+    explained: &Explanation,
+    recording: &Recording,
+) -> Vec<String> {
     let place = recording.missed.as_ref().and_then(|missed| source?.place_of(missed));
-    place.map(|place| format!("  {place}:")).into_iter().chain(explain(report, recording)).collect()
+    place.map(|place| format!("  {place}:")).into_iter().chain(explained.text_lines()).collect()
 }
 
 /// The lines about a panic outside of the steps of a node.

@@ -6,6 +6,7 @@ use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::{failure, human_output, json_output};
 use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::explanation::Explanation;
 use crate::search::sweep::{Failure, Outcome, Panic, Source};
 
 /// Prints the trace if it is wanted, and the report if the output is for people.
@@ -22,7 +23,7 @@ pub(super) fn show(
         human_output::run(output, report)?;
         // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
         if (report.violation.is_some() || report.verdict != Verdict::Ok) && !arguments.trace.trace {
-            failure::print_explanation(output, source, report, recording)?;
+            failure::print_explanation(output, source, &Explanation::new(report, recording), recording)?;
         }
     }
     Ok(())

@@ -18,7 +18,7 @@ use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
-use crate::output::explanation::{debug_line, explanation_text};
+use crate::output::explanation::Explanation;
 use crate::scenario::Scenario;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
 use std::fs;
@@ -135,14 +135,16 @@ fn write(
     // The scenario expects the violation, but the reader is looking for it.
     let verdict = if report.violation.is_some() { Verdict::Violation } else { report.verdict };
     let failed = RunReport { verdict, ..report.clone() };
+    let explained = Explanation::new(&report, &recording);
     let stderr = &mut Output::stderr();
     stderr.line(summary(shrunk))?;
     if is_json {
-        let run = RunObject::new(&failed, explanation_text(&report, &recording), None);
+        let has_failed = report.violation.is_some() || report.missed.is_some();
+        let run = RunObject::new(&failed, has_failed.then(|| explained.text_lines().join("\n")), None);
         json_output::shrink(output, &ShrinkObject::new(shrunk, file.as_deref(), run))?;
     } else if !report.is_interrupted() {
         verdict_and_identity(stderr, &failed)?;
-        print_explanation(stderr, None, &report, &recording)?;
+        print_explanation(stderr, None, &explained, &recording)?;
     }
     stderr.flush()?;
     write_page(arguments.html.as_deref(), scenario, &report, &recording)?;
@@ -153,7 +155,7 @@ fn write(
     commands.line(format_args!("View:    {replay} --html run.html"))?;
     commands.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
     commands.flush()?;
-    if let Some(line) = debug_line(&replay, &report, &recording) {
+    if let Some(line) = explained.debug_line(&replay) {
         stderr.line(line)?;
     }
     Ok(stderr.flush()?)

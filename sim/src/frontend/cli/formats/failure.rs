@@ -1,9 +1,9 @@
 //! Prints the lines about a failure in colour.
 
 use crate::engine::journal;
-use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::output::{BAD, Output, is_quiet, stderr_line};
+use crate::output::explanation::Explanation;
 use crate::search::sweep::{ExaminedRun, Panic, Source, explanation, panic_report};
 use std::io;
 use std::path::Path;
@@ -21,14 +21,14 @@ pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
 pub(crate) fn print_explanation(
     output: &mut Output,
     source: Option<&Source>,
-    report: &RunReport,
+    explained: &Explanation,
     recording: &Recording,
 ) -> io::Result<()> {
     if is_quiet() {
         return Ok(());
     }
     output.line("")?;
-    print(output, explanation(source, report, recording))?;
+    print(output, explanation(source, explained, recording))?;
     output.line("")
 }
 

@@ -39,8 +39,10 @@ impl Reporter for Human {
                 human_output::swarm_features(output, simulator.system(), &source.scenario(run.seed))?;
             }
             let is_explained = (has_failed || report.violation.is_some()) && !how.is_traced;
-            if let Some(recording) = run.recording.as_ref().filter(|_| is_explained) {
-                print_explanation(output, Some(source), report, recording)?;
+            if let Some(recording) = run.recording.as_ref().filter(|_| is_explained)
+                && let Some(explained) = run.explained()
+            {
+                print_explanation(output, Some(source), explained, recording)?;
             }
         }
         if has_failed { advise(output, run) } else { Ok(()) }
@@ -55,8 +57,10 @@ impl Reporter for Human {
     ) -> io::Result<()> {
         if let Outcome::Finished(report) = &run.outcome {
             human_output::verdict_and_identity(output, report)?;
-            if let Some(recording) = &run.recording {
-                print_explanation(output, Some(run.source), report, recording)?;
+            if let Some(recording) = &run.recording
+                && let Some(explained) = run.explained()
+            {
+                print_explanation(output, Some(run.source), explained, recording)?;
             }
         }
         advise(output, run)?;
