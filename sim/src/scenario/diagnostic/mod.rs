@@ -3,6 +3,7 @@
 pub(super) mod json_path;
 pub(crate) mod message_wording;
 
+use crate::base::safe_text::safe_text;
 use crate::base::short_text::printable_character;
 use annotate_snippets::renderer::DecorStyle;
 use annotate_snippets::{AnnotationKind, Group, Level, Origin, Renderer, Report, Snippet};
@@ -179,8 +180,9 @@ impl Diagnostics {
 
     fn render_one(&self, renderer: &Renderer, level: Level<'_>, problem: &Diagnostic) -> String {
         let name = shown(&self.name, 300);
-        let title = level.primary_title(problem.message.as_str()).id(problem.code);
-        let help = Level::HELP.message(problem.help.as_str());
+        // So the only escape sequences in the result are those of the renderer.
+        let title = level.primary_title(safe_text(&problem.message)).id(problem.code);
+        let help = Level::HELP.message(safe_text(&problem.help));
         if problem.line == 0 {
             let report: Report<'_> = &[title.element(Origin::path(name.as_str())).element(help)];
             return renderer.render(report);

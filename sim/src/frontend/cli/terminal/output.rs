@@ -117,9 +117,10 @@ pub(crate) fn print_to_stderr(line: fmt::Arguments<'_>) {
 
 /// Prints the errors or warnings about a file to stderr. They bring their own colours, which are used if their text is safe.
 pub(crate) fn print_diagnostics(diagnostics: &Diagnostics) {
-    let plain = diagnostics.render(false);
+    let styled = diagnostics.render(true);
+    let plain = anstream::adapter::strip_str(&styled).to_string();
     let safe = safe_text(&plain);
-    anstream::eprint!("{}", if safe == plain { diagnostics.render(true).into() } else { safe });
+    anstream::eprint!("{}", if safe == plain { styled.into() } else { safe });
 }
 
 #[cfg(test)]
