@@ -77,3 +77,26 @@ fn a_field_that_is_missing_in_the_snapshot() {
     assert!(found.detail.contains("a field is missing in the snapshot"), "{found}");
     sweep().seeds(0..100).without(Property::CompleteEncoding).assert_violates(Property::ReplicasAgree);
 }
+
+/// Encodes less than it decodes.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+struct UnreadableBank {
+    #[serde(skip_serializing)]
+    bank: bank::Bank,
+}
+
+impl Application for UnreadableBank {
+    type Command = bank::Order;
+    type Answer = <bank::Bank as Application>::Answer;
+
+    fn apply(&mut self, order: &bank::Order) -> Self::Answer {
+        self.bank.apply(order)
+    }
+}
+
+#[test]
+fn a_snapshot_that_cannot_be_decoded_at_the_start() {
+    let sweep = Sweep::<Raft<UnreadableBank>>::bundled("elections/first-election");
+    let found = sweep.without(Property::CompleteEncoding).assert_violates(Property::Panic);
+    assert!(found.detail.contains("n1 cannot start") && found.detail.contains("snapshot"), "{found}");
+}

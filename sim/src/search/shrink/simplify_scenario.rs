@@ -325,3 +325,19 @@ fn moved_rule(rule: &Rule, moved: &dyn Fn(u64) -> Option<u64>) -> Option<Rule> {
     };
     Some(Rule { from: end(rule.from)?, to: end(rule.to)?, ..rule.clone() })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clients_never_get_a_shorter_think_time() {
+        for (before, after) in [(1, 25), (900, 900)] {
+            let think_time = Distribution::Constant(Span::millis(before));
+            let mut scenario = Scenario::named("x", "It holds.");
+            scenario.workload = Some(Workload { think_time, ..Workload::default() });
+            SIMPLIFICATIONS.iter().for_each(|simplify| simplify(&mut scenario));
+            assert_eq!(median(&scenario.workload.unwrap().think_time), Span::millis(after));
+        }
+    }
+}
