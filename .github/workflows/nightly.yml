@@ -1,4 +1,4 @@
-name: Nightly campaign
+name: Nightly sweep
 
 on:
   schedule:

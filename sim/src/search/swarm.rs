@@ -5,7 +5,7 @@ use super::generators::{GENERATORS, Generator, SWARM};
 use crate::base::capabilities::Capabilities;
 use crate::scenario::Scenario;
 
-/// A kind of random scenarios.
+/// A generator of random scenarios.
 #[derive(Clone, Copy)]
 pub struct RandomScenarios {
     /// The argument that selects them. The part before a slash is their topic, as for bundled scenarios.

@@ -52,7 +52,7 @@ pub struct Sweep<S: Simulated> {
 }
 
 impl<S: Simulated> Sweep<S> {
-    /// A sweep of all kinds of random scenarios, as `sweep` and `bugs` run them: each seed stands for about a hundred runs.
+    /// A sweep of the mix of all generators, as `sweep` and `bugs` run them: each seed stands for about a hundred runs.
     pub fn random() -> Self {
         Self::of(Scenarios::Mix)
     }

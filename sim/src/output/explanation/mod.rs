@@ -162,7 +162,7 @@ impl Explanation {
         let mut lines: Vec<String> = sentences.flat_map(|text| wrapped("  ", 2, text)).collect();
         if self.steps.iter().any(|step| step.is_fact) {
             lines.push(format!(
-                "  The facts (*) and the steps that led to them, without {} others:",
+                "  The conflicting steps (*) and the steps that led to them, without {} others:",
                 self.left_out
             ));
         } else if 0 < self.left_out && !self.steps.is_empty() {

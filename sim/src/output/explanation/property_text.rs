@@ -26,7 +26,7 @@ pub(super) fn harm_or_rule(found: &FoundViolation) -> Option<String> {
             let declaration = rule.and_then(|rule| rule.declaration);
             let advice =
                 declaration.map(|name| format!(" If the system has its own `{name}`, declare them."));
-            format!("This is a harm, not only a broken rule.{}", advice.unwrap_or_default())
+            format!("This violation can affect the users of the system.{}", advice.unwrap_or_default())
         }),
     }
 }
@@ -34,7 +34,9 @@ pub(super) fn harm_or_rule(found: &FoundViolation) -> Option<String> {
 /// What a rule demands, what can go wrong without it, and what a system that differs can do.
 pub(crate) fn rule_text(rule: &PropertyRule) -> String {
     let PropertyRule { name, statement, .. } = rule;
-    let risk = rule.risk.map_or("A violation is a harm.".into(), |risk| format!("Otherwise {risk}."));
+    let risk = rule.risk.map_or("A violation can affect the users of the system.".into(), |risk| {
+        format!("Otherwise {risk}.")
+    });
     let advice = match rule.declaration {
         _ if rule.is_essential => "It cannot be switched off.".into(),
         Some(declaration) => {

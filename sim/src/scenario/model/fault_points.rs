@@ -10,18 +10,18 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// and a system that must get far between two firings needs the low ones.
 const RANDOM_PROBABILITIES: [u32; 4] = [10_000, 50_000, 250_000, 500_000];
 
-/// When a fault point of the system fires. With only a name, it fires whenever a node asks.
+/// When a fault point of the system fires. With only a name, it fires at each call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FaultPointRule {
     /// The name that the system declares.
     pub name: String,
-    /// Only when this node asks.
+    /// Only at the calls of this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub node: Option<u64>,
-    /// Only at the question with this number among those that the name, the node and the times match, counted from 1.
+    /// Only at the call with this number among those that the name, the node and the times match, counted from 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub nth: Option<u64>,
@@ -31,13 +31,13 @@ pub struct FaultPointRule {
     /// Only before this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Span>,
-    /// Only with this probability, at each question.
+    /// Only with this probability, at each call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probability: Option<Ppm>,
 }
 
 impl FaultPointRule {
-    /// The rule by which a point fires whenever a node asks.
+    /// The rule by which a point fires at each call.
     pub fn named(name: &str) -> Self {
         Self { name: name.to_owned(), node: None, nth: None, after: None, before: None, probability: None }
     }

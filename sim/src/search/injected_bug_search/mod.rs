@@ -105,7 +105,7 @@ impl BugSearch {
         Self { simulator: simulator.clone(), bug, mix: Mix::only(source) }
     }
 
-    /// Searches a system in some kinds of its random scenarios; `None` if it has none of them.
+    /// Searches a system with some of its generators; `None` if it has none of them.
     #[cfg(feature = "system-cli")]
     pub(crate) fn in_kinds(
         simulator: &Simulator,
@@ -121,7 +121,7 @@ impl BugSearch {
         self.bug
     }
 
-    /// Where it is searched for: `"swarm"` for all kinds of random scenarios, or the name of a bundled scenario.
+    /// Where it is searched for: `"swarm"` for the mix of all generators, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
         match self.first_source() {
             Selection::Fixed { argument, .. } => argument,

@@ -121,7 +121,7 @@ impl Source {
         matches!(self, Self::Fixed { argument, scenario, .. } if !scenario.injected.is_empty() || argument.ends_with(WITHOUT_BUGS))
     }
 
-    /// Name of the scenario, or of the kind of random scenarios, such as `"swarm"`.
+    /// Name of the scenario, or of the generator, such as `"swarm"`.
     pub fn name(&self) -> &str {
         match self {
             Self::Fixed { scenario, .. } => &scenario.name,

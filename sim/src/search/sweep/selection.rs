@@ -41,7 +41,7 @@ impl Selection {
         })
     }
 
-    /// The name of the scenario, or of the kind of random scenarios.
+    /// The name of the scenario, or of the generator.
     pub(super) fn name(&self) -> &str {
         match self {
             Self::Fixed { scenario, .. } => &scenario.name,

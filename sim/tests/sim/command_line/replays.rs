@@ -7,7 +7,7 @@ use std::fs;
 #[test]
 fn a_replay_explains_a_violation_that_the_scenario_expects() {
     let replayed = TestDirectory::new().run("replay injected/votes-twice --seed 0");
-    replayed.expect(0, "The facts (*) and the steps that led to them");
+    replayed.expect(0, "The conflicting steps (*) and the steps that led to them");
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn a_replay_reports_that_a_failure_is_fixed() {
     directory.edit_artifact("scenario.json", "\"400ms\"", "\"500ms\"");
     let result = directory.replay();
     assert_eq!(result.code, 0);
-    assert!(result.stdout.contains("fixed: no missed expectation any more"), "{}", result.stdout);
+    assert!(result.stdout.contains("passes: this run has no missed expectation"), "{}", result.stdout);
 }
 
 #[test]

@@ -143,7 +143,7 @@ fn a_program_can_follow_a_failure_in_json() {
     let directory = directory_with_injected_bug();
     let object = |command: &str| json(&directory.run(&format!("{command} --format json")).stdout);
     let run = object("run stormy.json");
-    assert!(run["explanation"].as_str().unwrap().contains("The facts (*)"));
+    assert!(run["explanation"].as_str().unwrap().contains("The conflicting steps (*)"));
     let replay = object(&format!("replay {}", run["artifact"].as_str().unwrap()));
     assert_eq!((&replay["replay"], &replay["explanation"]), (&"same".into(), &run["explanation"]));
     let shrunk = object("shrink --candidates 100");

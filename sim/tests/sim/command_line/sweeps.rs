@@ -81,7 +81,7 @@ fn a_server_that_knows_of_its_removal_needs_no_excuse_and_gets_none() {
     let rule = directory.run(with_bug).stdout;
     assert!(rule.contains("[membership_safety.no_campaign]") && rule.contains("Broken rule: "), "{rule}");
     let harm = directory.run(&format!("{with_bug} --without membership_safety.no_campaign")).stdout;
-    assert!(harm.contains("VIOLATION liveness") && harm.contains("This is a harm"), "{harm}");
+    assert!(harm.contains("VIOLATION liveness") && harm.contains("can affect the users"), "{harm}");
 }
 
 #[test]

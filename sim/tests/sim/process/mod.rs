@@ -121,7 +121,7 @@ fn a_failure_is_saved_replayed_shrunk_and_drawn() {
     );
     assert!(seaworthy.read("run.html").contains("persist_before_send"));
     seaworthy.expect(&system, &format!("shrink {saved} --candidates 100"), 0, &["shrunk to 2 nodes"]);
-    seaworthy.expect(&broken(""), &format!("replay {saved}"), 0, &["fixed"]);
+    seaworthy.expect(&broken(""), &format!("replay {saved}"), 0, &["passes: "]);
 }
 
 #[test]

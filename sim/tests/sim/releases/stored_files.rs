@@ -174,9 +174,9 @@ fn a_failure_of_another_version_is_never_called_fixed() {
             scenario[bugs].as_array_mut().unwrap().clear();
         });
         let result = directory.run("replay stale-read").expect(3, "not repeated: another version saved");
-        assert!(!result.stdout.contains("fixed"), "{}", result.stdout);
+        assert!(!result.stdout.contains("passes: "), "{}", result.stdout);
         directory.edit("stale-read/result.json", |result| result["version"] = VERSION.into());
-        directory.run("replay stale-read").expect(0, "fixed: ");
+        directory.run("replay stale-read").expect(0, "passes: ");
     }
 }
 

@@ -111,7 +111,7 @@ const BUGS_EXAMPLES: &str = "\
 This tests the checkers. Each bug of the system is injected, and seed after seed
 is run until a checker finds it. A run counts only if it passes without the bug.
 The search is repeated with other seeds.
-Each seed stands for about 100 random scenarios, of the kinds of a sweep.
+Each seed stands for about 100 random scenarios, from the generators of a sweep.
 Most bugs are searched for in random scenarios. A bug that is too rare there has
 a scenario of its own, and is marked with * in the table.
 
@@ -122,7 +122,7 @@ Columns of the table:
   worst     the same, for the worst search
   step      the step of the first search's run at which the bug was found
   cpu       CPU time until the bug was found, median of the searches
-  first in  the kind of random scenarios to which the seed in `first` belongs
+  first in  the generator to which the seed in `first` belongs
 Exits with 1 if a bug is not found, or is found by the wrong checker.
 
 With --study each search is made three times: with all checkers, without those
@@ -188,7 +188,7 @@ pub(crate) enum Command {
     Bugs(BugsArguments),
     /// Run a failure again, and report whether it still fails
     Replay(ReplayArguments),
-    /// Reduce a failure to a minimal scenario
+    /// Reduce a failure to a small scenario
     Shrink(ShrinkArguments),
     /// Keep a failure as a regression test: a scenario that fails until the bug is fixed
     Keep(KeepArguments),
@@ -281,7 +281,7 @@ pub(crate) struct SweepArguments {
     /// Seeds for each scenario: N for the first N, or A..B for A to B-1 [default: 20, or 100 if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds)]
     pub(crate) seeds: Option<Range<u64>>,
-    /// Seeds of the swarm, each with about 100 other random scenarios [default: 1000, or none if scenarios are named]
+    /// Seeds of the mix of generators, each for about 100 random scenarios [default: 1000, or none if scenarios are named]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, conflicts_with = "no_swarm")]
     pub(crate) swarm_seeds: Option<Range<u64>>,
     /// Run seed after seed for this real time, such as 10min, or until --seeds ends
@@ -331,8 +331,8 @@ pub(crate) struct BugsArguments {
     /// End each search after this real time, such as 15s
     #[arg(long = "for", value_name = "T", conflicts_with = "study")]
     pub(crate) time_limit: Option<Span>,
-    /// Search only in these kinds of random scenarios, such as staged,storms
-    #[arg(long = "in", value_name = "KINDS", value_delimiter = ',', conflicts_with = "study")]
+    /// Search only with these generators, such as staged,storms
+    #[arg(long = "in", value_name = "NAMES", value_delimiter = ',', conflicts_with = "study")]
     pub(crate) kinds: Vec<String>,
     /// Number of searches for each bug
     #[arg(long, alias = "hunts", value_name = "N", default_value = "3", value_parser = positive::<NonZeroUsize>)]

@@ -169,7 +169,9 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
             )
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
-        ReplayOutcome::Fixed => format!("{GOOD}fixed{GOOD:#}: no {what} any more; the saved one is {before}"),
+        ReplayOutcome::Fixed => format!(
+            "{GOOD}passes{GOOD:#}: this run has no {what}; the saved one is {before}. Sweep to check other runs."
+        ),
         ReplayOutcome::NotRepeated if artifact.is_of_another_version() => format!(
             "{UNSURE}not repeated{UNSURE:#}: another version saved this failure, so the bug may still be there: sweep {} \
              to look for {before}",

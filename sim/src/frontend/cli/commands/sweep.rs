@@ -1,4 +1,4 @@
-//! `seaworthy sweep`: runs scenarios and the swarm over many seeds.
+//! `seaworthy sweep`: runs scenarios and the mix over many seeds.
 
 use crate::base::interruption::end_started_runs;
 use crate::engine::report::{VERSION, headline};
@@ -26,7 +26,7 @@ use std::sync::atomic::Ordering;
 const BUNDLED_SEEDS: Range<u64> = 0..20;
 /// Default seeds of each scenario that is named on the command line.
 const NAMED_SEEDS: Range<u64> = 0..100;
-/// Default seeds of the swarm.
+/// Default seeds of the mix.
 const SWARM_SEEDS: Range<u64> = 0..1000;
 /// Default seeds of everything with `--for`.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;

@@ -93,7 +93,7 @@ fn search_for(
     if let Some(kind) = arguments.kinds.iter().find(|kind| !known.contains(&kind.as_str())) {
         let system = simulator.system().name();
         return Err(Error::Input(format!(
-            "{system} has no random scenarios {kind:?}; it has: {}",
+            "{system} has no generator {kind:?}; it has: {}",
             known.join(", ")
         )));
     }
@@ -190,7 +190,7 @@ fn describe_bug(bug: &BugResult, output: &mut Output) -> io::Result<()> {
     }
     if let Some(why) = bug.why {
         let scenario = &bug.searched_in;
-        output.line(format_args!("{FAINT}  scenario{FAINT:#}  {scenario}, instead of the swarm: {why}"))?;
+        output.line(format_args!("{FAINT}  scenario{FAINT:#}  {scenario}, instead of the mix: {why}"))?;
     }
     if let (Some(seed), Some(detail)) = (bug.first_seed, &bug.detail) {
         output.line(format_args!("{FAINT}  seed {seed}{FAINT:#}: {detail}"))?;
