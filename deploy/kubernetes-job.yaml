@@ -24,7 +24,7 @@ spec:
         - name: sweep
           image: registry.example.com/seaworthy:0.1.2 # Your build of the Containerfile.
           # The log mixes both outputs, so --quiet keeps progress out of the result.
-          args: [sweep, swarm, --seeds=1000000, --shard=auto/16, --jobs=4, --format=json, --quiet]
+          args: [sweep, --seeds=0..0, --swarm-seeds=10000, --shard=auto/16, --jobs=4, --format=json, --quiet]
           resources:
             requests: { cpu: 4, memory: 2Gi }
           securityContext:

@@ -1,4 +1,4 @@
-//! A counter that converges by gossip, as a system under test. It has a bug, which the argument `sweep swarm` finds.
+//! A counter that converges by gossip, as a system under test. It has a bug, which the argument `sweep` finds.
 //!
 //! Each node counts the increments of its own clients, and tells the others all counts that it knows. The value is their sum.
 

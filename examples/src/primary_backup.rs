@@ -1,4 +1,4 @@
-//! A primary with backups, as a system under test. It has a bug, which the argument `sweep swarm` finds.
+//! A primary with backups, as a system under test. It has a bug, which the argument `sweep` finds.
 //!
 //! Node 1 is always the primary. It appends each request to its log, and copies the log to all other nodes. An entry is
 //! committed when all backups have it on their disks.

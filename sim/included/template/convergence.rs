@@ -3,9 +3,10 @@
 use MODULE::system;
 use seaworthy_sim::prelude::*;
 
+/// Fails until the bug in `src/lib.rs` is fixed. Each seed stands for about 100 random scenarios.
 #[test]
 fn survives_faults() {
-    Sweep::swarm().system(system()).seeds(0..100).assert_holds();
+    Sweep::random().system(system()).seeds(0..10).assert_holds();
 }
 
 // This line tests the failures that `keep` has written:

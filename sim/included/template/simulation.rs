@@ -1,12 +1,12 @@
-//! The protocol in the simulator.
+//! The protocol in the simulator. A failure shows its report, and the command that repeats it.
 
 use MODULE::system;
 use seaworthy_sim::prelude::*;
 
-/// Once the bug is fixed, this ends in `.assert_holds()`.
+/// Fails until the bug in `src/lib.rs` is fixed. Each seed stands for about 100 random scenarios.
 #[test]
-fn replicas_apply_different_requests() {
-    Sweep::swarm().system(system()).seeds(0..200).assert_violates(Property::StateMachineSafety);
+fn survives_faults() {
+    Sweep::random().system(system()).seeds(0..10).assert_holds();
 }
 
 // These lines test the failures that `keep` has written, and the inputs that the fuzzer has kept:

@@ -66,7 +66,7 @@ pub type AnswerOf<S> = <<S as Simulated>::Application as Application>::Answer;
 ///
 /// let system = System::<Raft>::new()
 ///     .always("there is one election", |cluster| cluster.nodes().all(|node| node.view().term.0 <= 1));
-/// Sweep::swarm().system(system).assert_violates(Property::custom("there is one election"));
+/// Sweep::random().system(system).assert_violates(Property::custom("there is one election"));
 /// ```
 ///
 /// Each run gets a clone of the closure of a property. So a `move` closure can remember what it has seen in this run.

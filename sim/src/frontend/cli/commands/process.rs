@@ -82,7 +82,7 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         format!(" --system {}", shell_quoted(command))
     };
     output.line(format_args!(
-        "\nThe program speaks the protocol. Next: {}{option} sweep swarm --seeds 20",
+        "\nThe program speaks the protocol. Next: {}{option} sweep --seeds 1 --swarm-seeds 1",
         program()
     ))?;
     Ok(Exit::Ok)
