@@ -180,6 +180,14 @@ impl SystemDescription {
         }
     }
 
+    /// Removes the marks, messages and installed snapshots that a bundled scenario expects, unless this is the built-in
+    /// system. Another one may meet the claim on another path, or not show its path.
+    pub(crate) fn fit_bundled_expectations(&self, scenario: &mut Scenario) {
+        if self.class != HoldsFor::Seaworthy {
+            scenario.expect.retain(|expectation| !expectation.is_occurrence());
+        }
+    }
+
     /// Whether the system must pass a bundled scenario that is valid for it.
     pub(crate) fn must_pass(&self, scenario: &Scenario) -> bool {
         self.is_addressed_by(scenario)

@@ -43,6 +43,11 @@ impl Expectation {
         matches!(self.that, Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_))
     }
 
+    /// Whether it expects a mark, a message or the installation of a snapshot.
+    pub(crate) fn is_occurrence(&self) -> bool {
+        matches!(self.that, Predicate::Marked(_) | Predicate::Delivered(_) | Predicate::InstalledSnapshot(_))
+    }
+
     /// Whether it expects a violation, which ends the run when it is found.
     pub fn is_violation(&self) -> bool {
         matches!(self.that, Predicate::Violated(_))

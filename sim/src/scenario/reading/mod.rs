@@ -15,7 +15,7 @@ pub(super) mod expectation_place;
 pub(super) mod unused;
 
 use super::diagnostic::json_path;
-use super::{Diagnostics, Problem, Scenario, SystemDescription, validation};
+use super::{Diagnostics, Problem, Scenario, SystemDescription, bundled, validation};
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -36,8 +36,7 @@ impl SystemDescription {
             repair::validate_rest(&mut tree, self, &mut diagnostics);
             return Err(diagnostics);
         }
-        let text = normalize::to_text(&tree);
-        let scenario: Scenario = match serde_json::from_str(&text) {
+        let mut scenario: Scenario = match serde_json::from_str(&normalize::to_text(&tree)) {
             Ok(scenario) => scenario,
             Err(error) => {
                 let (path, span) = (String::new(), json_path::opening(&tree));
@@ -48,6 +47,9 @@ impl SystemDescription {
                 return Err(diagnostics);
             }
         };
+        if bundled().iter().any(|entry| entry.text == text) {
+            self.fit_bundled_expectations(&mut scenario);
+        }
         let (problems, omitted) = validation::problems(&scenario, self);
         if problems.is_empty() {
             return Ok((scenario, diagnostics));

@@ -18,7 +18,8 @@ pub(crate) fn skipped_scenarios(
         if batches.iter().any(|batch| batch.source.argument() == bare(entry.path)) {
             continue;
         }
-        let scenario = parse(entry.path, entry.text).expect("a bundled scenario is valid");
+        let mut scenario = parse(entry.path, entry.text).expect("a bundled scenario is valid");
+        system.fit_bundled_expectations(&mut scenario);
         if system.is_addressed_by(&scenario) && !holds_for(entry, system) {
             let declaration = &system.declaration;
             let reason = match declaration.conflict_with(&scenario) {
