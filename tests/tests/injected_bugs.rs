@@ -110,6 +110,11 @@ fn random_scenarios_find_nothing_without_an_injected_bug() {
     }
 }
 
+#[test]
+fn a_leader_may_keep_few_but_large_entries_for_a_follower_that_gets_a_snapshot() {
+    assert_eq!(run(&scenario("snapshots/snapshot-after-bytes.json"), 61).violation, None);
+}
+
 /// With any bug, a second dispatcher steps the core. With every bug off, it must do what the right code does.
 #[test]
 fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {

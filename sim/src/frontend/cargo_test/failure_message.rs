@@ -77,6 +77,12 @@ fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path
     let mut lines =
         vec![String::new(), format!("Shrunk to {}:", shrunk.size), report.violation.as_ref()?.to_string()];
     lines.extend(explain(&report, &recording));
+    if shrunk.stopped {
+        lines.push(
+            "Shrinking stopped at its limit. The command `shrink --budget 5m` may find a smaller run."
+                .to_owned(),
+        );
+    }
     lines.push(format!("View:    {}", save("shrunk.html", viewer::page(&regression, &report, &recording))?));
     lines.push(format!(
         "Keep:    copy {}, and test it with Sweep::file",
