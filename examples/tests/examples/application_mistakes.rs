@@ -97,6 +97,6 @@ impl Application for UnreadableBank {
 #[test]
 fn a_snapshot_that_cannot_be_decoded_at_the_start() {
     let sweep = Sweep::<Raft<UnreadableBank>>::bundled("elections/first-election");
-    let found = sweep.without(Property::CompleteEncoding).assert_violates(Property::Panic);
+    let found = sweep.without(Property::CompleteEncoding).assert_violates(Property::NoPanic);
     assert!(found.detail.contains("n1 cannot start") && found.detail.contains("snapshot"), "{found}");
 }
