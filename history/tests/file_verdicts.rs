@@ -98,8 +98,8 @@ fn a_read_that_ends_with_ok_has_an_answer() {
         "the answer is missing",
         &[
             "process,type,operation,seen,time\n1,invoke,read,,1\n1,ok,read,9,2\n",
-            r#"{"process":1,"type":"invoke","f":"read"}{"process":1,"type":"ok","f":"read","got":9}"#,
-            "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :got 9}",
+            r#"{"process":1,"type":"invoke","f":"read"}{"process":1,"type":"ok","f":"read","seen":9}"#,
+            "{:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :seen 9}",
             "1,invoke,contains,1\n1,ok,contains\n",
             "1,invoke,hget,f\n1,ok,hget\n",
             "1,invoke,dequeue\n1,ok,dequeue\n",
