@@ -26,3 +26,5 @@ pub const IGNORES_STALE_CANDIDATE: &str = "ignores_stale_candidate";
 pub const LOSES_COMMIT_OF_CHANGE: &str = "loses_commit_of_change";
 /// Entries that change the configuration are written before the commit index that came with them, like all others.
 pub const SEPARATES_COMMIT_FROM_CHANGE: &str = "separates_commit_from_change";
+/// The library sees the context of a read in the answers of learners too.
+pub const LEARNER_CONFIRMS_READ: &str = "learner_confirms_read";

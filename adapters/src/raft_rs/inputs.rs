@@ -47,7 +47,7 @@ impl<L: Library> RaftRs<L> {
         }
     }
 
-    fn on_message(&mut self, message: Message, effects: &mut Effects<Self>) {
+    fn on_message(&mut self, mut message: Message, effects: &mut Effects<Self>) {
         match message.msg_type {
             MessageType::MsgTimeoutNow if !self.may_campaign() => return,
             // The library would take a late answer to the first heartbeat with this context for one to the second.
@@ -58,6 +58,14 @@ impl<L: Library> RaftRs<L> {
                 if !is_new {
                     return;
                 }
+            }
+            // Version 0.4 would count this answer towards the quorum of a read.
+            MessageType::MsgHeartbeatResponse
+                if L::BUGS.contains(&bugs::LEARNER_CONFIRMS_READ)
+                    && !self.has_bug(bugs::LEARNER_CONFIRMS_READ)
+                    && !self.library.membership().voters.contains(NodeId::new(message.from)) =>
+            {
+                message.clear_context();
             }
             MessageType::MsgRequestVote if !self.has_bug(bugs::IGNORES_STALE_CANDIDATE) => {
                 self.help_stale_candidate(&message, effects);

@@ -32,7 +32,7 @@ impl Library for RawNode<DiskStorage> {
         ..SHARED_CAPABILITIES
     };
     const BUGS: &'static [&'static str] =
-        &[bugs::SENDS_EARLY, bugs::READS_ON_LEASE, bugs::FORGETS_TERM_AT_START];
+        &[bugs::SENDS_EARLY, bugs::READS_ON_LEASE, bugs::FORGETS_TERM_AT_START, bugs::LEARNER_CONFIRMS_READ];
     const CAN_APPLY_LATER: bool = false;
 
     fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self {

@@ -24,6 +24,7 @@ mod raft_rs_0_4 {
     mod cluster;
     mod term_is_forgotten;
     mod lease_without_check_quorum;
+    mod learner_confirms_a_read;
 }
 
 mod omni_paxos {
