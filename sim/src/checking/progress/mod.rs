@@ -9,11 +9,13 @@ mod node_availability;
 mod catch_up;
 mod catch_up_under_loss;
 mod election_progress;
+mod client_request;
 mod requests_answered;
 mod repeated_refusals;
 
+pub(crate) use client_request::ClientRequest;
 pub(crate) use reliability::{ProgressSettings, Reliability};
-pub(crate) use requests_answered::{ClientRequest, RequestsAnswered};
+pub(crate) use requests_answered::RequestsAnswered;
 
 use crate::base::capabilities::Activation;
 use crate::base::observation::{Fact, View};

@@ -10,9 +10,8 @@
 //! A node that shows no role counts as that if it has carried out a write in a cluster that has long been calm. With the
 //! declaration `answers_every_request`, each node owes a reply to each request until it crashes.
 
-use super::Reliability;
 use super::repeated_refusals::Refusals;
-use crate::base::history::ClientId;
+use super::{ClientRequest, Reliability};
 use crate::base::observation::{Fact, View};
 use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
@@ -26,18 +25,6 @@ use std::sync::Arc;
 
 /// For how many election timeouts a node may owe a reply. A cluster is calm as long after a change of its environment.
 const TIMEOUTS: u64 = 10;
-
-/// A request at its arrival.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ClientRequest {
-    pub(crate) at: Time,
-    pub(crate) node: NodeId,
-    pub(crate) token: Token,
-    pub(crate) client: ClientId,
-    /// The session and the sequence number, which a retry keeps.
-    pub(crate) id: (SessionId, u64),
-    pub(crate) is_write: bool,
-}
 
 /// The requests without a reply, and what excuses their nodes.
 #[derive(Clone, Debug)]

@@ -32,8 +32,9 @@ impl OnlyVotersCampaign {
         if view.role == Role::Follower && node.appended_from.is_some() {
             self.blocking &= !only(node.id);
         }
-        let campaigns =
-            matches!(view.role, Role::Candidate | Role::Leader) && node.last_view.term < view.term;
+        let campaigns = matches!(view.role, Role::Candidate | Role::Leader)
+            && (node.last_view.term < view.term
+                || node.last_view.role == Role::Follower && !node.is_starting);
         if campaigns && !node.is_blank() { self.on_campaign(observed, view) } else { Ok(()) }
     }
 

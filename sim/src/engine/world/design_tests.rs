@@ -17,7 +17,10 @@ use std::time::Duration;
 
 fn system(design: Design) -> SystemDescription {
     let system = SystemDescription::default();
-    SystemDescription { declaration: system.declaration.with_design(design).unwrap(), ..system }
+    SystemDescription {
+        declaration: system.declaration.with_design(design.learners_campaign()).unwrap(),
+        ..system
+    }
 }
 
 fn scenario(fields: &str) -> Scenario {

@@ -55,6 +55,7 @@ const NO_PROGRESS: &[Property] = &[
     Property::Liveness,
     Property::Availability,
     Property::NODE_AVAILABILITY,
+    Property::REQUESTS_ANSWERED,
     Property::CATCH_UP,
     Property::ELECTION_PROGRESS,
 ];

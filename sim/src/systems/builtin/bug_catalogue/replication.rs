@@ -114,7 +114,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StaleAckCounted],
         "a leader counts acknowledgements of any term",
         "CCF, DropStaleResponse; raft.tla",
-        &[P::MatchSoundness, P::LostDisks, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::MatchSoundness, P::LostDisks, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     ),
     bug(
@@ -131,7 +131,7 @@ pub const BUGS: &[InjectedBug] = &[
         "a leader sets the match index from every reply, even from a delayed one that lowers it",
         "PySyncObj#167, RaftOS#25",
         // With a lower match index the leader also miscounts its messages in flight.
-        &[P::Monotonicity, P::Liveness, P::Availability, P::BoundedResources, P::LostDisks, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::Monotonicity, P::Liveness, P::Availability, P::BoundedResources, P::LostDisks, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     )
     .with_known_depth(10),
@@ -157,7 +157,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::NoBacktracking],
         "a leader does not lower the next index when a follower refuses entries",
         "openraft 6d53aa12, CCF#3723",
-        &[P::Liveness, P::Availability, P::BoundedResources, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::Liveness, P::Availability, P::BoundedResources, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     ),
     bug(
@@ -165,7 +165,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::PacksWithGap],
         "a leader skips an entry that does not fit into a message, and adds a later one that does",
         "LogCabin#160",
-        &[P::Liveness, P::Availability, P::BoundedResources, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::Liveness, P::Availability, P::BoundedResources, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     ),
     bug(
@@ -234,7 +234,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::CommitWaitsForLeadersDisk],
         "a leader whose disk hangs commits nothing, while its heartbeats prevent an election",
         "hashicorp/raft#666",
-        &[P::Availability, P::Liveness, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::Availability, P::Liveness, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     ),
     bug(

@@ -11,7 +11,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::EmptyAppendAtBase],
         "a leader sends an empty message instead of a snapshot to a follower that lacks the last compacted entry",
         "WRaft#118, etcd raft#31",
-        &[P::Liveness, P::Availability, P::LostDisks, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::Liveness, P::Availability, P::LostDisks, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         2,
     )
     .with_known_depth(20),
@@ -37,7 +37,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::HeartbeatsEndAtSnapshot],
         "a leader that sends a snapshot to a follower sends no heartbeats to the followers after it",
         "WRaft#8 (SandTable); raft_send_appendentries_all of willemt/raft returns at the first error",
-        &[P::Liveness, P::Availability, P::LeaderStability, P::NODE_AVAILABILITY, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::Liveness, P::Availability, P::LeaderStability, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
         3,
     ),
     bug(

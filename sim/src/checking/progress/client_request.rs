@@ -1,0 +1,17 @@
+//! What the checkers of replies know about a request.
+
+use crate::base::history::ClientId;
+use crate::base::time::Time;
+use seaworthy_core::types::{NodeId, SessionId, Token};
+
+/// A request at its arrival.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClientRequest {
+    pub(crate) at: Time,
+    pub(crate) node: NodeId,
+    pub(crate) token: Token,
+    pub(crate) client: ClientId,
+    /// The session and the sequence number, which a retry keeps.
+    pub(crate) id: (SessionId, u64),
+    pub(crate) is_write: bool,
+}
