@@ -95,11 +95,13 @@ fn a_random_sweep_runs_the_mix() {
             ("swarm", 1, 2),
             ("message-orders", 5, 10),
             ("transitions", 6, 12),
-            ("staged", 56, 112),
+            ("staged", 36, 72),
             ("leader-changes", 12, 24),
             ("reconfigurations", 17, 34),
-            ("aftermaths", 2, 4),
-            ("storms", 1, 2)
+            ("aftermaths", 4, 8),
+            ("storms", 1, 2),
+            ("storage-histories", 10, 20),
+            ("handovers", 8, 16)
         ]
     );
 }
@@ -109,7 +111,10 @@ fn each_generator_is_selected_by_its_name() {
     let select = |name: &str| batches(&stub(Verdict::Ok), Scenarios::Generator(name.into()), &(0..9));
     for generator in GENERATORS {
         let [batch] = &select(generator.name).unwrap()[..] else { panic!("{} is one batch", generator.name) };
-        assert_eq!((batch.seeds.len(), &*batch.source.scenario(7)), (9, &(generator.for_full_raft)(7)));
+        assert_eq!(
+            (batch.seeds.len(), &*batch.source.scenario(7)),
+            (9, &generator.scenario(7, stub(Verdict::Ok).system()))
+        );
     }
     assert_eq!(select("staged#inject=votes_twice").unwrap()[0].source.scenario(0).injected, ["votes_twice"]);
     let error = select("first-election").unwrap_err();

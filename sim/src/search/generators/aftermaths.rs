@@ -33,7 +33,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     let is_busy = system.has(Feature::Snapshots) && script.draw.one_in(5);
     if is_busy {
         script.choose(&[
-            ChunkBytes(&[(4, 1), (8, 1)]),
+            ChunkBytes(&[(2, 3), (4, 1)]),
             InflightMessages(&[(1, 1)]),
             TrailingEntries(&[(0, 1)]),
         ]);

@@ -2,8 +2,8 @@
 //! requests meet a leader that is new, is leaving, or leads for the second time.
 
 use super::language::draw::Odds::{Always, Never};
-use super::language::schedule::Impairment;
-use super::language::script::{ROUNDS, Script};
+use super::language::schedule::{Impairment, Messages};
+use super::language::script::{LATENCY, ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
@@ -11,9 +11,9 @@ use crate::scenario::model::{Action, Workload};
 use crate::scenario::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
-    let nodes = script.draw.of(&[(2, 2), (3, 6), (4, 1), (5, 1)]);
+    let nodes = script.draw.of(&[(2, 3), (3, 6), (4, 2), (5, 1)]);
     script.cluster_of(nodes, 100);
-    script.scenario.cluster.pre_vote |= script.draw.one_in(3);
+    script.scenario.cluster.pre_vote |= script.draw.one_in(2);
     if script.system.has(Feature::Leases) && script.draw.one_in(3) {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
     }
@@ -32,6 +32,8 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.handover(is_patient);
         script.wait_one_of(&[Span::millis(4), ROUNDS, script.heartbeat(), script.timeouts(2)]);
     }
+    // Until the last client has begun.
+    script.schedule.wait(Span(2 * ROUNDS.0));
     if is_patient {
         script.choose(&[SurvivingQuorum(Never)]);
         let start = script.schedule.now;
@@ -46,16 +48,23 @@ impl Script<'_> {
         if !self.draw.one_in(3) {
             self.clients_at_this_moment(&[Target::Node(old), Target::Node(next)]);
         }
-        match self.draw.below(10) {
-            0 | 1 if self.system.has(Feature::MembershipChanges) => {
+        match self.draw.below(14) {
+            0..3 if self.system.has(Feature::MembershipChanges) => {
+                // The leader may be the only node that stores the change.
+                let is_alone = !is_patient && self.draw.one_in(2);
+                if is_alone {
+                    self.choose(&[SurvivingQuorum(Always)]);
+                    self.schedule.impair(&[Impairment::Separate(old, old)]);
+                }
                 self.change_roles(Target::Node(old));
-                if self.draw.one_in(2) {
+                if is_alone || self.draw.one_in(2) {
                     self.wait_one_of(&[Span::millis(4), ROUNDS, self.timeouts(3)]);
                     self.restart(Target::Node(old));
                 }
+                self.release(100);
             }
-            2 if self.system.has(Feature::StepDown) => self.schedule.act(Action::StepDown {}),
-            3 | 4 if self.system.has(Feature::LeadershipTransfer) => {
+            3 if self.system.has(Feature::StepDown) => self.schedule.act(Action::StepDown {}),
+            4..7 if self.system.has(Feature::LeadershipTransfer) => {
                 // A transfer meets an election.
                 let candidate = self.draw.any_of(&[next, self.victim]);
                 self.schedule.act(Action::Campaign(Target::Node(candidate)));
@@ -63,11 +72,13 @@ impl Script<'_> {
                 self.schedule.act(Action::TransferLeadership(Target::Node(next)));
                 self.make_leader(next);
             }
-            5 => {
+            7 => {
                 self.restart(Target::Node(old));
                 self.wait_for_election(next);
             }
-            6 | 7 if !is_patient && next != old => self.lose_and_regain_leadership(next),
+            8 if !is_patient && next != old => self.lose_and_regain_leadership(next),
+            9 if !is_patient && next != old => self.hand_over_and_back(next),
+            10 | 11 if !is_patient && next != old => self.fade_away(next),
             _ => self.elect(next),
         }
     }
@@ -84,5 +95,33 @@ impl Script<'_> {
         self.schedule.wait(self.heartbeat());
         self.elect(old);
         self.schedule.wait(self.timeouts(3));
+    }
+
+    /// The leadership moves and returns. Then the messages of the first move arrive again, while the leader hears no node.
+    fn hand_over_and_back(&mut self, next: u64) {
+        let old = self.leader;
+        self.schedule.impair(&[Impairment::Repeat(Messages { within: Some(ROUNDS), ..Messages::from(old) })]);
+        for leader in [next, old] {
+            self.elect(leader);
+            self.schedule.wait(self.heartbeat());
+        }
+        self.schedule.release_messages();
+        self.schedule.impair(&[Impairment::Drop(Messages::to(old))]);
+        self.schedule.wait_for_released();
+        self.release(100);
+    }
+
+    /// The leader gets its answers late, and then reaches no node. A rival campaigns just when the timeouts end.
+    fn fade_away(&mut self, next: u64) {
+        let (old, delay) = (self.leader, Span(self.draw.between(4, 16) * LATENCY.0));
+        let answers = Messages { within: Some(self.timeouts(3)), ..Messages::to(old) };
+        self.schedule.impair_for(&[Impairment::Hold(answers)], delay);
+        self.schedule.wait(self.heartbeat());
+        self.schedule.impair(&[Impairment::Drop(Messages::from(old))]);
+        self.schedule.wait(self.timeouts(1));
+        self.wait_up_to(2);
+        self.wait_for_election(next);
+        self.probe(old);
+        self.release(100);
     }
 }

@@ -94,7 +94,7 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 40, other: 24 },
+        shares: Shares { raft: 36, other: 24 },
         applies_to: |_| true,
         write: staged::write,
     }
@@ -115,7 +115,7 @@ generators! {
     AFTERMATHS {
         name: "aftermaths",
         description: "Random scenarios of few nodes, with one long fault, under which the cluster must make progress.",
-        shares: Shares { raft: 2, other: 1 },
+        shares: Shares { raft: 4, other: 1 },
         applies_to: |_| true,
         write: aftermaths::write,
     }
@@ -136,7 +136,7 @@ generators! {
     HANDOVERS {
         name: "handovers",
         description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
-        shares: Shares { raft: 6, other: 3 },
+        shares: Shares { raft: 8, other: 3 },
         applies_to: |_| true,
         write: handovers::write,
     }

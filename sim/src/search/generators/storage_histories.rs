@@ -2,9 +2,9 @@
 //! write is interrupted, an operation fails, or a file is damaged. Each of these is simple alone. The bugs are in their orders,
 //! where one leaves a state that the next does not expect. In the end the node leads, so that what it has stored counts.
 
-use super::language::draw::Odds::{Never, OneIn};
+use super::language::draw::Odds::{AllButOneIn, Never, OneIn};
 use super::language::schedule::{Impairment, Messages};
-use super::language::script::{ROUNDS, Script};
+use super::language::script::{LATENCY, ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
@@ -41,17 +41,21 @@ pub(super) fn write(script: &mut Script<'_>) {
     if let [learner] = script.scenario.cluster.learners[..]
         && script.system.declaration.supports_voters(learner - 2)
         && 2 < learner
-        && script.draw.one_in(2)
+        && !script.draw.one_in(4)
     {
         // One of them can miss the promotion of the other.
         script.scenario.cluster.learners.insert(0, learner - 1);
     }
     script.prepare_moves();
-    if is_passed_on || script.draw.one_in(6) {
-        script.diverge_logs();
+    if let [_, second] = script.scenario.cluster.learners[..] {
+        script.victim = second;
     }
     if is_passed_on {
+        script.diverge_logs_with_outvoted_victim();
         return script.pass_storage_on();
+    }
+    if script.draw.one_in(6) {
+        script.diverge_logs();
     }
     script.start();
     script.settle();
@@ -68,7 +72,7 @@ pub(super) fn write(script: &mut Script<'_>) {
 impl Script<'_> {
     /// The victim misses entries, and may keep others. The rest of the cluster may compact its logs.
     fn leave_and_return(&mut self) {
-        if self.draw.one_in(2) {
+        if self.voters.contains(&self.victim) && self.draw.one_in(2) {
             self.keep_uncommitted_entries();
         } else {
             self.isolate_victim();
@@ -85,12 +89,24 @@ impl Script<'_> {
         self.storage_events(0, 1);
         self.schedule
             .release(&mut |impairment| matches!(impairment, Impairment::Separate(..) | Impairment::Down(_)));
+        if self.draw.one_in(4) {
+            self.slow_return();
+        }
         self.wait_up_to(14);
         self.storage_events(0, 3);
         self.wait_one_of(&[Span::ZERO, self.heartbeat()]);
         self.release(100);
         self.schedule.act(Action::Restart(vec![Target::Node(self.victim)]));
         self.schedule.wait(self.heartbeat());
+    }
+
+    /// A round trip takes longer than a heartbeat, so that the leader may send everything twice, while clients write.
+    fn slow_return(&mut self) {
+        let delay = Span(self.draw.between(1, 2) * self.heartbeat().0);
+        let messages = Messages { within: Some(Span(4 * delay.0)), ..Messages::to(self.victim) };
+        self.schedule.impair_for(&[Impairment::Hold(messages)], delay);
+        self.write();
+        self.schedule.wait(Span(2 * delay.0));
     }
 
     /// The victim leads, appends entries that reach no other node, and is replaced.
@@ -116,8 +132,9 @@ impl Script<'_> {
     fn append_entries(&mut self) {
         let leader = Target::Node(self.leader);
         // With a lost disk, a smaller configuration may have no quorum.
-        if !self.wanted.lost_disk && self.draw.one_in(3) {
-            self.change_roles(leader);
+        let has_learners = !self.scenario.cluster.learners.is_empty();
+        if !self.wanted.lost_disk && self.draw.happens(if has_learners { AllButOneIn(3) } else { OneIn(3) }) {
+            if self.draw.one_in(2) { self.change_roles(leader) } else { self.change_membership(true) }
         }
         for _ in 0..self.draw.between(1, 3) {
             let length = self.draw.any_magnitude(8);
@@ -136,7 +153,7 @@ impl Script<'_> {
                 (Event::Restart, 4),
                 (Event::SlowWrites, 3),
                 (Event::InterruptedWrite, 1 + 3 * files),
-                (Event::FailedOperation, 3 * u32::from(!self.system.fault_points.is_empty())),
+                (Event::FailedOperation, 2),
                 (Event::Damage, 2 * files * u32::from(may_damage)),
                 (Event::Write, 2),
             ]);
@@ -161,13 +178,12 @@ impl Script<'_> {
             }
             Event::InterruptedWrite => self.schedule.act(Action::CrashMidStep(node)),
             Event::FailedOperation => {
-                let rule = FaultPointRule::named(self.draw.any_of(self.system.fault_points));
-                let nth = Some(self.draw.of(&[(1, 3), (2, 1), (3, 1)]));
-                self.scenario.fault_points.push(FaultPointRule {
-                    nth,
-                    after: Some(self.schedule.now),
-                    ..rule
-                });
+                // A system without fault points makes the same draws, and so gets the same other events.
+                let (points, any) = (self.system.fault_points, self.draw.below(1 << 16) as usize);
+                let (nth, after) = (Some(self.draw.of(&[(1, 3), (2, 1), (3, 1)])), Some(self.schedule.now));
+                let rule =
+                    |place: usize| FaultPointRule { nth, after, ..FaultPointRule::named(points[place]) };
+                self.scenario.fault_points.extend(any.checked_rem(points.len()).map(rule));
             }
             Event::Damage => {
                 // A node that refuses its disk stays down, and the others may be no quorum.
@@ -184,10 +200,17 @@ impl Script<'_> {
         let heir = self.bystander();
         self.isolate_victim();
         let late = Span(self.draw.between(2, 5) * ROUNDS.0);
-        let slow_disk = Impairment::SlowDisk(heir, Span::millis(self.draw.between(10, 60)));
-        self.schedule.impair_for(&[self.draw.any_of(&[Impairment::Down(heir), slow_disk])], late);
-        self.start();
-        self.schedule.wait(late);
+        if self.draw.one_in(2) {
+            self.schedule.impair_for(&[Impairment::Down(heir)], late);
+            self.start();
+            self.schedule.wait(late);
+        } else {
+            // It still votes, but learns of commits before it has stored the entries.
+            self.start();
+            self.schedule.wait(Span(3 * LATENCY.0));
+            self.schedule.impair_for(&[Impairment::StallDisk(heir)], Span(late.0 + self.heartbeat().0));
+            self.schedule.wait(late);
+        }
         self.wait_up_to(12);
         self.schedule.act(Action::TakeSnapshot(Target::Node(heir)));
         self.schedule.wait(self.heartbeat());

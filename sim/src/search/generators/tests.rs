@@ -166,7 +166,12 @@ fn leaders_change_and_clients_are_answered() {
     {
         let reports = Vec::from_iter((0..40).map(|seed| run(&for_full_raft(seed), seed)));
         let count = |holds: fn(&RunReport) -> bool| reports.iter().filter(|report| holds(report)).count();
-        assert_eq!(count(|report| report.verdict == Verdict::Ok && 0 < report.operations.ok), 40, "{name}");
+        // A run that damages a disk ends with its faults, perhaps before the first answer.
+        let is_served = |report: &RunReport| {
+            report.verdict == Verdict::Ok
+                && (0 < report.operations.ok || report.enabled_faults.contains(&FaultKind::CorruptDisk))
+        };
+        assert_eq!(count(is_served), 40, "{name}");
         assert!(12 <= count(|report| 2 <= report.elections), "{name}");
     }
 }

@@ -63,10 +63,18 @@ fn a_sweep_ends_with_a_table_and_a_verdict() {
     assert_eq!(lines.next_back(), Some("ok: 5 runs, 5 distinct"));
 }
 
+/// The command that runs a scenario that `reconfigurations` has drawn for this seed. A file outlasts changes of the generator.
+fn run_stored(directory: &TestDirectory, seed: u64) -> String {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/command_line/schedules");
+    std::fs::copy(format!("{folder}/reconfigurations-{seed}.json"), directory.path("stored.json")).unwrap();
+    format!("run stored.json --seed {seed}")
+}
+
 #[test]
 fn a_candidate_does_not_outrun_a_voter_that_it_does_not_know() {
     for seed in [14_989_830, 15_001_982] {
-        let result = TestDirectory::new().run(&format!("run reconfigurations --seed {seed}"));
+        let directory = TestDirectory::new();
+        let result = directory.run(&run_stored(&directory, seed));
         assert_eq!(result.code, 0, "{}", result.stdout);
     }
 }
@@ -74,10 +82,11 @@ fn a_candidate_does_not_outrun_a_voter_that_it_does_not_know() {
 #[test]
 fn a_server_that_knows_of_its_removal_needs_no_excuse_and_gets_none() {
     let directory = TestDirectory::new();
-    let result = directory.run("run reconfigurations --seed 10218906 --trace");
+    let run = run_stored(&directory, 10_218_906);
+    let result = directory.run(&format!("{run} --trace"));
     assert_eq!(result.code, 0, "{}", result.stderr);
     assert!(!result.stdout.contains("n4 shut down permanently"));
-    let with_bug = "run reconfigurations --seed 10218906 --inject removed_voter_campaigns";
+    let with_bug = &format!("{run} --inject removed_voter_campaigns");
     let rule = directory.run(with_bug).stdout;
     assert!(rule.contains("[membership_safety.no_campaign]") && rule.contains("Broken rule: "), "{rule}");
     let harm = directory.run(&format!("{with_bug} --without membership_safety.no_campaign")).stdout;
@@ -95,7 +104,7 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     // Each scenario with an injected bug is also run without it.
     let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
     let scenarios = summary["scenarios"].as_array().unwrap();
-    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 8);
+    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 10);
     let listed = |entry: &seaworthy_sim::scenario::Bundled| {
         seaworthy_sim::scenario::parse(entry.path, entry.text)
             .unwrap()
@@ -176,12 +185,12 @@ fn sources_take_turns_from_the_first_run_and_the_fingerprint_is_that_of_one_afte
     };
     let fingerprints = |lines: &[Value]| Vec::from_iter(lines.iter().map(|line| line["fingerprint"].clone()));
     let plain = lines("--jobs 1");
-    assert_eq!(plain[120]["fingerprint"], "4528487fa6b9602e");
+    assert_eq!(plain[124]["fingerprint"], "a7afdd5234186c52");
     assert_eq!(fingerprints(&lines("--jobs 3 --for 1h")), fingerprints(&plain));
     let first_of =
         |name| plain.iter().position(|run| run["scenario"].as_str().unwrap().starts_with(name)).unwrap();
     for generator in ["staged", "leader-changes", "message-orders", "transitions", "reconfigurations"] {
-        assert!(first_of(generator) < 14, "{generator}");
+        assert!(first_of(generator) < 18, "{generator}");
     }
-    assert!(14 < first_of("swarm"));
+    assert!(18 < first_of("swarm"));
 }

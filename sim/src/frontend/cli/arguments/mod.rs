@@ -70,7 +70,7 @@ Examples:
 
 const SWEEP_EXAMPLES: &str = "\
 Without arguments, a sweep runs all bundled scenarios over 20 seeds each, and
-100000 random ones, of eight kinds that `seaworthy list scenarios` describes.
+100000 random ones, from the generators that `seaworthy list scenarios` shows.
 A scenario that expects an injected bug to be found is also run without the bug,
 as NAME#without-bugs: then nothing may be found. With --inject, each scenario is
 run as NAME#inject=BUG, which all commands accept.

@@ -53,6 +53,23 @@ impl Script<'_> {
         cluster.initial =
             disks.into_iter().zip(1..).map(|(disk, node)| InitialDisk { node, ..disk }).collect();
     }
+
+    /// The same, but mostly the log of the victim ends in a later term than that of the leader (Raft Figure 8).
+    pub(crate) fn diverge_logs_with_outvoted_victim(&mut self) {
+        for _ in 0..16 {
+            self.diverge_logs();
+            let disks = &self.scenario.cluster.initial;
+            let is_outvoted = |disk: &&InitialDisk| {
+                !disks[0].log.is_empty()
+                    && disks[0].log.last() < disk.log.last()
+                    && !disk.log.starts_with(&disks[0].log)
+            };
+            if let Some(outvoted) = disks.iter().find(is_outvoted) {
+                self.victim = outvoted.node;
+                return;
+            }
+        }
+    }
 }
 
 impl Draw {
