@@ -56,3 +56,20 @@ fn random_and_bundled_scenarios_hold_on_version_0_4() {
     Sweep::<RaftRs04>::message_orders().seeds(0..200).assert_holds();
     Sweep::<RaftRs04>::all_bundled().seeds(0..1).assert_holds();
 }
+
+/// The library makes any node a voter at once, so a cluster of two would be stuck with one that is shut down.
+#[test]
+fn no_operator_shuts_down_a_server_that_another_one_adds_again() {
+    for millis in 596..=601 {
+        let text = format!(
+            r#"{{"name": "again", "claim": "It holds.", "duration": "1s",
+            "cluster": {{"nodes": 2, "pre_vote": false, "election_timeout_min": "100ms"}},
+            "network": {{"latency": "2ms"}}, "disk": {{"sync": "1ms"}}, "timeline": [
+                {{"at": "0s", "do": {{"campaign": 1}}}},
+                {{"at": "500ms", "do": {{"change_membership": {{"remove": [2]}}}}}},
+                {{"at": "{millis}ms", "do": {{"change_membership": {{"add": [2], "node": 1}}}}}}]}}"#
+        );
+        let scenario = seaworthy_sim::scenario::parse("again.json", &text).unwrap();
+        Sweep::<RaftRs07>::scenario(scenario).seeds(0..2).assert_holds();
+    }
+}

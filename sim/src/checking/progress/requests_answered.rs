@@ -62,19 +62,19 @@ struct ServingNode {
 struct OpenRequest {
     request: ClientRequest,
     is_owed: bool,
-    wait: Wait,
+    wait: Awaited,
 }
 
 /// What an open request may be waiting for.
 #[derive(Clone, Copy, Debug)]
-enum Wait {
-    ForCluster,
+enum Awaited {
+    Cluster,
     /// Its node must apply what the `cluster` had applied, and what its `own` log held.
-    ForEntries {
+    Entries {
         cluster: LogIndex,
         own: LogIndex,
     },
-    ForNothing {
+    Nothing {
         since: Time,
     },
 }
@@ -110,7 +110,7 @@ impl RequestsAnswered {
     fn begin_again(&mut self, at: Time) {
         (self.changed_at, self.slowest) = (at, Span::ZERO);
         self.nodes.iter_mut().for_each(|node| node.writes = 0);
-        self.open.iter_mut().for_each(|open| open.wait = Wait::ForCluster);
+        self.open.iter_mut().for_each(|open| open.wait = Awaited::Cluster);
         self.refusals.clear();
     }
 
@@ -123,7 +123,7 @@ impl RequestsAnswered {
             self.latest[client] = self.latest[client].max(request.id);
             is_first_copy && self.is_steady_leader(&request)
         };
-        self.open.push(OpenRequest { request, is_owed, wait: Wait::ForCluster });
+        self.open.push(OpenRequest { request, is_owed, wait: Awaited::Cluster });
     }
 
     fn is_steady_leader(&self, request: &ClientRequest) -> bool {
@@ -227,12 +227,12 @@ impl RequestsAnswered {
         let node = &self.nodes[position(request.node)];
         self.open[place].wait = match wait {
             // A read learns its index only a round trip after its arrival.
-            _ if !self.is_judged(&open) || at < request.at + self.timeout => Wait::ForCluster,
-            Wait::ForCluster => Wait::ForEntries { cluster: self.applied_by_cluster(), own: node.last },
-            Wait::ForEntries { cluster, own } if cluster.max(own.min(node.last)) <= node.applied => {
-                Wait::ForNothing { since: at }
+            _ if !self.is_judged(&open) || at < request.at + self.timeout => Awaited::Cluster,
+            Awaited::Cluster => Awaited::Entries { cluster: self.applied_by_cluster(), own: node.last },
+            Awaited::Entries { cluster, own } if cluster.max(own.min(node.last)) <= node.applied => {
+                Awaited::Nothing { since: at }
             }
-            Wait::ForNothing { since } if since + self.patience() <= at => {
+            Awaited::Nothing { since } if since + self.patience() <= at => {
                 // If the rule is switched off, the run goes on, and must not wait for this request.
                 self.open[place].is_owed = false;
                 let detail = format!(

@@ -316,6 +316,13 @@ impl<R: Replica> World<'_, R> {
         self.apply_client_effects()
     }
 
+    /// The last configuration that a node has written, durable or not.
+    pub(super) fn last_written_membership(&self, node: NodeId) -> Option<Membership> {
+        let disk = &self.hosts[position(node)].disk;
+        let pending = disk.pending().flat_map(memberships_in::<R>).last();
+        pending.map(|(_, membership)| membership).or_else(|| membership_on::<R>(disk.durable()))
+    }
+
     /// Shuts down servers permanently, in random order, as long as the others form a quorum of every configuration that
     /// may be in force: those that a server uses now, those to which it returns when it restarts from its disk, and those
     /// that a message may still bring.

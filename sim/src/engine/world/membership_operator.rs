@@ -159,7 +159,11 @@ impl<R: Replica> World<'_, R> {
                 if has_learners { goal.next(&view.membership) } else { goal.changes(&view.membership) };
             let sensible = self.is_sensible(&view.membership, &changes);
             if changes.is_empty() && settled {
-                let goal = self.operators.goals.swap_remove(place);
+                let mut goal = self.operators.goals.swap_remove(place);
+                // Another request may have added a server again, by an entry that has not taken effect yet.
+                if let Some(written) = self.last_written_membership(leader) {
+                    goal.remove.retain(|node| !written.contains(*node));
+                }
                 return self.decommission(&goal.remove);
             }
             if settled && sensible {
@@ -189,7 +193,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Whether there are changes, the system supports their result, and the usable voters are a quorum of it. Operators know
     /// which servers lost their disks, and do not let the cluster depend on them.
-    fn is_sensible(&self, membership: &Membership, changes: &[Change]) -> bool {
+    pub(super) fn is_sensible(&self, membership: &Membership, changes: &[Change]) -> bool {
         if changes.is_empty() {
             return false;
         }
@@ -202,7 +206,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Whether the system works with the members that result from changes, unless the node must refuse them.
-    pub(super) fn is_supported(&self, membership: &Membership, changes: &[Change]) -> bool {
+    fn is_supported(&self, membership: &Membership, changes: &[Change]) -> bool {
         membership.change(changes).ok().is_none_or(|next| {
             let returns = |node: &NodeId| next.contains(*node) && !membership.contains(*node);
             self.declaration.supports_membership(&next) && !self.operators.removed.iter().any(returns)

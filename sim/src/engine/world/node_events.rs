@@ -106,9 +106,9 @@ impl<R: Replica> World<'_, R> {
             }
             // Such an instruction was sent before the other servers were shut down, and relies on them.
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
-            // The membership may have changed since the operator has looked at it.
+            // Since the operator has looked, the membership may have changed, or a server may have been shut down.
             Event::Instruct { instruction: Instruction::ChangeMembership(changes), .. }
-                if !self.is_supported(&self.hosts[node].view.membership, &changes) =>
+                if !self.is_sensible(&self.hosts[node].view.membership, &changes) =>
             {
                 Ok(())
             }
