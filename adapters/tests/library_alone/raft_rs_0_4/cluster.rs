@@ -36,6 +36,14 @@ pub(super) fn round_trip(a: &mut Node, b: &mut Node) {
     send(b, a);
 }
 
+/// Elects a candidate with one voter, which then gets the entries that it has missed.
+pub(super) fn elect(candidate: &mut Node, voter: &mut Node) {
+    candidate.raw.campaign().unwrap();
+    for _ in 0..5 {
+        round_trip(candidate, voter);
+    }
+}
+
 /// Proposes an entry on a new leader, and replicates it to one follower.
 pub(super) fn commit(data: &str, leader: &mut Node, follower: &mut Node) {
     leader.raw.propose(vec![], data.into()).unwrap();

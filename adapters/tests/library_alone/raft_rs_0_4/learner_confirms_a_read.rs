@@ -1,6 +1,6 @@
 //! The answer of a learner counts towards the quorum that confirms a read.
 
-use super::cluster::{Node, commit, round_trip};
+use super::cluster::{Node, commit, elect, round_trip};
 use raft_0_4::{Config, storage::MemStorage};
 
 #[test]
@@ -11,11 +11,7 @@ fn a_replaced_leader_that_reaches_only_a_learner_serves_a_stale_read() {
     round_trip(&mut n1, &mut n2);
     commit("a", &mut n1, &mut n2);
 
-    n2.raw.campaign().unwrap();
-    // Node 3 votes, and gets the entries that it has missed.
-    for _ in 0..5 {
-        round_trip(&mut n2, &mut n3);
-    }
+    elect(&mut n2, &mut n3);
     commit("b", &mut n2, &mut n3);
     assert_eq!(n2.applied, ["a", "b"]);
 

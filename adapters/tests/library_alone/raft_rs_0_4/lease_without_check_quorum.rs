@@ -1,6 +1,6 @@
 //! `LeaseBased` is accepted without `check_quorum`, and the lease then never ends (raft-rs#140).
 
-use super::cluster::{Node, commit, round_trip};
+use super::cluster::{Node, commit, elect, round_trip};
 use raft_0_4::{Config, ReadOnlyOption, storage::MemStorage};
 
 #[test]
@@ -17,11 +17,7 @@ fn a_replaced_leader_serves_a_stale_read_although_it_ticks() {
         n1.raw.tick();
         n1.handle_ready();
     }
-    n2.raw.campaign().unwrap();
-    // Node 3 votes, and gets the entries that it has missed.
-    for _ in 0..5 {
-        round_trip(&mut n2, &mut n3);
-    }
+    elect(&mut n2, &mut n3);
     commit("b", &mut n2, &mut n3);
     assert_eq!(n2.applied, ["a", "b"]);
 
