@@ -273,7 +273,7 @@ rules! {
     REPLY_IS_SENT = Property::REQUESTS_ANSWERED, "requests_answered.reply",
         "A healthy node answers or refuses each request.", or("a client must wait for its timeout");
     REFUSALS_END = Property::REQUESTS_ANSWERED, "requests_answered.refusals",
-        "A steady leader does not refuse one request for ever.";
+        "A steady leader does not refuse one request forever.";
 }
 
 #[cfg(test)]

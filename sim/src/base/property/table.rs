@@ -197,7 +197,7 @@ properties! {
         MONOTONIC_READS = "monotonic_reads", needs [MonotonicReads];
         /// All nodes state the same value for each key of a fact, for the whole run. Only for a system that states facts.
         FACTS_AGREE = "facts_agree", needs [];
-        /// A healthy node answers or refuses each request, and a steady leader does not refuse one request for ever.
+        /// A healthy node answers or refuses each request, and a steady leader does not refuse one request forever.
         REQUESTS_ANSWERED = "requests_answered", needs [Clients];
     }
 }

@@ -102,6 +102,11 @@ impl ObservedNode {
         self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
     }
 
+    /// Whether a leader whose snapshot ends with this entry may have to send it a snapshot.
+    pub(crate) fn may_need_snapshot(&self, of_leader: Option<EntryId>) -> bool {
+        self.is_blank() || of_leader.is_some_and(|last| self.last_view.commit < last.index)
+    }
+
     /// Whether it lost its disk after it had taken part in the cluster. Leaders may have reset their progress for it.
     pub(crate) fn has_lost_disk(&self) -> bool {
         Term::ZERO < self.lost_term

@@ -174,10 +174,7 @@ impl CatchUp {
         let Standstill { since, lacks, deadline, .. } = watch.standstill.get_or_insert(new);
         let backoff = *since - *moved_at;
         let deadline = *deadline.get_or_insert(at + self.settings.timeouts(TIMEOUTS) + backoff + backoff);
-        let may_get_snapshot = || {
-            node.is_blank() || leader.snapshot.is_some_and(|snapshot| node.last_view.commit < snapshot.index)
-        };
-        if at <= deadline || !self.settings.snapshots_are_quick() && may_get_snapshot() {
+        if at <= deadline || !self.settings.snapshots_are_quick() && node.may_need_snapshot(leader.snapshot) {
             return Ok(());
         }
         let detail = format!(

@@ -103,7 +103,7 @@ impl CatchUpUnderLoss {
         let new =
             Standstill { since: at, leader: (view.term, snapshot), entries: view.last.index.0 - commit.0 };
         let Standstill { since, entries, .. } = *member.standstill.get_or_insert(new);
-        let may_get_snapshot = node.is_blank() || snapshot.is_some_and(|snapshot| commit < snapshot.index);
+        let may_get_snapshot = node.may_need_snapshot(snapshot);
         let chunks =
             if may_get_snapshot { self.snapshot_bytes.div_ceil(self.settings.chunk_bytes) } else { 0 };
         let is_size_unknown = may_get_snapshot && chunks == 0 && !self.settings.snapshots_are_quick();

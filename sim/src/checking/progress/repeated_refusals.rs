@@ -1,4 +1,4 @@
-//! A steady leader does not refuse one request for ever, while it carries out others.
+//! A steady leader does not refuse one request forever, while it carries out others.
 
 use super::ClientRequest;
 use crate::base::history::ClientId;
@@ -19,7 +19,8 @@ struct Series {
     count: u32,
     latest_at: Time,
     /// The writes that the node had carried out at the first refusal, and at the latest.
-    writes: [u64; 2],
+    writes_at_first: u64,
+    writes_at_latest: u64,
 }
 
 impl Refusals {
@@ -46,13 +47,20 @@ impl Refusals {
         };
         let Some(series) = self.0.iter_mut().find(is_same) else {
             self.forget(client);
-            self.0.push(Series { first: request, count: 1, latest_at: at, writes: [writes; 2] });
+            self.0.push(Series {
+                first: request,
+                count: 1,
+                latest_at: at,
+                writes_at_first: writes,
+                writes_at_latest: writes,
+            });
             return Ok(());
         };
-        if at < series.latest_at + timeout || writes <= series.writes[usize::from(!leads)] {
+        let known_writes = if leads { series.writes_at_first } else { series.writes_at_latest };
+        if at < series.latest_at + timeout || writes <= known_writes {
             return Ok(());
         }
-        (series.count, series.latest_at, series.writes[1]) = (series.count + 1, at, writes);
+        (series.count, series.latest_at, series.writes_at_latest) = (series.count + 1, at, writes);
         if series.count < REFUSALS {
             return Ok(());
         }

@@ -35,14 +35,14 @@ pub(crate) struct RequestsAnswered {
     /// Node n is at position n - 1.
     nodes: Vec<ServingNode>,
     open: Vec<OpenRequest>,
-    /// By the number of the client: its latest request that may have had an effect.
+    /// By the number of the client: the highest id of its requests.
     latest: Vec<(SessionId, u64)>,
     refusals: Refusals,
     /// The nodes that respond, if they and their links are all reliable. Otherwise none.
     healthy: Nodes,
     /// When the environment or a configuration last changed.
     changed_at: Time,
-    /// The longest time that a request has taken since then. A system may have slower timers than the scenario says.
+    /// The longest time that a request has taken after `changed_at`. A system may have slower timers than the scenario says.
     slowest: Span,
     next_check: Time,
 }

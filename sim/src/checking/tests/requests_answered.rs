@@ -103,7 +103,7 @@ fn a_fault_a_lag_and_a_cluster_that_stands_still_are_excuses() {
 }
 
 #[test]
-fn a_leader_may_refuse_a_request_for_ever_only_for_a_visible_reason() {
+fn a_leader_may_refuse_a_request_forever_only_for_a_visible_reason() {
     let refuses = |refusal: Refusal, times: u64, is_loaded: bool, works: bool| {
         let mut cluster = Cluster::new(Role::Leader, false);
         for _ in 0..times {

@@ -214,10 +214,7 @@ impl Script<'_> {
         let is_new = first != self.leader || self.schedule.now == Span::ZERO;
         self.make_leader(first);
         let forgetful = self.draw.of(&[(self.victim, 3), (first, 2)]);
-        let mut others = self.voters.clone();
-        others.retain(|node| ![first, self.victim].contains(node));
-        let spare = (self.voters.len().max(1) - 1) / 2;
-        let mut majority = others.split_off(spare.min(others.len()));
+        let (mut others, mut majority) = self.outsiders_and_partners();
         majority.extend([first, self.victim]);
         if !self.draw.one_in(4) {
             self.schedule.cut_off(&others);
@@ -312,9 +309,7 @@ impl Script<'_> {
     /// sender is lost at once, so that nothing repairs what it has done. The next majority depends on its receiver.
     fn late_message(&mut self) {
         let (old, victim) = (self.leader, self.victim);
-        let mut outsiders = self.voters.clone();
-        outsiders.retain(|node| ![old, victim].contains(node));
-        let partners = outsiders.split_off(((self.voters.len().max(1) - 1) / 2).min(outsiders.len()));
+        let (mut outsiders, partners) = self.outsiders_and_partners();
         self.schedule.cut_off(&outsiders);
         let within = Span::millis(self.draw.between(2, 20));
         self.delay(Messages { within: Some(within), ..Messages::of_link(old, victim) }, victim);
@@ -333,6 +328,15 @@ impl Script<'_> {
         let next = self.draw.any_of(&outsiders);
         self.wait_for_election(next);
         self.probe(old);
+    }
+
+    /// The voters that a bare majority with the leader and the victim leaves out, and its other members.
+    fn outsiders_and_partners(&self) -> (Vec<u64>, Vec<u64>) {
+        let mut outsiders = self.voters.clone();
+        outsiders.retain(|node| ![self.leader, self.victim].contains(node));
+        let minority = (self.voters.len().max(1) - 1) / 2;
+        let partners = outsiders.split_off(minority.min(outsiders.len()));
+        (outsiders, partners)
     }
 
     /// The stages with every move drawn freely.

@@ -159,7 +159,7 @@ impl<'a> Script<'a> {
         Scenario { name: format!("{name}-{seed}"), claim: claim(system, &scenario), ..scenario }
     }
 
-    /// Enough for many elections, and for a patient client to wait in vain at each node with each of its last requests.
+    /// Enough for many elections, and for a patient client to time out at each node with each of its last requests.
     fn time_to_recover(&self) -> Span {
         let attempt = self.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.attempt_timeout);
         let attempts = if self.timeouts(2) < attempt { 12 * self.scenario.cluster.servers() } else { 0 };
