@@ -139,10 +139,9 @@ pub fn sweep_in_turns(
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
     let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
-    let (turns, lengths) =
-        (Turns::of(&sources), Vec::from_iter(batches.iter().map(|batch| batch.seeds.len())));
+    let turns = Turns::of(&sources).within(&Vec::from_iter(batches.iter().map(|batch| batch.seeds.len())));
     let locate = |index| {
-        let (batch, number) = turns.locate_within(&lengths, index);
+        let (batch, number) = turns.locate(index);
         (batch, batches[batch].seeds.at(number))
     };
     sweep_by(&locate, runs(batches), &sources, options, runner, consume);

@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Condvar, Mutex, mpsc};
 use std::thread::{Builder, Scope};
+use std::time::Duration;
 
 /// How many results may wait for an earlier one. This limits the memory of a sweep in which one run is slow.
 pub(super) const AHEAD_MAX: u64 = 1024;
@@ -14,6 +15,11 @@ pub(super) const AHEAD_MAX: u64 = 1024;
 /// How far ahead of the consumer a thread may interleave work at the beginning. The distance grows with each consumed
 /// result. So a consumer that stops at a slow run has wasted at most about twice as much work as it has used.
 const INTERLEAVED_AHEAD_MIN: u64 = 16;
+
+/// Waking the consumer for each result costs a twentieth of a short run. So after the first results it lets them collect
+/// for this long, divided by the number of threads.
+const COLLECTING_TIME: Duration = Duration::from_millis(16);
+const COLLECTS_AFTER: u64 = 256;
 
 /// Calls `work` with every number below `total`, on `jobs` threads. Calls `consume` with each number and its result, in
 /// ascending order from 0 and on the calling thread, until it returns `Break`. Once `interrupt` is true, no further
@@ -29,6 +35,7 @@ pub fn run_parallel_ordered<T: Send>(
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
     let queue = Queue::new(total);
+    let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
     let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
     let (sender, receiver) = mpsc::channel();
     std::thread::scope(|scope| {
@@ -45,7 +52,7 @@ pub fn run_parallel_ordered<T: Send>(
             });
         }
         drop(sender);
-        in_order(&receiver, &mut |index, result| {
+        in_order(&receiver, pause, &mut |index, result| {
             queue.consumed(index + 1);
             consume(index, result)
         });
@@ -60,10 +67,21 @@ pub(crate) fn spawn_for_runs<'scope>(scope: &'scope Scope<'scope, '_>, work: imp
 }
 
 /// Passes the results to `consume` in the order of their index.
-fn in_order<T>(receiver: &mpsc::Receiver<(u64, T)>, consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>) {
+fn in_order<T>(
+    receiver: &mpsc::Receiver<(u64, T)>,
+    pause: Duration,
+    consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
+) {
     let mut early = SortedMap::new();
     let mut next = 0;
-    for (index, result) in receiver {
+    let wait = |consumed| {
+        if COLLECTS_AFTER <= consumed {
+            // The scope ends the pause when its last thread ends.
+            std::thread::park_timeout(pause);
+        }
+        receiver.recv()
+    };
+    while let Ok((index, result)) = receiver.try_recv().or_else(|_| wait(next)) {
         early.insert(index, result);
         while let Some(result) = early.remove(&next) {
             if consume(next, result).is_break() {
@@ -119,8 +137,10 @@ impl Queue {
     }
 
     fn consumed(&self, count: u64) {
-        self.state.lock().expect(NEVER_POISONED).consumed = count;
-        self.moved.notify_all();
+        let mut state = self.state.lock().expect(NEVER_POISONED);
+        if std::mem::replace(&mut state.consumed, count) + AHEAD_MAX <= state.next {
+            self.moved.notify_all();
+        }
     }
 
     fn close(&self) {

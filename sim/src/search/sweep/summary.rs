@@ -345,7 +345,9 @@ impl Tally {
             *self.faults.entry(name).or_default() += count;
         }
         for (name, runs) in &other.never_fired {
-            *self.never_fired.entry(name).or_default() += runs;
+            if !self.faults.contains_key(name) {
+                *self.never_fired.entry(name).or_default() += runs;
+            }
         }
         self.never_fired.retain(|name, _| !self.faults.contains_key(name));
     }

@@ -1,6 +1,7 @@
 //! The order in which several sources take turns, so that a search which ends early has had some runs of each.
 
 use super::selection::Selection;
+use std::collections::BTreeSet;
 
 /// A generator with at most so many runs per seed has long ones. They begin in this turn, because a few short runs find most
 /// bugs.
@@ -16,6 +17,19 @@ pub(super) struct Turns {
     /// For each source, its runs per round.
     pub(super) shares: Vec<u64>,
     /// For each run of a round, the position of its source, and its number among the runs of that.
+    round: Vec<(usize, u64)>,
+}
+
+/// Rounds that become shorter as their sources end.
+pub(super) struct FiniteTurns {
+    turns: Turns,
+    stages: Vec<Stage>,
+}
+
+/// Consecutive rounds that have the same runs left.
+struct Stage {
+    first_index: u64,
+    first_round: u64,
     round: Vec<(usize, u64)>,
 }
 
@@ -70,28 +84,30 @@ impl Turns {
         (source, round.saturating_mul(self.shares[source]).saturating_add(place))
     }
 
-    /// As [`Self::locate`] from the first round, if each source ends after its number of runs in `lengths`.
-    pub(super) fn locate_within(&self, lengths: &[u64], index: u64) -> (usize, u64) {
-        let done = |rounds: u64| {
-            let each = self
-                .shares
-                .iter()
-                .zip(lengths)
-                .map(|(share, length)| rounds.saturating_mul(*share).min(*length));
-            each.fold(0, u64::saturating_add)
+    /// The order from the first round on, if each source ends after its number of runs in `lengths`.
+    pub(super) fn within(self, lengths: &[u64]) -> FiniteTurns {
+        // A source has some of its runs in its last round, and none after that.
+        let last_rounds =
+            lengths.iter().zip(&self.shares).filter_map(|(length, share)| length.checked_div(*share));
+        let mut first_rounds = BTreeSet::from([0]);
+        first_rounds.extend(last_rounds.flat_map(|round| [round, round.saturating_add(1)]));
+        let stage = |first_round: u64| {
+            let done = |(share, length): (&u64, &u64)| first_round.saturating_mul(*share).min(*length);
+            let first_index = self.shares.iter().zip(lengths).map(done).fold(0, u64::saturating_add);
+            let mut round = self.round.clone();
+            round.retain(|run| self.in_round(first_round, *run).1 < lengths[run.0]);
+            Stage { first_index, first_round, round }
         };
-        // Rounds become shorter as sources end, so the round of `index` is found by bisection.
-        let (mut round, mut later) = (0, index + 1);
-        while round + 1 < later {
-            let middle = u64::midpoint(round, later);
-            if done(middle) <= index { round = middle } else { later = middle }
-        }
-        self.round
-            .iter()
-            .map(|run| self.in_round(round, *run))
-            .filter(|(source, number)| *number < lengths[*source])
-            .nth((index - done(round)) as usize)
-            .expect("only numbers below the total are handed out")
+        FiniteTurns { stages: first_rounds.into_iter().map(stage).collect(), turns: self }
+    }
+}
+
+impl FiniteTurns {
+    /// As [`Turns::locate`]. `index` must be below the number of all runs.
+    pub(super) fn locate(&self, index: u64) -> (usize, u64) {
+        let stage = &self.stages[self.stages.partition_point(|stage| stage.first_index <= index) - 1];
+        let (offset, length) = (index - stage.first_index, stage.round.len() as u64);
+        self.turns.in_round(stage.first_round + offset / length, stage.round[(offset % length) as usize])
     }
 }
 
@@ -114,12 +130,12 @@ mod tests {
 
     #[test]
     fn a_source_that_ends_leaves_the_order_of_the_others() {
-        let (turns, lengths) = (turns(), [9, 20, 3]);
-        let endless = (0..).map(|index| turns.locate(0, index));
-        let expected = endless.filter(|(source, number)| *number < lengths[*source]).take(32);
-        assert_eq!(
-            Vec::from_iter((0..32).map(|index| turns.locate_within(&lengths, index))),
-            Vec::from_iter(expected)
-        );
+        for lengths in [[9, 20, 3], [0, 12, 10], [2, 12, 10], [1, 0, 0], [u64::MAX, 7, u64::MAX]] {
+            let (turns, finite) = (turns(), turns().within(&lengths));
+            let all = (0..200).map(|index| turns.locate(0, index));
+            for (index, expected) in (0..).zip(all.filter(|(source, number)| *number < lengths[*source])) {
+                assert_eq!(finite.locate(index), expected, "{lengths:?}");
+            }
+        }
     }
 }
