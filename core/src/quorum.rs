@@ -38,7 +38,7 @@ impl Majority {
 
     /// Whether `node` has a vote.
     pub fn contains(&self, node: NodeId) -> bool {
-        self.0.binary_search(&node).is_ok()
+        self.0.contains(&node)
     }
 
     /// The number of voters in the smallest majority.

@@ -8,13 +8,14 @@ use crate::injected_bug::Bugs;
 use crate::input;
 use crate::state_machine::Outcome;
 use crate::types::Instant;
+use alloc::vec::Vec;
 
 impl<A: Application, B: Bugs> Raft<A, B> {
     /// Steps the consensus and handles its events.
     pub(super) fn step_node(&mut self, now: Instant, input: input::Input, effects: &mut Effects<A>) {
         self.node.step(now, input, &mut self.effects);
-        effects.writes.append(&mut self.effects.writes);
-        effects.sends.append(&mut self.effects.sends);
+        move_all(&mut self.effects.writes, &mut effects.writes);
+        move_all(&mut self.effects.sends, &mut effects.sends);
         if !self.effects.events.is_empty() {
             self.handle_events(effects);
         }
@@ -55,4 +56,9 @@ impl<A: Application, B: Bugs> Raft<A, B> {
             self.continue_from_snapshot(last, effects);
         }
     }
+}
+
+/// As [`Vec::append`], but without a copy in the usual case.
+fn move_all<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
+    if to.is_empty() { core::mem::swap(from, to) } else { to.append(from) }
 }

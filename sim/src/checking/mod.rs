@@ -46,7 +46,7 @@ pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::base::capabilities::{Activation, Shows};
 use crate::base::declaration::Declaration;
-use crate::base::observation::{Fact, HardStateFact, LogFacts, Promise, SnapshotFact};
+use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
 use crate::base::property::{Property, PropertyRule, Violation, rule};
 use crate::base::time::Span;
 use general::crash_consistency;
@@ -194,14 +194,28 @@ impl Checkers {
     ///
     /// # Errors
     /// The property that the fact contradicts. The checkers must not be used after that.
+    #[inline(always)]
     pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        if self.visibility == Visibility::Clients {
-            if let Some(checkers) = &mut self.without_raft_state {
-                checkers.observe(fact, &self.limits, &self.observed.unchecked)?;
-                self.observe_service(fact)?;
+        // The caller knows the kind of its fact, so the two most frequent kinds cost no dispatch.
+        match *fact {
+            _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
+            Fact::Stepped { at, view } => self.on_step(at, view),
+            Fact::Released { from, to, term, promise, entries } => {
+                self.on_message(from, to, term, promise, entries)
             }
-            return self.observe_as_client(fact);
+            _ => self.observe_other(fact),
         }
+    }
+
+    fn observe_without_raft_state(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        if let Some(checkers) = &mut self.without_raft_state {
+            checkers.observe(fact, &self.limits, &self.observed.unchecked)?;
+            self.observe_service(fact)?;
+        }
+        self.observe_as_client(fact)
+    }
+
+    fn observe_other(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         self.observe_service(fact)?;
         match *fact {
             Fact::Booted { node, hard_state, snapshot, log, initial } => {
@@ -234,13 +248,6 @@ impl Checkers {
             Fact::DurableSnapshot { node, snapshot, compacted } => {
                 self.on_durable_snapshot(node, snapshot.last, compacted)
             }
-            Fact::Released { from, to, term, promise, entries } => {
-                self.on_release(from, to, term, promise)?;
-                if promise == Promise::Lead {
-                    self.on_leader_message(from, to, term, entries)?;
-                }
-                self.on_entries(from, to, term, entries)
-            }
             Fact::Requested { node, token, asks } => {
                 self.requests.ask(node, token, asks);
                 self.observed.unchecked.filter(self.availability.on_request(&self.observed, node, asks))
@@ -256,7 +263,7 @@ impl Checkers {
             Fact::Applied { node, id, request, executed, state_hash } => {
                 self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
             }
-            Fact::Stepped { at, view } => self.on_step(at, view),
+            Fact::Stepped { .. } | Fact::Released { .. } => unreachable!("`observe` handles these"),
             Fact::Acknowledged { session, sequence } => self.if_checked(durability::on_acknowledged(
                 &self.observed,
                 &self.exactly_once,

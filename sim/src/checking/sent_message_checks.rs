@@ -8,8 +8,24 @@ use crate::base::property::Violation;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
 impl Checkers {
+    /// Runs the checks below for one message.
+    pub(super) fn on_message(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        term: Term,
+        promise: Promise,
+        entries: CarriedEntries,
+    ) -> Result<(), Violation> {
+        self.on_release(from, to, term, promise)?;
+        if promise == Promise::Lead {
+            self.on_leader_message(from, to, term, entries)?;
+        }
+        self.on_entries(from, to, term, entries)
+    }
+
     /// A message leaves its sender, and so asserts something.
-    pub(super) fn on_release(
+    fn on_release(
         &mut self,
         from: NodeId,
         to: NodeId,
@@ -67,7 +83,7 @@ impl Checkers {
     }
 
     /// A message that only a leader may send leaves its sender.
-    pub(super) fn on_leader_message(
+    fn on_leader_message(
         &mut self,
         from: NodeId,
         to: NodeId,
@@ -82,7 +98,7 @@ impl Checkers {
     }
 
     /// A message leaves its sender, perhaps with entries.
-    pub(super) fn on_entries(
+    fn on_entries(
         &mut self,
         from: NodeId,
         to: NodeId,

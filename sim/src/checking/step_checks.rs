@@ -7,7 +7,7 @@ use super::raft::{
     leader_stability, lease_exclusivity, lost_disks, match_soundness, membership_safety, monotonicity,
     snapshot_matches_log, state_machine_safety,
 };
-use crate::base::observation::View;
+use crate::base::observation::{Fact, View};
 use crate::base::property::Violation;
 use crate::base::time::Time;
 use seaworthy_core::raft::AppliedEntry;
@@ -38,6 +38,7 @@ impl Checkers {
 
     /// A node has taken a step.
     pub(super) fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
+        self.observe_service(&Fact::Stepped { at, view })?;
         self.observed.begin_step(view);
         let observed = &self.observed;
         let node = observed.node(view.node);

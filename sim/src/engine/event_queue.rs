@@ -49,12 +49,19 @@ const LAST: u64 = 1 << 63;
 
 impl<E> Default for Queue<E> {
     fn default() -> Self {
-        Self { soon: Vec::new(), later: BinaryHeap::new(), slots: Vec::new(), free: Vec::new(), scheduled: 0 }
+        Self {
+            soon: Vec::with_capacity(SOON_MAX + 1),
+            later: BinaryHeap::new(),
+            slots: Vec::with_capacity(2 * SOON_MAX),
+            free: Vec::with_capacity(2 * SOON_MAX),
+            scheduled: 0,
+        }
     }
 }
 
 impl<E> Queue<E> {
     /// Schedules `event` for `at`, after all events already scheduled for that time.
+    #[inline]
     pub fn schedule(&mut self, at: Time, event: E) {
         self.insert(at, 0, event);
     }
@@ -65,6 +72,7 @@ impl<E> Queue<E> {
     }
 
     /// Removes the next event.
+    #[inline]
     pub fn pop(&mut self) -> Option<(Time, E)> {
         if self.soon.is_empty() {
             self.soon.extend(std::iter::from_fn(|| Some(self.later.pop()?.0)).take(SOON_MAX / 2));
@@ -96,21 +104,24 @@ impl<E> Queue<E> {
         self.len() == 0
     }
 
+    /// It is small, so that the caller can make the event right in its slot.
+    #[inline]
     fn insert(&mut self, at: Time, last: u64, event: E) {
-        let slot = match self.free.pop() {
-            Some(slot) => {
-                self.slots[slot as usize] = Some(event);
-                slot
-            }
-            None => {
-                self.slots.push(Some(event));
-                u32::try_from(self.slots.len() - 1).expect("the next assertion is stricter")
-            }
-        };
+        self.reserve(at, last).get_or_insert(event);
+    }
+
+    /// Adds a key, and returns its empty slot.
+    #[inline(never)]
+    fn reserve(&mut self, at: Time, last: u64) -> &mut Option<E> {
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            u32::try_from(self.slots.len() - 1).expect("the next assertion is stricter")
+        });
         assert!(slot < 1 << SLOT_BITS, "more than 16 million future events");
         self.scheduled += 1;
         assert!(self.scheduled < 1 << (63 - SLOT_BITS), "more events than a run can have");
         self.insert_key(Key::new(at, last, self.scheduled, slot));
+        &mut self.slots[slot as usize]
     }
 
     fn insert_key(&mut self, key: Key) {

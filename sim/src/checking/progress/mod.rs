@@ -59,7 +59,7 @@ impl ProgressCheckers {
     }
 
     /// Checks a fact of any system that shows the entries that it applies.
-    #[inline]
+    #[inline(always)]
     pub(super) fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         let Some(checker) = &mut self.node_availability else { return Ok(()) };
         checker.observe(fact, &self.reliability)

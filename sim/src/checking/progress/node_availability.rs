@@ -76,7 +76,7 @@ impl NodeAvailability {
         Self { interval, quorums, nodes: vec![ServingNode::default(); nodes], lost_disks: 0, answers: 0 }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn observe(&mut self, fact: &Fact<'_>, reliability: &Reliability) -> Result<(), Violation> {
         match *fact {
             Fact::Stepped { at, view } => return self.on_step(view, at, reliability),

@@ -185,7 +185,7 @@ impl RequestsAnswered {
         self.open.iter().any(is_awaited)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         match *fact {
             Fact::Stepped { at, view } => return self.on_step(at, view),

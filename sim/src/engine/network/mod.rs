@@ -256,10 +256,18 @@ impl Network {
 
     /// Whether messages of this link usually arrive within `limit`: few are lost or late, and none is held back.
     pub fn is_usable(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
+        self.is_usable_without_rules(now, from, to, limit) && !self.has_rule_that_stops_messages(now)
+    }
+
+    /// Whether a rule may still drop or delay a message. Then no link counts as usable.
+    pub(crate) fn has_rule_that_stops_messages(&self, now: Time) -> bool {
+        self.rules.verdicts_in_effect(now).any(|verdict| matches!(verdict, Verdict::Drop | Verdict::Delay(_)))
+    }
+
+    pub(crate) fn is_usable_without_rules(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
         /// The greatest probability of loss at which a message arrives after a few attempts.
         const LOSS: Ppm = Ppm::new(200_000);
         let link = &self.links[position(from) * self.nodes + position(to)];
-        let stops_messages = |verdict: &Verdict| matches!(verdict, Verdict::Drop | Verdict::Delay(_));
         link.cuts.is_empty()
             && !self.is_clogged(from, to)
             && link.loss.unwrap_or(self.loss) <= LOSS
@@ -267,21 +275,13 @@ impl Network {
             // On an ordered link, one late message delays all others.
             && (!self.fifo || link.busy_until <= now + limit)
             && self.capacity == u32::MAX
-            && !self.rules.verdicts_in_effect(now).any(stops_messages)
     }
 
-    /// The usual longest latency and the loss of a usable link that delays no message beyond four times `limit`. `None` for
-    /// any other link.
-    pub(crate) fn latency_and_loss(
-        &self,
-        now: Time,
-        from: NodeId,
-        to: NodeId,
-        limit: Span,
-    ) -> Option<(Span, Ppm)> {
+    /// The usual longest latency and the loss of a usable link. `None` if it may delay a message beyond four times `limit`.
+    pub(crate) fn latency_and_loss(&self, from: NodeId, to: NodeId, limit: Span) -> Option<(Span, Ppm)> {
         let link = &self.links[position(from) * self.nodes + position(to)];
         let latency = link.latency.unwrap_or(self.latency);
-        let is_prompt = self.is_usable(now, from, to, limit) && latency.longest().0 / 4 <= limit.0;
+        let is_prompt = latency.longest().0 / 4 <= limit.0;
         is_prompt.then(|| (latency.usual_longest(), link.loss.unwrap_or(self.loss)))
     }
 

@@ -86,6 +86,12 @@ impl Trace {
 
     /// Adds a record.
     pub fn note(&mut self, at: Time, step: u64, record: Record) {
+        self.note_inlined(at, step, record);
+    }
+
+    /// The same as a part of the caller, where only the code for its kind of record remains.
+    #[inline(always)]
+    pub(crate) fn note_inlined(&mut self, at: Time, step: u64, record: Record) {
         self.fingerprint.word(at.0);
         record.hash_into(&mut self.fingerprint);
         if self.records.is_some() || self.lines.is_some() {

@@ -177,6 +177,7 @@ impl Record {
 
     /// Adds the record to the fingerprint: a number for its kind, then its fields. If a number changes its meaning, all
     /// fingerprints change.
+    #[inline(always)]
     pub(super) fn hash_into(&self, fingerprint: &mut FingerprintHasher) {
         let mut put = |kind: u64, node: NodeId, words: &[u64]| {
             fingerprint.word(kind | node.get() << 8);

@@ -372,6 +372,10 @@ impl<R: Replica> World<'_, R> {
 
     /// The nodes that a target stands for now.
     pub(super) fn resolve_target(&mut self, owner: Owner, target: Target) -> Vec<NodeId> {
+        // Most targets are numbers, which need no status of the cluster.
+        if let Target::Node(number) = target {
+            return self.hosts.iter().map(|host| host.id).filter(|id| id.get() == number).collect();
+        }
         let stream = match owner {
             Owner::Timeline | Owner::RecoveryCheck => Stream::Timeline,
             Owner::Nemesis(position) => Stream::Nemesis(position),

@@ -51,10 +51,12 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Reports the environment if it has changed since the last report.
+    #[inline]
     pub(super) fn report_environment_if_changed(&mut self) -> Result<(), Stop> {
         if std::mem::take(&mut self.environment_changed) { self.report_environment() } else { Ok(()) }
     }
 
+    #[inline(never)]
     fn report_environment(&mut self) -> Result<(), Stop> {
         self.find_faults(self.now());
         if self.observers.checkers.is_none() {
@@ -67,11 +69,14 @@ impl<R: Replica> World<'_, R> {
         let senders = |which: &dyn Fn(NodeId) -> bool| {
             self.hosts.iter().map(|from| from.id).filter(|from| which(*from)).map(bit).sum()
         };
+        let has_usable_links = !self.network.has_rule_that_stops_messages(now);
         let host = |host: &Host<R>| HostFacts {
             responds: host.replica.is_some() && !host.paused,
             disk_works: host.disk.sync.usual_longest() <= sync && !self.is_held_up_by_disk(host),
             hears: senders(&|from| {
-                !self.is_held_up_by_disk(host) && self.network.is_usable(now, from, host.id, latency)
+                has_usable_links
+                    && !self.is_held_up_by_disk(host)
+                    && self.network.is_usable_without_rules(now, from, host.id, latency)
             }),
             hears_eventually: senders(&|from| !self.network.is_blocked(now, from, host.id)),
         };
@@ -103,8 +108,13 @@ impl<R: Replica> World<'_, R> {
             if facts.responds && is_reliable {
                 reliability.hosts |= bit(host.id);
                 reliability.sync = reliability.sync.max(host.disk.sync.usual_longest());
-                for from in self.hosts.iter().map(|from| from.id).filter(|from| *from != host.id) {
-                    match self.network.latency_and_loss(self.now(), from, host.id, latency) {
+                for from in self
+                    .hosts
+                    .iter()
+                    .map(|from| from.id)
+                    .filter(|from| *from != host.id && facts.hears & bit(*from) != 0)
+                {
+                    match self.network.latency_and_loss(from, host.id, latency) {
                         Some((usual, Ppm::ZERO)) => {
                             hears |= bit(from);
                             reliability.latency = reliability.latency.max(usual);

@@ -19,6 +19,7 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     /// Handles an event at a node. It is lost if the node is down, and waits if the node is paused or busy.
+    #[inline]
     pub(super) fn handle_node_event(&mut self, node: NodeId, event: Event<R>) -> Result<(), Stop> {
         if self.waits_for_disk(position(node)) && self.is_up(node) {
             return self.queue_behind_sync(position(node), event);
@@ -71,7 +72,7 @@ impl<R: Replica> World<'_, R> {
                 {
                     checkers.on_vote_request(to, facts.about);
                 }
-                self.observers.note(Record::Delivered { message: facts });
+                self.observers.note_frequent(Record::Delivered { message: facts });
                 if self.options.record {
                     self.describe_delivery(facts.kind, &message);
                 }

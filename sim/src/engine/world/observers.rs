@@ -62,9 +62,10 @@ impl<A: Application> Observers<A> {
         }
     }
 
+    #[inline(always)]
     pub(super) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Stop> {
         if self.details.is_some() {
-            self.add_detail(|| Detail::of(fact));
+            self.add_detail_of(fact.clone());
         }
         match &mut self.checkers {
             Some(checkers) => Ok(checkers.observe(fact)?),
@@ -74,6 +75,19 @@ impl<A: Application> Observers<A> {
 
     pub(super) fn note(&mut self, record: Record) {
         self.trace.note(self.now, self.steps, record);
+    }
+
+    /// The same for a kind of record that most steps have.
+    #[inline(always)]
+    pub(super) fn note_frequent(&mut self, record: Record) {
+        self.trace.note_inlined(self.now, self.steps, record);
+    }
+
+    /// It takes a copy, so that the caller's fact can stay in registers.
+    #[cold]
+    #[inline(never)]
+    fn add_detail_of(&mut self, fact: Fact<'_>) {
+        self.add_detail(|| Detail::of(&fact));
     }
 
     /// Records a detail. It is only made if the run is recorded.

@@ -68,6 +68,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Moves messages that may be sent now into `outgoing`. The others wait for their write.
     fn hold_back_messages(&mut self, node: usize) {
+        if self.effects.sends.is_empty() {
+            return;
+        }
         let host = &mut self.hosts[node];
         let durable = host.disk.synced();
         for (after, to, message) in self.effects.sends.drain(..) {
@@ -142,7 +145,7 @@ impl<R: Replica> World<'_, R> {
                 }
             }
             Ok(arrival) => {
-                self.observers.note(Record::Sent { message: facts, arrival });
+                self.observers.note_frequent(Record::Sent { message: facts, arrival });
                 if self.options.record {
                     self.describe_sending(facts.kind, &message);
                 }

@@ -108,7 +108,7 @@ impl<R: Replica> World<'_, R> {
             view.lease_until = (lease > Instant::default()).then(|| host.clock.earliest(lease)).flatten();
         }
         let View { role, term, commit, last, state_hash, .. } = *view;
-        self.observers.note(Record::Stepped { node, term, commit, last, state_hash });
+        self.observers.note_frequent(Record::Stepped { node, term, commit, last, state_hash });
         if (role, term) != (before.0, before.1) {
             if role == Role::Leader {
                 self.counts.elections += 1;

@@ -180,7 +180,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
         });
         move_all(&mut out.sends, &mut effects.sends, |send| (send.after, send.message.to, send.message));
         move_all(&mut out.replies, &mut effects.replies, |reply| (reply.token, reply.result));
-        effects.applied.append(&mut out.applied);
+        move_all(&mut out.applied, &mut effects.applied, |entry| entry);
         if !out.background_work.is_empty() {
             self.do_background_work(effects);
         }
