@@ -2,7 +2,7 @@
 //! requests meet a leader that is new, is leaving, or leads for the second time.
 
 use super::language::draw::Odds::{Always, Never};
-use super::language::schedule::{Impairment, Messages};
+use super::language::schedule::{Impairment, Messages, millis};
 use super::language::script::{LATENCY, ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
@@ -28,6 +28,9 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     script.settle();
     let is_patient = script.draw.one_in(3);
+    if !is_patient && script.system.has(Feature::LeadershipTransfer) && script.draw.one_in(5) {
+        return script.failed_transfers();
+    }
     for _ in 0..script.draw.between(1, 3) {
         script.handover(is_patient);
         script.wait_one_of(&[Span::millis(4), ROUNDS, script.heartbeat(), script.timeouts(2)]);
@@ -64,14 +67,7 @@ impl Script<'_> {
                 self.release(100);
             }
             3 if self.system.has(Feature::StepDown) => self.schedule.act(Action::StepDown {}),
-            4..7 if self.system.has(Feature::LeadershipTransfer) => {
-                // A transfer meets an election.
-                let candidate = self.draw.any_of(&[next, self.victim]);
-                self.schedule.act(Action::Campaign(Target::Node(candidate)));
-                self.wait_up_to(2);
-                self.schedule.act(Action::TransferLeadership(Target::Node(next)));
-                self.make_leader(next);
-            }
+            4..7 if self.system.has(Feature::LeadershipTransfer) => self.transfer_during_campaign(next),
             7 => {
                 self.restart(Target::Node(old));
                 self.wait_for_election(next);
@@ -81,6 +77,46 @@ impl Script<'_> {
             10 | 11 if !is_patient && next != old => self.fade_away(next),
             _ => self.elect(next),
         }
+    }
+
+    /// A node campaigns just before a transfer, or while its message is under way. What that leaves behind may show only at
+    /// the next election.
+    fn transfer_during_campaign(&mut self, next: u64) {
+        let candidate = self.draw.any_of(&[next, self.victim]);
+        let [campaign, transfer] =
+            [Action::Campaign(Target::Node(candidate)), Action::TransferLeadership(Target::Node(next))];
+        for action in if self.draw.one_in(4) { [campaign, transfer] } else { [transfer, campaign] } {
+            self.schedule.act(action);
+            self.schedule.wait(Span::millis(self.draw.below(millis(LATENCY))));
+        }
+        self.schedule.wait(self.heartbeat());
+        if !self.draw.one_in(4) {
+            self.schedule.impair_for(&[Impairment::Down(self.leader)], self.timeouts(4));
+            self.schedule.wait(self.timeouts(4));
+        }
+        self.make_leader(next);
+    }
+
+    /// An operator tries again and again to hand over to a node that does not answer. The leader is replaced in the middle of
+    /// that, and then leads again with whatever the attempts have left behind.
+    fn failed_transfers(&mut self) {
+        let (old, target) = (self.leader, self.victim);
+        self.choose(&[InflightMessages(&[(1, 1), (64, 1)])]);
+        self.schedule.impair(&[Impairment::Drop(Messages::of_link(target, old))]);
+        self.write();
+        self.schedule.wait(Span(3 * LATENCY.0));
+        for attempt in 0..self.draw.of(&[(1, 1), (2, 3), (3, 1)]) {
+            if 0 < attempt {
+                self.schedule.wait(Span(self.timeouts(1).0 + LATENCY.0));
+            }
+            self.schedule.act(Action::TransferLeadership(Target::Node(target)));
+        }
+        self.wait_up_to(2);
+        let next = self.bystander();
+        self.overthrow(next);
+        self.release(100);
+        self.schedule.wait(self.heartbeat());
+        self.appoint(old);
     }
 
     /// A leader takes a write that it cannot commit, is replaced, and leads again. The client keeps asking it.

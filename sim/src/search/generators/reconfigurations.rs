@@ -1,7 +1,7 @@
 //! Changes of the membership, of which some nodes learn late or never. Then only a quorum survives, whose members may disagree
 //! on who has a vote, or the old and the new quorum are separated.
 
-use super::language::draw::Odds::{AllButOneIn, Always, Never};
+use super::language::draw::Odds::{AllButOneIn, Always, Never, OneIn};
 use super::language::moves::Act;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{ROUNDS, Script};
@@ -18,6 +18,9 @@ pub(super) fn write(script: &mut Script<'_>) {
         && script.draw.one_in(6)
     {
         return disjoint_quorums(script);
+    }
+    if script.varies(5) {
+        return restart_after_change(script);
     }
     let nodes = script.draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
     script.cluster_of(nodes, 100);
@@ -65,6 +68,15 @@ pub(super) fn write(script: &mut Script<'_>) {
             script.schedule.wait(done)
         }
     }
+    if script.varies(3) {
+        // The victim campaigns alone, so that its term rises far above the others.
+        script.isolate_victim();
+        script.write();
+        for _ in 0..10 {
+            script.act(Act::Campaign);
+            script.schedule.wait(Span::millis(3));
+        }
+    }
     for _ in 0..script.draw.below(3) {
         match script.draw.below(6) {
             0 | 1 => script.restart(Target::Node(script.leader)),
@@ -82,6 +94,25 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
 }
 
+/// One change, which only the leader stores, or which is complete. Then nodes restart, and must tell from their disks who has
+/// a vote. In a cluster of even size, the loss of a voter changes the size of a quorum.
+fn restart_after_change(script: &mut Script<'_>) {
+    let nodes = script.draw.of(&[(2, 2), (3, 1), (4, 2)]);
+    script.cluster_of(nodes, 100);
+    script.prepare_moves();
+    script.choose(&[SurvivingQuorum(AllButOneIn(4))]);
+    script.start();
+    script.settle();
+    let (leader, is_alone) = (script.leader, script.draw.one_in(2));
+    if is_alone {
+        script.schedule.impair(&[Impairment::Separate(leader, leader)]);
+    }
+    script.change_membership(is_alone);
+    script.schedule.wait(if is_alone { ROUNDS } else { script.timeouts(3) });
+    let node = script.draw.any_of(&[Target::Node(leader), Target::All]);
+    script.restart(node);
+}
+
 /// The cluster grows from three voters to five, or shrinks from five to three, while the victim is away. It may learn a part of
 /// that. Then it campaigns among a majority of the first voters, while the others take a write.
 fn disjoint_quorums(script: &mut Script<'_>) {
@@ -91,6 +122,8 @@ fn disjoint_quorums(script: &mut Script<'_>) {
     let grows = !script.draw.one_in(3);
     script.cluster_of(5, 600);
     script.choose(&[Learner(Never), CheckQuorum(Never), Leases(Never)]);
+    // The victim must catch up in few writes, and its voters have just heard the leader.
+    script.choose(&[BatchEntries(&[(64, 7), (1, 1)]), PreVote(OneIn(8))]);
     match (grows, system.has(Feature::Learners)) {
         (true, true) => script.scenario.cluster.learners = vec![4, 5],
         (true, false) => script.choose(&[Nodes(&[(3, 1)]), Spares(&[(2, 1)])]),
@@ -102,7 +135,11 @@ fn disjoint_quorums(script: &mut Script<'_>) {
     script.victim = victim;
     script.start();
     script.settle();
-    script.cut_off(false);
+    if script.draw.one_in(3) {
+        script.cut_off(false)
+    } else {
+        script.isolate_victim()
+    }
     for node in [4, 5] {
         let changed = vec![Target::Node(node)];
         let (add, remove) = if grows { (changed, Vec::new()) } else { (Vec::new(), changed) };
@@ -112,7 +149,11 @@ fn disjoint_quorums(script: &mut Script<'_>) {
     }
     script.release(100);
     if !script.draw.one_in(4) {
-        script.impair_disk(victim);
+        if script.draw.one_in(3) {
+            script.impair_disk(victim)
+        } else {
+            script.schedule.impair(&[Impairment::LoseWrites(victim)])
+        }
         script.schedule.wait(script.heartbeat());
         script.release(100);
     }

@@ -2,10 +2,10 @@
 //! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
 //! which a client looks.
 //!
-//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of six plots, each of which
+//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of seven plots, each of which
 //! leads to a situation that every protocol with a leader has to handle.
 
-use super::language::draw::Odds::Always;
+use super::language::draw::Odds::{Always, Never};
 use super::language::moves::Act;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{ROUNDS, Script};
@@ -23,6 +23,7 @@ enum Plot {
     ForgottenWrite,
     TroubledTransfer,
     LateMessage,
+    ReturningLeader,
     Free,
 }
 
@@ -38,9 +39,11 @@ pub(super) fn write(script: &mut Script<'_>) {
         (Plot::Free, 3),
     ]);
     let plot = if script.varies(12) { Plot::LateMessage } else { plot };
+    let plot = if script.varies(20) { Plot::ReturningLeader } else { plot };
     let nodes = script.draw.of(match plot {
         // A minority of two needs five nodes.
         Plot::MinorityWrite => &[(3, 2), (5, 3)],
+        Plot::ReturningLeader => &[(5, 1)],
         Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite | Plot::LateMessage => {
             &[(3, 6), (4, 1), (5, 1)]
         }
@@ -52,6 +55,10 @@ pub(super) fn write(script: &mut Script<'_>) {
     // A transfer is the one way to a new leader that does not wait for a lease to end.
     if plot == Plot::TroubledTransfer && system.has(Feature::Leases) && script.draw.one_in(2) {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
+    }
+    if plot == Plot::ReturningLeader {
+        // Three of five voters must elect a leader at once.
+        script.choose(&[Learner(Never), Leases(Never)]);
     }
     script.prepare_moves();
     let is_diverged = matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.one_in(4);
@@ -65,7 +72,9 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     script.start();
     // The first impairment hits the election, the first entry, or a settled cluster.
-    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite) && (is_diverged || script.draw.one_in(3)) {
+    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite | Plot::ReturningLeader)
+        && (is_diverged || script.draw.one_in(3))
+    {
         script.wait_up_to(3);
     } else {
         script.settle();
@@ -87,6 +96,7 @@ pub(super) fn write(script: &mut Script<'_>) {
         }
         Plot::TroubledTransfer => script.troubled_transfer(),
         Plot::LateMessage => script.late_message(),
+        Plot::ReturningLeader => script.returning_leader(),
         Plot::Free => script.free_stages(),
     }
 }
@@ -326,6 +336,46 @@ impl Script<'_> {
         }
         outsiders.push(victim);
         let next = self.draw.any_of(&outsiders);
+        self.wait_for_election(next);
+        self.probe(old);
+    }
+
+    /// A node leads twice, and another leader replaces its entries in between. In its second term it gets the replies of its
+    /// first, from a follower that has noticed nothing.
+    fn returning_leader(&mut self) {
+        let (old, victim) = (self.leader, self.victim);
+        self.choose(&[HeartbeatMillis(&[(30, 1)])]);
+        self.reach_only(victim);
+        self.delay(Messages::of_link(victim, old), victim);
+        self.write();
+        // Some leaders send entries only with a heartbeat.
+        self.schedule.wait(self.heartbeat());
+        self.schedule.impair(&[Impairment::Drop(Messages::to(victim))]);
+        // Where leaders take turns, all others come first.
+        let in_turn = !self.system.shows_raft_state() && self.draw.one_in(2);
+        let others = if in_turn {
+            Vec::from_iter(old + 1..=self.scenario.cluster.nodes)
+        } else {
+            vec![self.bystander()]
+        };
+        for next in others {
+            self.overthrow(next);
+            self.victim = victim;
+            self.schedule.release_drops_from(old);
+        }
+        self.write();
+        self.schedule.wait(Span(2 * self.heartbeat().0));
+        self.appoint(old);
+        // With the old reply, one more follower may seem to make a majority.
+        let reached = self.bystander();
+        self.reach_only(reached);
+        self.write();
+        self.wait_up_to(3);
+        self.schedule.release_messages();
+        self.schedule.wait(self.heartbeat());
+        self.schedule.release_all_but_messages();
+        self.schedule.cut_off(&[old, reached]);
+        let next = self.bystander();
         self.wait_for_election(next);
         self.probe(old);
     }

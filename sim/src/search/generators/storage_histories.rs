@@ -3,7 +3,7 @@
 //! where one leaves a state that the next does not expect. In the end the node leads, so that what it has stored counts.
 
 use super::language::draw::Odds::{AllButOneIn, Never, OneIn};
-use super::language::schedule::{Impairment, Messages};
+use super::language::schedule::{Impairment, Messages, SYNC};
 use super::language::script::{LATENCY, ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
@@ -24,7 +24,7 @@ enum Event {
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
-    let is_passed_on = script.draw.one_in(4);
+    let is_passed_on = script.draw.one_in(6);
     let nodes = if is_passed_on { 5 } else { script.draw.of(&[(3, 8), (4, 1), (5, 1)]) };
     script.cluster_of(nodes, 600);
     script.choose(&[CheckQuorum(Never), Leases(Never), HeartbeatMillis(&[(50, 1)])]);
@@ -33,6 +33,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     if is_passed_on {
         script.choose(&[
             Learner(Never),
+            PreVote(Never),
             SnapshotInterval(&[(1_000, 1)]),
             BatchEntries(&[(1, 1)]),
             InflightMessages(&[(1, 1)]),
@@ -51,7 +52,6 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.victim = second;
     }
     if is_passed_on {
-        script.diverge_logs_with_outvoted_victim();
         return script.pass_storage_on();
     }
     if script.draw.one_in(6) {
@@ -59,12 +59,17 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     script.start();
     script.settle();
-    for _ in 0..script.draw.of(&[(1, 3), (2, 2), (3, 1)]) {
+    let loses_acknowledgements = script.draw.one_in(4);
+    for _ in u64::from(loses_acknowledgements)..script.draw.of(&[(1, 3), (2, 2), (3, 1)]) {
         script.leave_and_return();
+    }
+    if loses_acknowledgements {
+        // This comes last, because a new leader or a later snapshot would free a node that is stuck.
+        return script.lose_acknowledgements();
     }
     if script.draw.one_in(2) {
         let old = script.leader;
-        script.elect(script.victim);
+        script.appoint(script.victim);
         script.probe(old);
     }
 }
@@ -100,6 +105,33 @@ impl Script<'_> {
         self.schedule.wait(self.heartbeat());
     }
 
+    /// The victim stores entries, but the leader does not learn that, and will send them again. Before it does, either of
+    /// them compacts its log.
+    fn lose_acknowledgements(&mut self) {
+        let (leader, victim) = (self.leader, self.victim);
+        let learns_of_commit = self.draw.one_in(2);
+        if learns_of_commit {
+            // A leader that waits for each reply sends the later entries together with their commit.
+            self.schedule.impair(&[Impairment::Hold(Messages::from(victim))]);
+            self.append_entries();
+            self.schedule.wait(ROUNDS);
+            self.schedule.release_messages();
+        }
+        self.schedule.impair(&[Impairment::Drop(Messages::from(victim))]);
+        self.append_entries();
+        if learns_of_commit {
+            self.schedule.wait(self.heartbeat());
+        } else {
+            self.schedule.impair(&[Impairment::Drop(Messages::to(victim))]);
+            self.wait_up_to(2);
+        }
+        // A node can only compact what it knows to be committed.
+        let node = self.draw.of(&[(victim, 3 * u32::from(learns_of_commit)), (leader, 1)]);
+        self.schedule.act(Action::TakeSnapshot(Target::Node(node)));
+        self.schedule.wait(ROUNDS);
+        self.storage_events(0, 1);
+    }
+
     /// A round trip takes longer than a heartbeat, so that the leader may send everything twice, while clients write.
     fn slow_return(&mut self) {
         let delay = Span(self.draw.between(1, 2) * self.heartbeat().0);
@@ -112,7 +144,7 @@ impl Script<'_> {
     /// The victim leads, appends entries that reach no other node, and is replaced.
     fn keep_uncommitted_entries(&mut self) {
         let (victim, voters) = (self.victim, self.voters.clone());
-        self.elect(victim);
+        self.appoint(victim);
         self.schedule.wait(ROUNDS);
         // If it still hears the others, its entries are replaced at once, perhaps while it writes them.
         let listens = self.draw.one_in(3);
@@ -123,6 +155,9 @@ impl Script<'_> {
             self.schedule.impair(&[Impairment::SlowDisk(victim, sync)]);
         }
         self.append_entries();
+        // Its log may be longer than the one that replaces it.
+        (0..self.draw.of(&[(0, 3), (10, 1)]))
+            .for_each(|_| self.schedule.write_other_key(Target::Node(victim)));
         let next = self.bystander();
         self.wait_for_election(next);
         (self.victim, self.voters) = (victim, voters);
@@ -198,23 +233,22 @@ impl Script<'_> {
     /// brings the first one up to date.
     fn pass_storage_on(&mut self) {
         let heir = self.bystander();
+        let entries = self.diverge_logs_with_outvoted_victim(heir);
         self.isolate_victim();
-        let late = Span(self.draw.between(2, 5) * ROUNDS.0);
-        if self.draw.one_in(2) {
-            self.schedule.impair_for(&[Impairment::Down(heir)], late);
-            self.start();
-            self.schedule.wait(late);
-        } else {
-            // It still votes, but learns of commits before it has stored the entries.
-            self.start();
-            self.schedule.wait(Span(3 * LATENCY.0));
-            self.schedule.impair_for(&[Impairment::StallDisk(heir)], Span(late.0 + self.heartbeat().0));
-            self.schedule.wait(late);
-        }
-        self.wait_up_to(12);
+        let catch_up = Span(self.heartbeat().0 + entries * (2 * LATENCY.0 + SYNC.0));
+        self.start();
+        // It votes, but learns of commits before it has stored all entries.
+        self.schedule.wait(Span(2 * LATENCY.0));
+        let slow = Impairment::SlowDisk(heir, Span::millis(self.draw.between(40, 80)));
+        self.schedule.impair(&[self.draw.of(&[(slow, 1), (Impairment::StallDisk(heir), 2)])]);
+        self.schedule.wait(catch_up);
+        self.wait_up_to(10);
         self.schedule.act(Action::TakeSnapshot(Target::Node(heir)));
-        self.schedule.wait(self.heartbeat());
-        self.elect(heir);
+        self.schedule.release(&mut |impairment| {
+            matches!(impairment, Impairment::SlowDisk(..) | Impairment::StallDisk(_))
+        });
+        self.schedule.wait(catch_up);
+        self.appoint(heir);
         self.release(100);
         self.wait_up_to(14);
         self.storage_events(0, 2);

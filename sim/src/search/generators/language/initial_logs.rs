@@ -54,21 +54,23 @@ impl Script<'_> {
             disks.into_iter().zip(1..).map(|(disk, node)| InitialDisk { node, ..disk }).collect();
     }
 
-    /// The same, but mostly the log of the victim ends in a later term than that of the leader (Raft Figure 8).
-    pub(crate) fn diverge_logs_with_outvoted_victim(&mut self) {
-        for _ in 0..16 {
-            self.diverge_logs();
-            let disks = &self.scenario.cluster.initial;
-            let is_outvoted = |disk: &&InitialDisk| {
-                !disks[0].log.is_empty()
-                    && disks[0].log.last() < disk.log.last()
-                    && !disk.log.starts_with(&disks[0].log)
-            };
-            if let Some(outvoted) = disks.iter().find(is_outvoted) {
-                self.victim = outvoted.node;
-                return;
-            }
+    /// The leader and the victim have each led a term, the victim the later one, and neither reached a majority (Raft Figure 8).
+    /// The `follower` may have some entries of the leader. Returns the length of the leader's log.
+    pub(crate) fn diverge_logs_with_outvoted_victim(&mut self, follower: u64) -> u64 {
+        let (common, older, newer) = (self.draw.below(2), self.draw.between(1, 8), self.draw.between(1, 8));
+        let shared = if 4 < self.voters.len() { self.draw.between(1, older) } else { 0 };
+        let disk = |node| {
+            let own = [(self.leader, 2, older), (follower, 2, shared), (self.victim, 3, newer)]
+                .into_iter()
+                .filter(|own| own.0 == node);
+            let own = own.flat_map(|(_, term, count)| repeat_n(term, count as usize));
+            InitialDisk { node, term: 3, vote: None, log: repeat_n(1, common as usize).chain(own).collect() }
+        };
+        // Of two voters, one would have needed the other's vote.
+        if 2 < self.voters.len() {
+            self.start_from((1..=self.scenario.cluster.nodes).map(disk).collect());
         }
+        common + older
     }
 }
 

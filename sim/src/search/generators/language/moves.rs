@@ -240,6 +240,32 @@ impl Script<'_> {
         self.schedule.wait(Span(5 * LATENCY.0));
     }
 
+    /// As [`Self::elect`], but in the way that works most often, for a plot whose next moves depend on the result.
+    pub(crate) fn appoint(&mut self, next: u64) {
+        if self.system.has(Feature::LeadershipTransfer) {
+            self.schedule.act(Action::TransferLeadership(Target::Node(next)));
+            self.make_leader(next);
+            self.schedule.wait(ROUNDS);
+        } else {
+            self.overthrow(next);
+        }
+    }
+
+    /// `next` campaigns while the leader is alive, and no other node remembers that leader.
+    pub(crate) fn overthrow(&mut self, next: u64) {
+        self.restart_all_but(&[next, self.leader]);
+        self.schedule.act(Action::Campaign(Target::Node(next)));
+        self.make_leader(next);
+        self.schedule.wait(ROUNDS);
+    }
+
+    /// After a restart, no voter knows a leader to which it could be loyal.
+    fn restart_all_but(&mut self, spared: &[u64]) {
+        for other in (1..=self.scenario.cluster.nodes).filter(|other| !spared.contains(other)) {
+            self.restart(Target::Node(other));
+        }
+    }
+
     /// Tries to make `next` the leader so that the old one does not learn of it. That one may still reach the victim.
     pub(crate) fn depose(&mut self, next: u64) {
         let old = self.leader;
@@ -283,11 +309,8 @@ impl Script<'_> {
     /// A node campaigns, often twice: its first attempt may only tell it how far behind it is.
     pub(crate) fn campaign(&mut self, node: u64) {
         if self.draw.one_in(3) {
-            // After a restart, no voter knows a leader to which it could be loyal.
             let spared = [node, self.leader, self.draw.any_of(&[node, self.victim])];
-            for other in (1..=self.scenario.cluster.nodes).filter(|other| !spared.contains(other)) {
-                self.restart(Target::Node(other));
-            }
+            self.restart_all_but(&spared);
         }
         self.schedule.act(Action::Campaign(Target::Node(node)));
         if self.draw.one_in(2) {
