@@ -105,8 +105,10 @@ impl Script<'_> {
     /// A leader is replaced without learning of it. While clients still ask it, it hears what was sent in its own time.
     pub(crate) fn deposed_leader(&mut self) {
         if !self.draw.one_in(8) {
-            let from = self.draw.of(&[(Some(self.victim), 2), (None, 1)]);
-            self.delay(Messages { from, ..Messages::to(self.leader) }, self.victim);
+            if self.draw.one_in(2) {
+                self.delay(Messages::to(self.leader), self.victim);
+            }
+            self.delay(Messages::of_link(self.victim, self.leader), self.victim);
         }
         for act in [Act::Read, Act::Write] {
             if !self.draw.one_in(4) {
@@ -118,6 +120,10 @@ impl Script<'_> {
         let next = self.bystander();
         self.depose(next);
         self.probe(old);
+        // The leader reacts to the other replies before it gets those of the victim.
+        self.schedule
+            .release(&mut |impairment| matches!(impairment, Impairment::Hold(Messages { from: None, .. })));
+        self.wait_up_to(2);
         self.schedule.release_messages();
         self.schedule.wait_for_released();
         if self.draw.one_in(3) {

@@ -9,6 +9,7 @@ use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
 use crate::scenario::model::{Action, CRASH_POINTS, FaultPointRule};
 use crate::scenario::scalar::Target;
 
@@ -108,28 +109,42 @@ impl Script<'_> {
     /// The victim stores entries, but the leader does not learn that, and will send them again. Before it does, either of
     /// them compacts its log.
     fn lose_acknowledgements(&mut self) {
-        let (leader, victim) = (self.leader, self.victim);
-        let learns_of_commit = self.draw.one_in(2);
-        if learns_of_commit {
-            // A leader that waits for each reply sends the later entries together with their commit.
-            self.schedule.impair(&[Impairment::Hold(Messages::from(victim))]);
-            self.append_entries();
-            self.schedule.wait(ROUNDS);
-            self.schedule.release_messages();
-        }
-        self.schedule.impair(&[Impairment::Drop(Messages::from(victim))]);
-        self.append_entries();
-        if learns_of_commit {
-            self.schedule.wait(self.heartbeat());
+        self.choose(&[TrailingEntries(&[(0, 5), (1, 1)])]);
+        if self.draw.one_in(2) {
+            self.compact_at_victim()
         } else {
-            self.schedule.impair(&[Impairment::Drop(Messages::to(victim))]);
-            self.wait_up_to(2);
+            self.compact_at_leader()
         }
-        // A node can only compact what it knows to be committed.
-        let node = self.draw.of(&[(victim, 3 * u32::from(learns_of_commit)), (leader, 1)]);
-        self.schedule.act(Action::TakeSnapshot(Target::Node(node)));
-        self.schedule.wait(ROUNDS);
         self.storage_events(0, 1);
+    }
+
+    fn compact_at_victim(&mut self) {
+        let replies = Messages::from(self.victim);
+        // A leader that waits for each reply then sends the later entries together with their commit.
+        self.schedule.impair(&[Impairment::Hold(replies)]);
+        self.append_entries();
+        self.schedule.wait(ROUNDS);
+        self.schedule.release_messages();
+        self.schedule.impair(&[Impairment::Drop(replies)]);
+        self.append_entries();
+        self.schedule.wait(self.heartbeat());
+        self.schedule.act(Action::TakeSnapshot(Target::Node(self.victim)));
+        self.schedule.wait(ROUNDS);
+    }
+
+    /// The snapshot may end before the last entry of the victim, which has not learned of any commit.
+    fn compact_at_leader(&mut self) {
+        self.schedule.impair(&[Impairment::Drop(Messages::from(self.victim))]);
+        for _ in 0..2 {
+            self.write();
+            self.schedule.wait(LATENCY);
+        }
+        let kind = self.system.shows_raft_state().then_some(MessageKind::AppendEntries);
+        self.schedule.impair(&[Impairment::Drop(Messages { kind, ..Messages::to(self.victim) })]);
+        self.wait_up_to(2);
+        self.schedule.act(Action::TakeSnapshot(Target::Node(self.leader)));
+        // Until the leader has given up waiting for the replies.
+        self.schedule.wait(Span(self.timeouts(1).0 + self.heartbeat().0));
     }
 
     /// A round trip takes longer than a heartbeat, so that the leader may send everything twice, while clients write.
@@ -160,6 +175,9 @@ impl Script<'_> {
             .for_each(|_| self.schedule.write_other_key(Target::Node(victim)));
         let next = self.bystander();
         self.wait_for_election(next);
+        if self.draw.one_in(3) {
+            self.restart(Target::Node(victim));
+        }
         (self.victim, self.voters) = (victim, voters);
     }
 
