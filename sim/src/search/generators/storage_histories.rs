@@ -70,7 +70,12 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     if script.draw.one_in(2) {
         let old = script.leader;
-        script.appoint(script.victim);
+        // A learner is told to campaign too, and must refuse.
+        if script.voters.contains(&script.victim) {
+            script.appoint(script.victim)
+        } else {
+            script.overthrow(script.victim)
+        }
         script.probe(old);
     }
 }
