@@ -26,6 +26,8 @@ pub(crate) struct Fields {
     reads: Vec<Vec<ValueNumber>>,
     /// For each item the values that it writes.
     writes: Vec<Vec<ValueNumber>>,
+    /// For each item a bit per field that it reads, and per field that it writes. Several fields may share a bit.
+    masks: Vec<[u64; 2]>,
 }
 
 impl Fields {
@@ -49,7 +51,7 @@ impl Fields {
             list.iter().map(|value| values.insert_full(*value).0 as u32).collect()
         };
         let mut reads: Vec<_> = effects.iter().map(|effect| numbers(&effect.reads)).collect();
-        let writes = effects.iter().map(|effect| numbers(&effect.writes)).collect();
+        let writes: Vec<_> = effects.iter().map(|effect| numbers(&effect.writes)).collect();
         let read_values = reads.iter().flatten().fold(count, |end, value| end.max(*value as usize + 1));
         let fields =
             values.iter().map(|(field, _)| values.get_index_of(&(*field, None)).expect("it is used") as u32);
@@ -63,13 +65,18 @@ impl Fields {
             reads.sort_by_key(|value| (field_of[*value as usize], *value));
             reads.dedup();
         }
-        Some(Self { count, field_of, read_values, reads, writes })
+        let mask = |values: &Vec<ValueNumber>| {
+            values.iter().fold(0, |mask, value| mask | 1 << (field_of[*value as usize] % 64))
+        };
+        let masks = reads.iter().zip(&writes).map(|(reads, writes)| [mask(reads), mask(writes)]).collect();
+        Some(Self { count, field_of, read_values, reads, writes, masks })
     }
 
     /// Lets the first item, a checkpoint, write what it has read: see [`Part::start_at`](crate::part::Part::start_at).
     /// `None` if it does not name a value for every field.
     pub(crate) fn starting_at_checkpoint(mut self) -> Option<Self> {
         std::mem::swap(&mut self.reads[0], &mut self.writes[0]);
+        self.masks[0].reverse();
         let fields = self.writes[0].iter().map(|value| self.field_of(*value));
         (self.reads[0].is_empty() && fields.eq(0..self.count)).then_some(self)
     }
@@ -89,6 +96,14 @@ impl Fields {
 
     pub(crate) fn writes(&self, item: u32) -> &[ValueNumber] {
         &self.writes[item as usize]
+    }
+
+    /// Whether it is evident that neither item writes a field that the other one uses.
+    #[inline]
+    pub(crate) fn are_disjoint(&self, left: u32, right: u32) -> bool {
+        let ([reads, writes], [other_reads, other_writes]) =
+            (self.masks[left as usize], self.masks[right as usize]);
+        writes & (other_reads | other_writes) == 0 && reads & other_writes == 0
     }
 
     /// Whether no answer is possible because of this value.

@@ -23,7 +23,7 @@ impl Search {
         let items = &part.items;
         let mut candidates = self.candidates.split_off(start);
         if part.has_any && part.positions.is_empty() {
-            let independent = self.independent(selection, items);
+            let independent = self.independent(selection, part);
             candidates.retain(|candidate| independent.binary_search(candidate).is_err());
         }
         let is_unread = |candidate: &u32| match items[*candidate as usize] {
@@ -61,14 +61,18 @@ impl Search {
     ///
     /// An item cannot wait if it ends no later than the urgent one, or does not commute with one that cannot wait. In any
     /// order, the others can be moved behind the urgent item without a change of an answer.
-    fn independent<M: Model>(&mut self, selection: &Selection<M>, items: &[Item]) -> &[u32] {
+    fn independent<M: Model>(&mut self, selection: &Selection<M>, part: &Part<M::State>) -> &[u32] {
+        let items = &part.items;
         let Some(urgent) = self.urgent else { return &[] };
         let command = |item: u32| selection.view(&items[item as usize]).command;
         let ends_first = |item: &mut u32| items[*item as usize].end <= items[urgent as usize].end;
         let mut dependent: Vec<u32> = self.concurrent.extract_if(.., ends_first).collect();
         while let Some(item) = dependent.pop() {
             self.steps += self.concurrent.len() as u64;
-            let depends = |other: &mut u32| !selection.model.commute(command(item), command(*other));
+            let depends = |other: &mut u32| {
+                !part.fields.as_ref().is_some_and(|fields| fields.are_disjoint(item, *other))
+                    && !selection.model.commute(command(item), command(*other))
+            };
             dependent.extend(self.concurrent.extract_if(.., depends));
         }
         &self.concurrent

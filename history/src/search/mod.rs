@@ -426,8 +426,8 @@ impl Search {
         };
         self.look_ahead.count(item, change);
         match &part.fields {
-            Some(fields) if is_done => self.field_values.apply(fields, number, item.is_required),
-            Some(fields) => self.field_values.undo(fields, number, item.is_required),
+            Some(fields) if is_done => self.field_values.apply(fields, number),
+            Some(fields) => self.field_values.undo(fields, number, item),
             None => {}
         }
         if part.positions.get(number as usize).is_some_and(Option::is_some) {
