@@ -327,3 +327,28 @@ fn the_member_that_a_large_set_has_lost_is_named() {
         assert!(verdict.contains(reason), "{verdict}");
     }
 }
+
+#[test]
+fn a_violation_among_repeated_values_is_explained_by_a_few_reads() {
+    let mut history = "process,f,value,start,end\n".to_owned();
+    for time in 1..200 {
+        let end = if time % 5 == 0 { String::new() } else { (time + 9).to_string() };
+        history +=
+            &format!("{time},txn,[[w {} {}] [w {} 2]],{time},{end}\n", time % 4, 2 + time % 3, time % 7);
+    }
+    history += "1,txn,[[w 0 1] [w 1 1]],301,302\n1,txn,[[w 0 1] [w 1 1]],303,304\n";
+    history += "2,txn,[[r 0 1] [w 1 2]],305,307\n3,txn,[[r 1 1] [w 0 2]],306,308\n";
+    insta::assert_snapshot!(verdict(&history, usize::MAX), @r"
+        violation after 203 of 203: read 1 1, write 0 2 of process 3 is impossible: it is T1, and no order of all writes gives the reads below.
+        T1 read 1 from the register 1, and wrote 2 to the register 0.
+        T2 read 1 from the register 0, and wrote 2 to the register 1.
+        T2 is read 0 1, write 1 2 of process 2.
+    ");
+}
+
+#[test]
+fn a_stale_read_of_a_repeated_value_names_the_write_that_replaced_it() {
+    let history = "process,f,value,start,end\n1,txn,[[w 0 1]],1,2\n1,txn,[[w 0 1]],3,4\n2,txn,[[w 0 2]],5,6\n3,txn,[[r 0 1]],7,8\n";
+    let verdict = verdict(history, usize::MAX);
+    assert!(verdict.contains("T2 wrote 2 to the register 0, and ended before T1 began."), "{verdict}");
+}

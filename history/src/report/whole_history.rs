@@ -1,19 +1,24 @@
 //! Checks a history that is in memory as a whole, and explains a violation by a [contradiction](super::contradiction).
 
 use super::any_model::{Answer, AnyModel, Command};
-use super::contradiction::Contradiction;
+use super::contradiction::{Contradiction, INVOLVED_MAX, among_few_reads};
 use super::timeline::shortened;
 use super::{Counterexample, Detail, Report, ReportedVerdict, TEXT_MAX, counterexample, report_verdict};
 use crate::formats::History;
 use crate::models::{CounterCommand, Keyed, KeyedCommand};
 use crate::selected_operations::Selection;
 use crate::split_by_key::Parts;
-use crate::{Budget, Explanation, InvalidHistory, Model, Outcome, Verdict, check};
+use crate::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
 
 type AnyHistory = History<KeyedCommand<Command>, Answer>;
+type AnyOperation = Operation<KeyedCommand<Command>, Answer>;
 
 /// The budget of the general explanation for transactions, whose steps take longest.
-const EXPLANATION_STEPS: u64 = 200_000_000;
+const EXPLANATION_STEPS: u64 = 50_000_000;
+
+/// The steps for transactions take several times as long as others. So each search gets one of this many, unless the
+/// length of the history alone needs more.
+const TRANSACTIONS_SHARE: u64 = 8;
 
 /// The general search tries each subset of the additions to a counter whose outcome is unknown. With more than these it
 /// succeeds early or never, so it gets only one of [`COUNTER_SHARE`] steps.
@@ -26,11 +31,8 @@ pub(super) fn report_whole(
     mut budget: Budget,
     detail: Detail,
 ) -> Result<Report, InvalidHistory> {
-    let violated = |found| Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
-    // Before the search gives up at a cycle of these, it tries all orders of the earlier transactions.
-    let needs_search = matches!(model.0, AnyModel::Transactions(_));
-    if needs_search && let Some(found) = earliest_contradiction(model, history)? {
-        return violated(found);
+    if matches!(model.0, AnyModel::Transactions(_)) {
+        return report_transactions(model, history, budget, detail);
     }
     let mut unknown = history.operations.iter().filter(|operation| {
         operation.outcome == Outcome::Unknown
@@ -42,30 +44,81 @@ pub(super) fn report_whole(
     {
         budget.steps /= COUNTER_SHARE;
     }
-    let mut verdict = check(model, &history.operations, budget)?;
-    if let Verdict::NotLinearizable(violation) = &mut verdict {
-        if needs_search {
-            violation.budget.steps = budget.steps.min(EXPLANATION_STEPS);
-        } else if detail == Detail::Counterexample
-            && let Some(found) = earliest_contradiction(model, history)?
-        {
-            return violated(found);
-        }
+    let verdict = check(model, &history.operations, budget)?;
+    if matches!(verdict, Verdict::NotLinearizable(_))
+        && detail == Detail::Counterexample
+        && let Some(found) = earliest_contradiction(model, history, &|part| model.0.contradiction(part))?
+    {
+        return Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
     }
     Ok(report_verdict(model, history, verdict, detail))
+}
+
+/// Before the search gives up at a violation, it tries all orders of the earlier transactions. So the long search comes last.
+fn report_transactions(
+    model: &Keyed<AnyModel>,
+    history: &AnyHistory,
+    budget: Budget,
+    detail: Detail,
+) -> Result<Report, InvalidHistory> {
+    let violated = |found| Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
+    if let Some(found) = earliest_contradiction(model, history, &|part| model.0.contradiction(part))? {
+        return violated(found);
+    }
+    let all = &history.operations;
+    let short = Budget { steps: budget.attempt(0, all.len()) };
+    let mut verdict = check(model, all, short)?;
+    let needs_reads = match verdict {
+        Verdict::Linearizable(_) => false,
+        Verdict::NotLinearizable(_) => detail == Detail::Counterexample,
+        Verdict::Undecided(_) => true,
+    };
+    let find = |part: &[&AnyOperation]| {
+        among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / TRANSACTIONS_SHARE))
+    };
+    if needs_reads && let Some(mut found) = earliest_contradiction(model, history, &find)? {
+        abridge(&mut found);
+        return violated(found);
+    }
+    let long = Budget { steps: budget.attempt(1, all.len()).max(budget.steps / TRANSACTIONS_SHARE) };
+    if matches!(verdict, Verdict::Undecided(_)) && short != long {
+        verdict = check(model, all, long)?;
+    }
+    if let Verdict::NotLinearizable(violation) = &mut verdict {
+        violation.budget.steps = budget.steps.min(EXPLANATION_STEPS);
+    }
+    let mut report = report_verdict(model, history, verdict, detail);
+    if let ReportedVerdict::NotLinearizable(found) = &mut report.verdict {
+        abridge(found);
+    }
+    Ok(report)
+}
+
+/// Of too many transactions, shows only the impossible one and the latest others.
+fn abridge(found: &mut Counterexample) {
+    let operations = found.operations.iter_mut().enumerate().rev();
+    let others = operations.filter(|(place, operation)| operation.is_involved && Some(*place) != found.wrong);
+    let mut hidden = 0;
+    for (_, operation) in others.skip(INVOLVED_MAX - 1) {
+        operation.is_involved = false;
+        hidden += 1;
+    }
+    if 0 < hidden {
+        found.reason += &format!("; only the last {INVOLVED_MAX} of {} are shown", INVOLVED_MAX + hidden);
+    }
 }
 
 fn earliest_contradiction(
     model: &Keyed<AnyModel>,
     history: &AnyHistory,
+    find: &dyn Fn(&[&AnyOperation]) -> Option<Contradiction>,
 ) -> Result<Option<Counterexample>, InvalidHistory> {
     let all = &history.operations;
     let parts = Parts::new(model, all)?;
     let found = parts.iter().filter_map(|part| {
         let indices: Vec<u32> =
             part.iter().copied().filter(|index| all[*index as usize].outcome != Outcome::Failed).collect();
-        let mut found =
-            model.0.contradiction(&Vec::from_iter(indices.iter().map(|index| &all[*index as usize])))?;
+        let mut found = find(&Vec::from_iter(indices.iter().map(|index| &all[*index as usize])))?;
         found.operations.iter_mut().for_each(|number| *number = indices[*number as usize]);
         Some((part, found))
     });

@@ -26,9 +26,10 @@ fn table<M: Model>(model: &M, history: &History<M>) -> String {
 fn agree<M: Model>(
     model: &M,
     workload: report::Workload,
+    reason: &str,
     command: &dyn Fn(&mut Random, usize, usize) -> M::Command,
 ) {
-    let (mut options, mut cycles) = (FileOptions::default(), 0);
+    let (mut options, mut explained) = (FileOptions::default(), 0);
     (options.workload, options.initial) = (Some(workload), Some(Value::Nil));
     (options.reading.is_nil_unknown, options.reading.uses_times) = (Some(false), Some(true));
     for seed in 0..rounds() / 2 {
@@ -48,11 +49,11 @@ fn agree<M: Model>(
         let is_linearizable = matches!(result.report.verdict, ReportedVerdict::Linearizable);
         assert_eq!(is_linearizable, brute_force::is_linearizable(model, &history), "{table}");
         let ReportedVerdict::NotLinearizable(found) = result.report.verdict else { continue };
-        cycles += usize::from(found.reason.contains("cycle"));
+        explained += usize::from(found.reason.contains(reason));
         // The answers of the others play no part, unless they show that a transaction without an answer took effect.
         let involved: Vec<usize> =
             found.involved().iter().map(|shown| shown.process.parse().unwrap()).collect();
-        if found.reason.contains("cycle") && involved.iter().all(|index| history[*index].outcome.is_certain())
+        if found.reason.contains(reason) && involved.iter().all(|index| history[*index].outcome.is_certain())
         {
             for (index, operation) in history.iter_mut().enumerate() {
                 if !involved.contains(&index) && operation.outcome.is_certain() {
@@ -62,7 +63,7 @@ fn agree<M: Model>(
             assert!(!brute_force::is_linearizable(model, &history), "{table}{}", found.reason);
         }
     }
-    assert!(rounds() / 50 < cycles, "{cycles} cycles are too few to compare");
+    assert!(rounds() / 50 < explained, "{explained} explanations are too few to compare");
 }
 
 /// Up to three reads and changes of two keys. Few values repeat.
@@ -88,14 +89,22 @@ fn accesses<A>(
 #[test]
 fn cycles_of_transactions_on_registers() {
     let workload = report::Workload::Standard(StandardModel::Transactions);
-    agree(&Transactions::new(Value::Nil), workload, &|random, _, operation| {
+    agree(&Transactions::new(Value::Nil), workload, "cycle", &|random, _, operation| {
         accesses(random, operation, Access::Read, Access::Write)
     });
 }
 
 #[test]
 fn cycles_of_transactions_on_lists() {
-    agree(&Lists, report::Workload::ListAppend, &|random, _, operation| {
+    agree(&Lists, report::Workload::ListAppend, "cycle", &|random, _, operation| {
         accesses(random, operation, ListAccess::Read, ListAccess::Append)
+    });
+}
+
+#[test]
+fn transactions_with_repeated_values() {
+    let workload = report::Workload::Standard(StandardModel::Transactions);
+    agree(&Transactions::new(Value::Nil), workload, "the reads below", &|random, _, _| {
+        accesses(random, 0, Access::Read, Access::Write)
     });
 }

@@ -6,14 +6,19 @@
 mod cycle;
 mod lists;
 mod registers;
+mod few_reads;
 mod totals;
 
+pub(super) use few_reads::among_few_reads;
 pub(super) use lists::among_lists;
 pub(super) use registers::among_registers;
 pub(super) use totals::{in_counter, in_set};
 
 use super::timeline::shortened;
 use crate::Value;
+
+/// The most transactions that are shown for a violation without a cycle.
+pub(super) const INVOLVED_MAX: usize = 10;
 
 /// Operations that have no order, whatever the others did.
 pub(super) struct Contradiction {

@@ -1,0 +1,225 @@
+//! Finds a few reads of transactions on registers that no order gives together.
+//!
+//! If a value is written twice, a read does not name its writer, so there is no single cycle. But if all answers except a
+//! few are ignored, only the writes around those matter, and the search is short however long the history is.
+
+use super::{Contradiction, INVOLVED_MAX, shown};
+use crate::models::{Access, Keyed, KeyedCommand};
+use crate::part_checker::PartChecker;
+use crate::report::any_model::{Answer, AnyModel, Command, State};
+use crate::search::Found;
+use crate::selected_operations::{Role, Selection};
+use crate::{Model, Operation, Outcome, Value};
+use std::collections::{BTreeMap, BTreeSet};
+
+type Transaction = Operation<KeyedCommand<Command>, Answer>;
+
+/// The numbers of consecutive reads that are checked together.
+const WINDOWS: [usize; 3] = [8, 32, 128];
+
+/// The steps of one search, per read of its window.
+const READ_STEPS: u64 = 5_000;
+
+/// The steps that it counts to copy a transaction.
+const COPY_STEPS: u64 = 64;
+
+/// The steps for making a contradiction smaller.
+const REDUCTION_STEPS: u64 = 20_000_000;
+
+/// A read of what a register had before a transaction, or a write of what it has afterwards.
+#[derive(Clone, Copy)]
+struct Use<'a> {
+    transaction: u32,
+    register: &'a Value,
+    value: &'a Value,
+}
+
+/// The writes to one register, each list sorted by call.
+#[derive(Default)]
+struct Writes<'a> {
+    /// Each with the latest end of it and those before it.
+    certain: Vec<(Use<'a>, u64)>,
+    unknown: BTreeMap<&'a Value, Vec<Use<'a>>>,
+}
+
+struct ReadChecker<'a> {
+    model: &'a Keyed<AnyModel>,
+    transactions: &'a [&'a Transaction],
+    writes: BTreeMap<&'a Value, Writes<'a>>,
+    checker: PartChecker<State>,
+    /// The steps of each search.
+    steps: u64,
+    /// The value of [`PartChecker::steps`] from which on no search starts.
+    steps_end: u64,
+}
+
+/// The transactions are sorted by call, and none has failed. It gives up after about this many steps.
+pub(in crate::report) fn among_few_reads(
+    model: &Keyed<AnyModel>,
+    transactions: &[&Transaction],
+    steps_end: u64,
+) -> Option<Contradiction> {
+    let AnyModel::Transactions(registers) = &model.0 else { return None };
+    let (mut by_end, mut writes) = (Vec::new(), BTreeMap::<_, Writes<'_>>::new());
+    for (transaction, Operation { command, outcome, end, .. }) in (0..).zip(transactions.iter().copied()) {
+        let effect = model.0.field_effect(&command.command, outcome.answer())?;
+        let used = |(register, value)| Use {
+            transaction,
+            register,
+            value: Option::unwrap_or(value, &registers.initial),
+        };
+        by_end.extend(effect.reads.into_iter().map(used));
+        for write in effect.writes.into_iter().map(used) {
+            let Writes { certain, unknown } = writes.entry(write.register).or_default();
+            match outcome.is_certain() {
+                true => certain.push((write, certain.last().map_or(*end, |last| last.1.max(*end)))),
+                false => unknown.entry(write.value).or_default().push(write),
+            }
+        }
+    }
+    by_end.sort_by_key(|read| transactions[read.transaction as usize].end);
+    let mut checker =
+        ReadChecker { model, transactions, writes, checker: PartChecker::new(), steps: 0, steps_end };
+    let mut by_register = by_end.clone();
+    by_register.sort_by_key(|read| read.register);
+    for size in WINDOWS {
+        checker.steps = steps_end.min(READ_STEPS * size as u64);
+        for reads in
+            [&by_end[..]].into_iter().chain(by_register.chunk_by(|one, next| one.register == next.register))
+        {
+            let mut windows =
+                (0..reads.len()).step_by(size / 2).map(|start| &reads[start..reads.len().min(start + size)]);
+            if let Some(window) = windows.find(|window| checker.has_no_order(window, None)) {
+                return Some(checker.reduced(window));
+            }
+        }
+    }
+    None
+}
+
+impl<'a> ReadChecker<'a> {
+    fn transaction(&self, used: &Use<'_>) -> &'a Transaction {
+        self.transactions[used.transaction as usize]
+    }
+
+    /// The writes that can be the last one before a read. Leaving out any other write from an order does not change its answer.
+    /// `with_origin` adds the last overwritten write of its value, without which no overwrite would seem necessary.
+    fn writes_before(&self, read: &Use<'_>, with_origin: bool) -> Vec<Use<'a>> {
+        let Some(Writes { certain, unknown }) = self.writes.get(read.register) else { return Vec::new() };
+        let Operation { call, end, .. } = *self.transaction(read);
+        let called = &certain[..certain.partition_point(|(write, _)| self.transaction(write).call <= end)];
+        // A write that ended before this time was overwritten before the read began.
+        let mut writers = called.iter().map(|(write, _)| self.transaction(write));
+        let since = writers.rfind(|writer| writer.end < call).map_or(0, |writer| writer.call);
+        let recent =
+            called.iter().rev().take_while(|(_, latest_end)| since <= *latest_end).map(|(write, _)| write);
+        let origins = called
+            .iter()
+            .map(|(write, _)| write)
+            .filter(|write| write.value == read.value && self.transaction(write).end < since);
+        let origin = with_origin.then(|| origins.max_by_key(|write| self.transaction(write).end)).flatten();
+        let unknown = unknown.get(read.value).into_iter().flatten();
+        recent
+            .filter(|write| since <= self.transaction(write).end)
+            .chain(unknown.take_while(|write| self.transaction(write).call <= end))
+            .chain(origin)
+            .copied()
+            .collect()
+    }
+
+    /// The writes that matter for these reads, each once.
+    fn writes_around(&self, reads: &[Use<'a>], with_origins: bool) -> Vec<Use<'a>> {
+        let mut writes: Vec<_> =
+            reads.iter().flat_map(|read| self.writes_before(read, with_origins)).collect();
+        writes.sort_by_key(|write| (write.transaction, write.register));
+        writes.dedup_by_key(|write| (write.transaction, write.register));
+        writes
+    }
+
+    /// Whether it is shown that no order gives these answers. If `required` is given, the other writers may be left out.
+    fn has_no_order(&mut self, reads: &[Use<'a>], required: Option<&[u32]>) -> bool {
+        if self.steps_end <= self.checker.steps {
+            return false;
+        }
+        let mut parts = BTreeMap::<u32, (Vec<_>, Vec<_>)>::new();
+        for read in reads {
+            let (accesses, answer) = parts.entry(read.transaction).or_default();
+            accesses.push(Access::Read(read.register.clone()));
+            answer.push(Some(read.value.clone()));
+        }
+        for Use { transaction, register, value } in self.writes_around(reads, required.is_some()) {
+            parts.entry(transaction).or_default().0.push(Access::Write(register.clone(), value.clone()));
+        }
+        let (mut history, mut roles) = (Vec::new(), Vec::new());
+        for (number, (accesses, answer)) in parts {
+            let is_optional =
+                answer.is_empty() && required.is_some_and(|required| !required.contains(&number));
+            roles.push(if is_optional { Role::Optional } else { Role::Recorded });
+            let Operation { process, call, end, ref outcome, .. } = *self.transactions[number as usize];
+            let outcome = if outcome.is_certain() {
+                Outcome::Ok(Answer::Transactions(answer))
+            } else {
+                Outcome::Unknown
+            };
+            let command = KeyedCommand { key: Value::Nil, command: Command::Transactions(accesses) };
+            history.push(Operation { process, command, outcome, call, end, position: None });
+        }
+        self.checker.steps += COPY_STEPS * history.len() as u64;
+        let (indices, start) = (&Vec::from_iter(0..history.len() as u32), &self.model.initial());
+        let selection = Selection { model: self.model, history: &history, indices, start };
+        self.checker.decide(&selection, &|index| roles[index as usize], self.steps) == Found::NoOrder
+    }
+
+    /// The contradiction among reads that have no order, and are sorted by end.
+    fn reduced(mut self, reads: &[Use<'a>]) -> Contradiction {
+        (self.steps, self.steps_end) = (4 * self.steps, self.checker.steps + REDUCTION_STEPS);
+        let reads = necessary(reads.iter().rev().copied().collect(), |reads| self.has_no_order(reads, None));
+        let mut writes = self.writes_around(&reads, true);
+        writes.retain(|write| self.transaction(write).outcome.is_certain());
+        let writers = BTreeSet::from_iter(writes.iter().map(|write| write.transaction));
+        let writers = necessary(writers.into_iter().rev().collect(), |writers| {
+            self.has_no_order(&reads, Some(writers))
+        });
+        let mut operations: Vec<u32> = reads.iter().map(|read| read.transaction).chain(writers).collect();
+        let mut met = BTreeSet::new();
+        operations.retain(|transaction| met.insert(*transaction));
+        if INVOLVED_MAX < operations.len() {
+            let reason =
+                format!("no order gives its answer and those of {} other transactions", operations.len() - 1);
+            return Contradiction::new(operations, reason);
+        }
+        let mut reason = "it is T1, and no order of all writes gives the reads below.".to_owned();
+        for (place, transaction) in operations.iter().enumerate() {
+            let mut facts = Vec::new();
+            for (uses, verb, preposition) in [(&reads, "read", "from"), (&writes, "wrote", "to")] {
+                facts.extend(uses.iter().filter(|used| used.transaction == *transaction).map(|used| {
+                    format!(
+                        "{verb} {} {preposition} the register {}",
+                        shown(used.value),
+                        shown(used.register)
+                    )
+                }));
+            }
+            let end = self.transactions[*transaction as usize].end;
+            let calls = operations.iter().map(|other| self.transactions[*other as usize].call).zip(1..);
+            let next = calls.filter(|(call, _)| end < *call).min();
+            facts.extend(next.map(|(_, label): (_, u32)| format!("ended before T{label} began")));
+            reason += &format!("\nT{} {}.", place + 1, facts.join(", and "));
+        }
+        Contradiction { operations, reason, has_labels: true }
+    }
+}
+
+/// Removes items, the first ones first, as long as the others suffice.
+fn necessary<T: Copy>(mut items: Vec<T>, mut suffice: impl FnMut(&[T]) -> bool) -> Vec<T> {
+    let mut size = items.len().div_ceil(2);
+    while 0 < size {
+        let mut start = 0;
+        while start < items.len() {
+            let others = [&items[..start], &items[items.len().min(start + size)..]].concat();
+            if suffice(&others) { items = others } else { start += size }
+        }
+        size /= 2;
+    }
+    items
+}
