@@ -28,6 +28,10 @@ impl Value {
         Self::Text(format!("{LIST_MARK}[{}]", items.join(" ")).into())
     }
 
+    pub(crate) fn is_list(&self) -> bool {
+        matches!(self, Self::Text(text) if text.starts_with(LIST_MARK))
+    }
+
     /// The text to which an append adds: nothing for nil, and the digits of a number.
     pub(crate) fn text(&self) -> Cow<'_, str> {
         match self {

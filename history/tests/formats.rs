@@ -251,11 +251,11 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           «{:type :invoke, :f :read}»
         3:13: this process has no open operation [write an `invoke` of this process before it; it can do only one operation at a time]
             {:process «1», :type :ok, :f :read, :value 1}
-        1:11: this process has no open operation [write an `invoke` before it; if this is a whole operation, name its times with --column start=NAME and --column end=NAME]
+        1:11: this process has no open operation [write an `invoke` before it; if this is a whole operation, name its times with --column start=NAME and --column end=NAME or --column duration=NAME]
           {:process «0», :type :ok, :f :read, :value 1}
         2:28: the process has started another operation [the end of an operation names the same operation as its start]
           {:process 0, :type :ok, :f «:write», :value 1}
-        1:45: a compare-and-set has two values [write the expected value and the new one, such as [1 2]]
+        1:45: a compare-and-set has two values [write the expected value and the new one, such as [1 2], or name their fields with --column expected=NAME and --column new=NAME]
           {:process 0, :type :invoke, :f :cas, :value «3»}
         1:32: the value is missing [write it after the operation]
           {:process 0, :type :invoke, :f «:write»}
@@ -283,7 +283,7 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           «3» ok :read nil
         2:12: only some events have a time [write the time of all events, or of none: then the order of the lines counts]
           1,ok,read,5«»
-        2:13: the operation ends before it starts [take all times from one clock that never goes back]
+        2:13: the operation ends before it starts [take all times from one clock that never goes back; --unit NAME=ms gives the unit of a field, and --column duration=NAME says that it has the time since the start]
           1,ok,read,5,«11»
         1:16: this is not a time [write a number in any unit, or a time such as 2030-01-02T03:04:05.678Z; `--order lines` ignores times]
           1,invoke,read,,«noon»

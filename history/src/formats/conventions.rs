@@ -5,6 +5,9 @@ use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
 use super::parsed_value::Data;
 use super::role::{IgnoredField, Role};
+use super::unit::{Unit, same_date};
+use super::value_words::ValueWords;
+use super::words::letters;
 use super::{Format, ReadOptions};
 use crate::parse_integer::integer;
 use std::borrow::Cow;
@@ -41,6 +44,9 @@ pub(crate) struct Observed {
     pub(crate) has_telling_answers: bool,
     pub(crate) ignored_fields: Vec<IgnoredField>,
     pub(crate) doubts: Vec<Doubt>,
+    pub(crate) words: ValueWords,
+    /// A word of a table that was read as nil, if nil is also written.
+    pub(crate) written_nil_cell: Option<String>,
 }
 
 /// Something in a file that was read in one way, and may be meant in another one.
@@ -54,6 +60,10 @@ pub(crate) enum Doubt {
     Answer { field: String, role: Role },
     /// A compare-and-set without success may have found another value.
     FailedCas,
+    /// The fields of the starts and of the ends may have these units.
+    Units([(String, Unit); 2]),
+    /// This field may have an answer or a condition that the model lacks.
+    Unchecked { field: String, function: Function },
 }
 
 /// What the first events of a file show about all of them.
@@ -112,6 +122,7 @@ pub(crate) struct Conventions {
     has_appends: bool,
     /// Whether the value of an operation on a lock names its owner.
     locks_have_owners: bool,
+    pub(super) writes_nil: bool,
     pub(super) observed: Observed,
 }
 
@@ -128,10 +139,12 @@ impl Conventions {
             are_digits_text: options.are_digits_text,
             has_appends: sample.has_appends,
             locks_have_owners: sample.locks_have_owners,
+            writes_nil: false,
             observed: Observed {
                 has_keys: are_pairs_keys && sample.has_pairs,
                 is_of_jepsen,
                 may_be_of_jepsen: sample.jepsen.is_possible(),
+                words: ValueWords::new(options, are_pairs_keys && sample.has_pairs, sample.has_appends),
                 ..Observed::default()
             },
         }
@@ -140,7 +153,22 @@ impl Conventions {
     /// Passes an event to `visit` as these conventions read it.
     #[inline(always)]
     pub(super) fn pass(&mut self, event: &mut Event<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        if let (Some(time), Some(last)) = (event.time, self.observed.last_time)
+            && time.min(last) < time.max(last) >> 9
+            && self.uses_times
+            && same_date(time, last).is_some()
+        {
+            let help = "write all times in one unit; `--order lines` ignores them";
+            let mistake =
+                Mistake::new(event.places.time, "this time has another unit than the one before it", help);
+            return Err(mistake.cut_if(time < last));
+        }
         self.apply(event);
+        if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
+            || !self.observed.words.chosen.is_empty()
+        {
+            self.observed.has_telling_answers |= self.observed.words.apply(event);
+        }
         visit(event)?;
         self.observed.answered += usize::from(event.kind == EventKind::Ok);
         self.observed.has_failures |= event.kind.is_without_answer();
@@ -169,7 +197,10 @@ impl Conventions {
         }
         match &mut event.value {
             None => {}
-            Some(Data::Nil) => self.observed.has_nil_reads |= is_answer_of_read(event),
+            Some(Data::Nil) => {
+                self.observed.has_nil_reads |= is_answer_of_read(event);
+                self.writes_nil |= (event.kind, event.function) == (EventKind::Invoke, Function::Write);
+            }
             Some(Data::Integer(_)) if !self.locks_have_owners => {}
             Some(Data::List(items))
                 if matches!(items[..], [Data::Integer(_), Data::Integer(_)]) && !self.locks_have_owners => {}
@@ -186,6 +217,7 @@ impl Conventions {
             Function::Read | Function::Write if hides_transaction(value, event.function, event.kind) => {
                 event.function = Function::Transaction
             }
+            Function::CompareAndSet => unpack_named_pair(value),
             Function::Acquire | Function::Release if self.locks_have_owners => {
                 let owner = match value {
                     Data::List(items) if items.len() == 2 => &mut items[1],
@@ -238,6 +270,20 @@ impl Conventions {
 #[inline(always)]
 fn is_answer_of_read(event: &Event<'_>) -> bool {
     event.kind == EventKind::Ok && matches!(event.function, Function::Read | Function::Transaction)
+}
+
+/// Turns the argument of a compare-and-set into a pair if it is a map such as `{"from": 1, "to": 2}`.
+fn unpack_named_pair(value: &mut Data<'_>) {
+    let find = |starts: &[&str]| {
+        let is_wanted = |name| starts.iter().any(|start| letters(name).starts_with(start));
+        value.fields()?.find(|(name, _)| is_wanted(*name)).map(|(_, data)| data.clone())
+    };
+    if value.is_pair()
+        && let Some(expected) = find(&["from", "old", "exp", "prev", "comp"])
+        && let Some(new) = find(&["to", "new", "next", "val", "swap", "update", "desired"])
+    {
+        *value = Data::List(vec![expected, new]);
+    }
 }
 
 /// Whether the value of a read or write is a transaction. Reads without values look like the map `{:r 1}`.

@@ -25,6 +25,8 @@ pub(super) struct TableReader {
     fields: Vec<Field>,
     pub(super) cells: CellReader,
     has_header: bool,
+    /// Whether a header further on has other names, which may state other units.
+    pub(super) has_other_header: bool,
     keeps_spaces: bool,
     /// Whether a key or a value had spaces around it.
     pub(super) has_spaces: bool,
@@ -39,6 +41,7 @@ impl TableReader {
             fields: Vec::new(),
             cells: CellReader::new(separator),
             has_header: false,
+            has_other_header: false,
             keeps_spaces,
             has_spaces: false,
         }
@@ -92,7 +95,15 @@ impl TableReader {
             );
             self.has_spaces |=
                 is_content && !cell.is_quoted && cell.text.trim_ascii().len() < cell.text.len();
-            let data = cell.data(is_content && (cell.is_quoted || self.keeps_spaces));
+            let data = match cell.data(is_content && (cell.is_quoted || self.keeps_spaces)) {
+                Data::Nil if is_content && records.words.is_text(cell.text.trim_ascii()) => {
+                    Data::Text(cell.text.trim_ascii().into())
+                }
+                data => data,
+            };
+            if is_content && data == Data::Nil && !cell.text.trim_ascii().is_empty() {
+                records.nil_cell.get_or_insert_with(|| cell.text.trim_ascii().to_owned());
+            }
             record.add(*field, data, cell.at as u32, &mut records.names);
         }
         records.read(&mut record, visit)?;
@@ -136,7 +147,9 @@ impl TableReader {
     /// Takes the columns and the separator from this line, if it names them.
     fn adopt_header(&mut self, line: &str, names: &mut Names) -> bool {
         let Some((separator, titles)) = header(line, names) else { return false };
-        self.fields = titles.iter().map(|title| names.meet(title)).collect();
+        let before =
+            std::mem::replace(&mut self.fields, titles.iter().map(|title| names.meet(title)).collect());
+        self.has_other_header |= self.has_header && before != self.fields;
         for index in 0..self.fields.len() {
             if self.fields[..index].contains(&self.fields[index]) {
                 self.fields[index].role = None;
@@ -158,7 +171,9 @@ pub(super) fn header(line: &str, names: &Names) -> Option<(u8, Vec<String>)> {
         let has_operation = has(Role::Function) || has(Role::Command) || (has(Role::Kind) && has_value);
         // If only the times have other names, the first row gets a mistake that says how to name them.
         let is_header = has_operation
-            && (has_events || (has(Role::Start) && has(Role::End)) || (has(Role::Process) && has_value));
+            && (has_events
+                || (has(Role::Start) && (has(Role::End) || has(Role::Duration)))
+                || (has(Role::Process) && has_value));
         is_header.then(|| (separator, cells.into_iter().map(|cell| cell.text.into_owned()).collect()))
     })
 }

@@ -15,6 +15,8 @@ mod event;
 mod mistake;
 mod options;
 mod words;
+mod value_words;
+mod unit;
 mod role;
 mod time;
 mod find_byte;
@@ -45,7 +47,10 @@ pub(crate) use operations_from_events::{Interpreter, Static, read_history_in_bat
 pub use options::ReadOptions;
 pub use parsed_value::Data;
 pub use role::Role;
-pub(crate) use words::ANY;
+pub use unit::Unit;
+pub use value_words::ValueMeaning;
+pub(crate) use value_words::ValueUse;
+pub(crate) use words::{ANY, is_error_text, means_no_value};
 
 use conventions::{Conventions, Sample};
 use csv::TableReader;
@@ -163,8 +168,16 @@ impl<R: Read> Events<R> {
             has_spaces: matches!(&self.reader.syntax, Syntax::Table(table) if table.has_spaces),
             has_latin_1: self.input.has_latin_1,
             ignored_fields: self.reader.records.names.ignored().cloned().collect(),
+            written_nil_cell: self.reader.records.nil_cell.clone().filter(|_| self.conventions.writes_nil),
             key_field: self.reader.records.names.name_of(Role::Key).map(str::to_owned),
-            doubts: self.reader.records.doubts.clone(),
+            doubts: self
+                .reader
+                .records
+                .doubts
+                .iter()
+                .cloned()
+                .chain(self.reader.records.doubt_about_units())
+                .collect(),
             ..self.conventions.observed.clone()
         }
     }
@@ -265,7 +278,10 @@ impl Reader {
             Format::Csv => Syntax::Table(TableReader::new(layout.separator, options.keeps_spaces)),
         };
         let records = RecordReader::new(layout.format, options);
-        let has_usual_names = options.columns.is_empty() && records.words.is_empty() && !layout.has_envelope;
+        let has_usual_names = options.columns.is_empty()
+            && options.values.is_empty()
+            && records.words.is_empty()
+            && !layout.has_envelope;
         Ok((Self { syntax, records, has_usual_names }, layout.title))
     }
 
@@ -274,6 +290,7 @@ impl Reader {
         loop {
             let (mut ahead, mut sample, mut at, mut events) = (self.clone(), Sample::default(), 0, 0);
             ahead.records.is_learning = true;
+            ahead.records.clock.ranges = [None; 2];
             while events < SAMPLE_EVENTS
                 && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
                     sample.add(event);
@@ -290,11 +307,16 @@ impl Reader {
             self.has_usual_names &=
                 ahead.records.has_operations != Some(true) && !ahead.records.habits.has_nameless_ends;
             self.records.names = ahead.records.names;
+            let has_same_units = self.records.clock.converts == ahead.records.clock.converts;
+            self.records.clock = ahead.records.clock;
+            self.records.nil_cell = ahead.records.nil_cell;
+            self.has_usual_names &= !self.records.clock.converts;
             let has_same_habits =
                 std::mem::replace(&mut self.records.habits, ahead.records.habits) == ahead.records.habits;
             // The first fraction changes the unit, and then the times before it are others.
             if std::mem::replace(&mut self.records.times, ahead.records.times) == ahead.records.times
                 && has_same_habits
+                && has_same_units
             {
                 return (self, sample);
             }
@@ -338,7 +360,7 @@ impl Reader {
             }
             Syntax::Document(_) => usual_spelling::map::<false>(text, times, event),
             Syntax::JepsenLog(log) if log.has_prefixes => usual_spelling::log_line(text, event),
-            Syntax::Table(table) if table.cells.separator == b',' => {
+            Syntax::Table(table) if table.cells.separator == b',' && !table.has_other_header => {
                 usual_spelling::row(text, table, times, event)
             }
             Syntax::JepsenLog(_) | Syntax::Table(_) => None,

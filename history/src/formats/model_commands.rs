@@ -40,7 +40,8 @@ impl Recorded for Register {
             Function::Append => RegisterCommand::Append(value(event)?.text().as_ref().into()),
             Function::CompareAndSet => {
                 let (expected, new) = event.value.as_ref().and_then(Data::to_pair).ok_or_else(|| {
-                    let help = "write the expected value and the new one, such as [1 2]";
+                    let help = "write the expected value and the new one, such as [1 2], or name their fields with \
+                                --column expected=NAME and --column new=NAME";
                     Mistake::new(event.places.value, "a compare-and-set has two values", help)
                 })?;
                 RegisterCommand::CompareAndSet(expected, new)
@@ -62,7 +63,15 @@ impl Recorded for Register {
             (RegisterCommand::Read, Function::Read, Some(_)) => {
                 Ok(Some(RegisterAnswer::Value(value(event)?)))
             }
-            (RegisterCommand::CompareAndSet(..), Function::CompareAndSet, value) => match value {
+            (RegisterCommand::CompareAndSet(expected, new), Function::CompareAndSet, value) => match value {
+                // Some clients return whether they have swapped, and the value that they found.
+                Some(Data::List(items))
+                    if items
+                        .iter()
+                        .any(|item| *item == Data::Boolean(false) && !item.is(expected) && !item.is(new)) =>
+                {
+                    Ok(Some(RegisterAnswer::Differs))
+                }
                 // Some tests repeat the two values.
                 None | Some(Data::Nil | Data::List(_) | Data::Boolean(true)) => Ok(Some(RegisterAnswer::Ok)),
                 Some(Data::Boolean(false)) => Ok(Some(RegisterAnswer::Differs)),

@@ -184,7 +184,7 @@ fn end<M: Interpreter>(
         let help = match recorder.operations() {
             [] => {
                 "write an `invoke` before it; if this is a whole operation, name its times with --column start=NAME \
-                   and --column end=NAME"
+                   and --column end=NAME or --column duration=NAME"
             }
             _ => "write an `invoke` of this process before it; it can do only one operation at a time",
         };
@@ -193,7 +193,8 @@ fn end<M: Interpreter>(
     if let Some(time) = event.time
         && time < operation.call
     {
-        let help = "take all times from one clock that never goes back";
+        let help = "take all times from one clock that never goes back; --unit NAME=ms gives the unit of a field, \
+                    and --column duration=NAME says that it has the time since the start";
         let lacks_digits = time.checked_ilog10() < operation.call.checked_ilog10();
         let mistake = Mistake::new(event.places.time, "the operation ends before it starts", help);
         return Err(mistake.cut_if(lacks_digits));

@@ -1,6 +1,6 @@
 //! How a file is read where its text leaves a choice.
 
-use super::{EventKind, Format, Function, Role};
+use super::{EventKind, Format, Function, Role, Unit, ValueMeaning};
 
 /// The conventions by which a file is read. `None` stands for the usual one of its format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,4 +31,10 @@ pub struct ReadOptions {
     /// Whether the lines order the end of an operation and the next start of its client if they have the same time. All
     /// operations then stay in memory.
     pub orders_same_time: bool,
+    /// The units of the fields with these names. `*` is every field whose unit is not stated. All times are then nanoseconds.
+    pub units: Vec<(String, Unit)>,
+    /// What these words mean in the place of a value.
+    pub values: Vec<(ValueMeaning, String)>,
+    /// Whether words such as `(nil)` are nil until they are written. The caller must handle wrong guesses.
+    pub(crate) guesses_nil: bool,
 }

@@ -1,5 +1,6 @@
 //! Values as they are written in recorded histories.
 
+use super::words::is_placeholder;
 use crate::Value;
 use crate::parse_integer::integer;
 use std::borrow::Cow;
@@ -98,6 +99,11 @@ impl Data<'_> {
         !matches!(self, Self::Nil | Self::Integer(0)) && !matches!(self, Self::Text(text) if text.is_empty())
     }
 
+    /// Whether it is a text such as `<nil>` or `-`.
+    pub(super) fn is_placeholder(&self) -> bool {
+        matches!(self, Self::Text(text) if is_placeholder(text))
+    }
+
     /// Whether [`to_any_value`](Self::to_any_value) returns this value. It copies no text if they are equal.
     #[inline(always)]
     pub(super) fn is(&self, value: &Value) -> bool {
@@ -146,10 +152,19 @@ fn list_value(items: &[Data<'_>]) -> Value {
     Value::list(items.iter().map(Data::to_any_value))
 }
 
-/// The two values of a compare-and-set, which may be one text: `1 2`.
+/// The two values of a compare-and-set, which may be one text: `1 2`, `1 -> 2` or `(1, 2)`.
 pub(super) fn pair(value: Data<'_>) -> Data<'_> {
     fn split(text: &str) -> Option<Data<'_>> {
-        text.split_once(' ').map(|(from, to)| Data::List(vec![Data::of_word(from), Data::of_word(to)]))
+        let tuple = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')?.split_once(", "));
+        let tuple = tuple
+            .filter(|(from, _)| !from.ends_with(')'))
+            .map(|(from, to)| (from.trim_matches('\''), to.trim_matches('\'')));
+        let parts = tuple.or_else(|| {
+            [" -> ", " => ", ", ", " "]
+                .into_iter()
+                .find_map(|between| text.split_once(between).filter(|(from, _)| !from.contains(' ')))
+        });
+        parts.map(|(from, to)| Data::List(vec![Data::of_word(from), Data::of_word(to)]))
     }
     match &value {
         Data::Text(Cow::Borrowed(text)) => split(text).unwrap_or(value),

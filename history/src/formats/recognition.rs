@@ -92,7 +92,9 @@ fn shape_of_document(line: &str, text: &str, records: &mut RecordReader) -> Opti
 fn is_title(line: &str, names: &Names) -> bool {
     let (mut roles, is_json) = (Vec::new(), line[1..].trim_ascii_start().starts_with('"'));
     roles_of_map(Notation::new(line, is_json, true), names, &mut roles).is_ok()
-        && roles.iter().all(|(role, _)| matches!(role, Role::Kind | Role::Time | Role::Start | Role::End))
+        && roles.iter().all(|(role, _)| {
+            matches!(role, Role::Kind | Role::Time | Role::Start | Role::End | Role::Duration)
+        })
 }
 
 /// The separator, if the second cell of this line is such a type of an event.
@@ -128,7 +130,7 @@ fn document(line: &str, text: &str, names: &Names) -> Option<Format> {
             && (has(Role::Kind) || has(Role::Outcome))
             && (has(Role::Process) || has(Role::Function)))
         || (!is_json && has(Role::Kind) && has(Role::Value))
-        || (has_operation && has(Role::Start) && has(Role::End))
+        || (has_operation && has(Role::Start) && (has(Role::End) || has(Role::Duration)))
         || (!is_whole && map[..map.floor_char_boundary(4_096)].contains("process"));
     is_event.then_some(if is_json { Format::Json } else { Format::Edn })
 }

@@ -1,6 +1,7 @@
 //! What a column of a table or a field of a map holds, and the names by which that is recognised.
 
 use super::parsed_value::Data;
+use super::unit::Unit;
 use super::words::{Meaning, letters};
 
 /// What a column or a field holds.
@@ -51,6 +52,8 @@ pub enum Role {
     Swapped,
     /// The list of operations, in a map that has several lists.
     Operations,
+    /// The time from the call to the answer, if no record has an end.
+    Duration,
 }
 
 /// For each role in its order: the name for a user, and the usual names in files. If a file has several, the first counts.
@@ -98,16 +101,17 @@ const NAMES: [(Role, &str, &str); ROLES] = [
     (Role::New, "new", "new newvalue newval"),
     (Role::Swapped, "swapped", "swapped casapplied casok cassuccess"),
     (Role::Operations, "operations", ""),
+    (Role::Duration, "duration", "duration latency elapsed took dur lat rtt"),
 ];
 
 /// The number of roles.
-pub(super) const ROLES: usize = Role::Operations as usize + 1;
+pub(super) const ROLES: usize = Role::Duration as usize + 1;
 
-/// What may follow the name of a time, as in `time_ms` or `started_at_unix_nano`.
-const TIME_SUFFIXES: &str = "ns us ms s sec nano nanos micros millis utc at time ts timestamp unix tick";
+/// What may follow the name of a time besides a unit, as in `time_ms` or `started_at_unix_nano`.
+const TIME_SUFFIXES: &str = "utc at time ts timestamp unix epoch tick";
 
 /// The names of columns that hold neither a key nor a time.
-const REMARKS: [&str; 16] = [
+const REMARKS: [&str; 14] = [
     "",
     "index",
     "id",
@@ -118,8 +122,6 @@ const REMARKS: [&str; 16] = [
     "node",
     "server",
     "host",
-    "latency",
-    "duration",
     "debug",
     "final",
     "link",
@@ -127,6 +129,10 @@ const REMARKS: [&str; 16] = [
 ];
 
 impl Role {
+    pub(super) fn is_time(self) -> bool {
+        matches!(self, Self::Time | Self::Start | Self::End | Self::Duration)
+    }
+
     /// The roles that a user can give to a column, with their names.
     pub fn named() -> impl Iterator<Item = (Self, &'static str)> {
         NAMES.iter().map(|(role, name, _)| (*role, *name)).filter(|(_, name)| !name.is_empty())
@@ -151,6 +157,8 @@ pub(crate) struct IgnoredField {
     pub(crate) role: Option<Role>,
     /// Whether its name says that it is neither a key nor a time.
     pub(crate) is_remark: bool,
+    /// The unit that its name states, if it has times.
+    unit: Option<Unit>,
     /// Its first different values.
     values: Vec<Data<'static>>,
 }
@@ -161,7 +169,8 @@ const VALUES_MAX: usize = 8;
 impl IgnoredField {
     /// Whether it may tell apart objects that have the same key.
     pub(crate) fn may_be_part_of_key(&self) -> bool {
-        const SCOPES: &str = "table bucket namespace ns db database keyspace collection tenant shard partition group column field";
+        const SCOPES: &str = "table bucket namespace ns db database keyspace collection tenant shard partition group column \
+                              field run trial seed test";
         let name = letters(&self.name);
         let name = name.trim_end_matches("id").trim_end_matches("name");
         1 < self.values.len() && SCOPES.split(' ').any(|scope| scope == name)
@@ -249,14 +258,21 @@ impl Names {
         let field = Field { role, rank: rank.unwrap_or(0), number: self.known.len() as u8 };
         if self.known.len() < known_max {
             let is_remark = REMARKS.contains(&&*letters(name));
-            self.known
-                .push((field, IgnoredField { name: name.to_owned(), role, is_remark, values: Vec::new() }));
+            let unit = role.filter(|role| role.is_time()).and_then(|_| unit_in(name));
+            self.known.push((
+                field,
+                IgnoredField { name: name.to_owned(), role, is_remark, unit, values: Vec::new() },
+            ));
         }
         field
     }
 
     pub(super) fn name(&self, field: Field) -> &str {
         self.known.get(usize::from(field.number)).map_or("", |(_, known)| known.name.trim())
+    }
+
+    pub(super) fn unit(&self, field: Field) -> Option<Unit> {
+        self.known.get(usize::from(field.number))?.1.unit
     }
 
     /// The role of a name, and its [rank](Field::rank).
@@ -273,7 +289,7 @@ impl Names {
                 let is_variant = |usual| is_name_of_time(&name, usual);
                 let count = names.clone().count();
                 match role {
-                    Role::Time | Role::Start => names.position(is_variant),
+                    Role::Time | Role::Start | Role::Duration => names.position(is_variant),
                     Role::End => names.chain(["response", "resp", "returned"]).position(is_variant),
                     _ => None,
                 }
@@ -323,11 +339,23 @@ impl Names {
 /// Whether a name is a usual one with words around it that say that it is a time, as `t_start` and `start_time_ms` are.
 fn is_name_of_time(name: &str, usual: &str) -> bool {
     fn are_suffixes(rest: &str, most: u8) -> bool {
-        let mut rests = TIME_SUFFIXES.split(' ').filter_map(|suffix| rest.strip_prefix(suffix));
+        let mut rests =
+            TIME_SUFFIXES.split(' ').chain(Unit::spellings()).filter_map(|suffix| rest.strip_prefix(suffix));
         rest.is_empty() || (0 < most && rests.any(|rest| are_suffixes(rest, most - 1)))
     }
-    let mut rests = ["", "t", "ts", "time"]
+    let mut rests = ["", "t", "ts", "time", "ms", "us", "ns"]
         .into_iter()
         .filter_map(|prefix| name.strip_prefix(prefix)?.strip_prefix(usual));
     name != usual && rests.any(|rest| are_suffixes(rest, 3))
+}
+
+/// The unit that the name of a time states, also without a separator, as in `startms`.
+fn unit_in(name: &str) -> Option<Unit> {
+    let (letters, usual) = (letters(name), Names::default());
+    let is_time = |rest: &str| usual.role(rest).is_some_and(|(role, _)| role.is_time());
+    // A single `s` may be that of `ts`.
+    let mut spellings = Unit::spellings().filter(|unit| *unit != "s");
+    let joined =
+        spellings.find(|unit| letters.strip_suffix(unit).or(letters.strip_prefix(unit)).is_some_and(is_time));
+    joined.and_then(Unit::of_name).or_else(|| Unit::among_words(name))
 }

@@ -35,9 +35,6 @@ impl TimeUnit {
 
     /// The same for a time as it is written.
     pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
-        if text.contains(':') {
-            return nanoseconds_since_1970(text).ok_or_else(|| not_a_time(at));
-        }
         // Some languages have a comma before the fraction.
         if text.matches(',').count() == 1 && !text.contains('.') {
             return self.read_text(&text.replace(',', "."), at);
@@ -75,7 +72,7 @@ impl TimeUnit {
 }
 
 /// Reads a date with a time as in RFC 3339: `2030-01-02T03:04:05.678+01:00`. Without an offset it counts as UTC.
-fn nanoseconds_since_1970(text: &str) -> Option<u64> {
+pub(super) fn nanoseconds_since_1970(text: &str) -> Option<u64> {
     fn numbers<const N: usize>(text: &str, separator: char) -> Option<[i64; N]> {
         let number =
             |part: &str| part.bytes().all(|byte| byte.is_ascii_digit()).then(|| part.parse::<u16>().ok())?;
@@ -109,7 +106,7 @@ fn nanoseconds_since_1970(text: &str) -> Option<u64> {
     seconds.checked_mul(1_000_000_000)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?)
 }
 
-fn not_a_time(at: u32) -> Mistake {
+pub(super) fn not_a_time(at: u32) -> Mistake {
     let help = "write a number in any unit, or a time such as 2030-01-02T03:04:05.678Z; `--order lines` ignores times";
     Mistake::new(at, "this is not a time", help)
 }

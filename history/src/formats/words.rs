@@ -1,6 +1,7 @@
 //! The words with which recorders name operations, and say how they ended.
 
 use super::event::{EventKind, Function};
+use super::value_words::ValueMeaning;
 
 /// What a word says about an operation. If the fields of a record say several things, the greatest one counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -95,6 +96,7 @@ pub(crate) const ANY: &str = "*";
 pub(super) struct Words {
     pub(super) outcomes: Vec<(EventKind, String)>,
     pub(super) operations: Vec<(Function, String)>,
+    pub(super) values: Vec<(ValueMeaning, String)>,
 }
 
 impl Words {
@@ -108,6 +110,11 @@ impl Words {
             .iter()
             .find(|(_, chosen)| chosen.eq_ignore_ascii_case(word))
             .map(|(kind, _)| (*kind).into())
+    }
+
+    /// Whether the user has said that a word is a value like any other.
+    pub(super) fn is_text(&self, word: &str) -> bool {
+        self.values.iter().any(|(meaning, chosen)| *meaning == ValueMeaning::Text && chosen == word)
     }
 
     /// The operation with this name, be it a usual one or not.
@@ -127,4 +134,70 @@ impl Words {
 /// The letters and digits of a name in lower case: `Client ID` and `client_id` are the same name.
 pub(super) fn letters(name: &str) -> String {
     name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// What languages print for no value.
+const NULL_WORDS: [&str; 12] = [
+    "nil",
+    "null",
+    "none",
+    "undefined",
+    "undef",
+    "nullptr",
+    "nullopt",
+    "nothing",
+    "novalue",
+    "optionalempty",
+    "oknone",
+    "dbnull",
+];
+
+/// What clients print for a key that has no value.
+const ABSENT_WORDS: [&str; 14] = [
+    "notfound",
+    "errnotfound",
+    "keynotfound",
+    "errkeynotfound",
+    "nokey",
+    "errnokey",
+    "nosuchkey",
+    "keydoesnotexist",
+    "enoent",
+    "redisnil",
+    "absent",
+    "missing",
+    "empty",
+    "unset",
+];
+
+/// Whether the letters of a text are one of these words. It runs for each value, so it does not allocate.
+fn is_among(text: &str, words: &[&str]) -> bool {
+    let (mut letters, mut length) = ([0; 24], 0);
+    if letters.len() < text.len() {
+        return false;
+    }
+    for byte in text.bytes().filter(|byte| !byte.is_ascii_punctuation() && *byte != b' ') {
+        if !byte.is_ascii_alphabetic() {
+            return false;
+        }
+        letters[length] = byte.to_ascii_lowercase();
+        length += 1;
+    }
+    words.iter().any(|word| word.as_bytes() == &letters[..length])
+}
+
+/// Whether clients print this text for a read that found nothing.
+pub(crate) fn means_no_value(text: &str) -> bool {
+    text == r"\N" || is_among(text, &NULL_WORDS) || is_among(text, &ABSENT_WORDS)
+}
+
+/// Whether programs print this text in a field that they do not use.
+pub(super) fn is_placeholder(text: &str) -> bool {
+    matches!(text, r"\N" | "-") || is_among(text, &NULL_WORDS) || is_among(text, &["na", "nan", "nat"])
+}
+
+/// Whether a text says that an operation did not succeed.
+pub(crate) fn is_error_text(text: &str) -> bool {
+    text.contains(char::is_alphabetic)
+        && Meaning::of_status(text).is_some_and(|meaning| (Meaning::Error..=Meaning::Info).contains(&meaning))
 }

@@ -1,6 +1,8 @@
 //! A file has the same verdict however it is saved, and a verdict that depends on a convention says so.
 
 mod recorders;
+mod units;
+mod value_words;
 
 use seaworthy_history::formats::Role;
 use seaworthy_history::report::{FileOptions, ReportedVerdict, check_file};
@@ -24,6 +26,12 @@ fn result_with(file: &[u8], options: &FileOptions) -> String {
 
 fn result(file: impl AsRef<[u8]>) -> String {
     result_with(file.as_ref(), &FileOptions::default())
+}
+
+fn warnings(file: &str) -> Vec<String> {
+    check_file(&mut || Ok(Box::new(Cursor::new(file.to_owned()))), true, &FileOptions::default())
+        .unwrap()
+        .warnings
 }
 
 /// Operations of one process, each with its argument and answer in EDN, as a file in EDN, JSON, a log and a table.

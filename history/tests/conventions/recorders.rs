@@ -1,6 +1,6 @@
 //! The layouts of people's own recorders are read, and no field that matters is ignored silently.
 
-use super::{assert_error, assert_in_each_format, in_each_format, result, result_with};
+use super::{assert_error, assert_in_each_format, in_each_format, result, result_with, warnings};
 use seaworthy_history::formats::{EventKind, Function, Role};
 use seaworthy_history::report::{FileOptions, check_file};
 use std::io::Cursor;
@@ -219,5 +219,37 @@ fn a_key_may_consist_of_several_fields() {
         let table =
             format!("op,table,key,value,start,end\nput,a,k,1,1,2\nput,b,k,2,3,4\nget,a,k,{read},5,6\n");
         assert_eq!(result(table), format!("{verdict} register --column key=table --column key=key"));
+    }
+}
+
+#[test]
+fn a_code_or_a_missing_confirmation_in_the_output_of_a_write_is_named() {
+    for (good, bad, word) in [("OK", "", "''"), ("1", "0", "0"), ("0", "-1", "-1"), ("200", "409", "409")] {
+        for (read, expected) in
+            [("a", "violation register --outcome info"), ("b", "ok register --outcome fail")]
+        {
+            let rows = [&*format!("put,a,{good}"), &format!("put,b,{bad}"), &format!("get,,{read}")];
+            assert_in_each_layout(&format!("{expected}={word}"), "op,value,result", &rows);
+        }
+    }
+}
+
+#[test]
+fn an_answer_that_the_model_lacks_is_named() {
+    for (field, row) in [("old_value", "put,a,b"), ("result", "del,,0"), ("status", "del,,not found")] {
+        for file in in_each_layout(&format!("op,value,{field}"), &[row]) {
+            assert!(warnings(&file).concat().contains(field), "{file}");
+        }
+    }
+}
+
+#[test]
+fn the_values_of_a_cas_are_found_in_any_spelling() {
+    for pair in ["1 -> 2", "(1, 2)", "1, 2", r#"{"old": 1, "new": 2}"#, "{:from 1 :to 2}"] {
+        for (answer, expected) in [("true", "ok register"), ("[false 3]", "violation register")] {
+            let file =
+                format!("op;value;result;start;end\nput;1;;1;2\ncas;{pair};{answer};3;4\nget;;2;5;6\n");
+            assert_eq!(result(&file), expected, "{file}");
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Turns a row of a table, or a map, into events. A record is one event, or a whole operation with its start and end.
 
 mod parts;
+mod clock;
 mod outcome;
 mod values;
 
@@ -18,6 +19,7 @@ use super::time::TimeUnit;
 use super::words::{Meaning, Words};
 use super::{Format, ReadOptions};
 use crate::safe_text::shell_quoted;
+use clock::Clock;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use values::Content;
@@ -29,11 +31,14 @@ pub(super) struct RecordReader {
     pub(super) names: Names,
     pub(super) words: Words,
     pub(super) times: TimeUnit,
+    pub(super) clock: Clock,
     /// Whether each record is a whole operation. The first one decides.
     pub(super) has_operations: Option<bool>,
     pub(super) habits: Habits,
     pub(super) jepsen: JepsenSigns,
     pub(super) doubts: Vec<Doubt>,
+    /// The first word in a table that was read as nil, such as `None`.
+    pub(super) nil_cell: Option<String>,
     /// Whether it only learns the habits. It then passes over mistakes, which a later record may resolve.
     pub(super) is_learning: bool,
     /// The open operation of each process, if [`Habits::has_nameless_ends`].
@@ -57,6 +62,8 @@ pub(super) struct Habits {
     has_outcome_in_output: bool,
     /// Whether the output of a write says that it succeeded.
     confirms_writes: bool,
+    /// For each function the output that has confirmed it, with a word such as `OK`, a count of 1, or a status of HTTP.
+    confirming_outputs: [Option<Field>; Function::NAMES.len()],
     writes_maps: bool,
     /// Whether a word such as `ok` or `pending` is written as a value.
     writes_outcome_words: bool,
@@ -67,12 +74,18 @@ impl RecordReader {
         Self {
             format,
             names: Names::new(&options.columns),
-            words: Words { outcomes: options.outcomes.clone(), operations: options.operations.clone() },
+            words: Words {
+                outcomes: options.outcomes.clone(),
+                operations: options.operations.clone(),
+                values: options.values.clone(),
+            },
             times: TimeUnit::default(),
+            clock: Clock::new(&options.units),
             has_operations: None,
             habits: Habits::default(),
             jepsen: JepsenSigns::default(),
             doubts: Vec::new(),
+            nil_cell: None,
             is_learning: false,
             open: BTreeMap::new(),
             ignores_times: options.uses_times == Some(false),
@@ -129,7 +142,7 @@ impl RecordReader {
             let own_time = if is_call { Role::Start } else { Role::End };
             let has_own_times = self.names.has_met(Role::Start) && self.names.has_met(Role::End);
             let time = if has_own_times { record.either(Role::Time, own_time) } else { Role::Time };
-            event.time = match self.time(record, time) {
+            event.time = match self.time(record, time, !is_call) {
                 _ if self.ignores_times => None,
                 // In EDN the lines order the events if the times cannot.
                 Err(_) if self.format == Format::Edn => None,
@@ -148,16 +161,20 @@ impl RecordReader {
         mut call: Event<'a>,
         visit: &mut Visit<'_>,
     ) -> Result<(), Mistake> {
-        let start = self.time(record, Role::Start)?;
-        let end = match record.get(Role::End) {
+        let start = self.time(record, Role::Start, false)?;
+        let has_durations = self.names.is_chosen(Role::Duration) || !self.names.has_met(Role::End);
+        let end_role =
+            if has_durations && self.names.has_met(Role::Duration) { Role::Duration } else { Role::End };
+        let end = match record.get(end_role) {
             // What programs write for a time that they have not set.
             Some(Data::Integer(-1 | i64::MAX)) => None,
-            Some(Data::Integer(0)) if Some(0) < start => None,
+            Some(Data::Integer(0)) if Some(0) < start && end_role == Role::End => None,
+            Some(data) if data.is_placeholder() => None,
             Some(Data::Text(text)) if text.is_empty() || text.starts_with("0001-01-01") => None,
-            _ => self.time(record, Role::End)?,
+            _ => self.time(record, end_role, true)?,
         };
-        let is_row_cut = self.format == Format::Csv && !record.has(Role::End) && record.labels.is_empty();
-        if start.is_none() || is_row_cut || !self.names.has_met(Role::End) {
+        let is_row_cut = self.format == Format::Csv && !record.has(end_role) && record.labels.is_empty();
+        if start.is_none() || is_row_cut || !self.names.has_met(end_role) {
             let help = "write both times, and an empty `end` if there was no answer; --column start=NAME and --column \
                         end=NAME say which is which";
             return Err(Mistake::new(record.start, "the operation lacks its start or its end", help));
@@ -172,7 +189,7 @@ impl RecordReader {
         let mut last = Event { kind, time: end.or(start), ..call.clone() };
         let argument = self.argument(record, call.function);
         fill(&mut call, record, argument, Role::Start)?;
-        fill(&mut last, record, answer, Role::End)?;
+        fill(&mut last, record, answer, end_role)?;
         visit(&mut call)?;
         visit(&mut last)
     }
@@ -186,7 +203,12 @@ impl RecordReader {
     ) -> Result<(EventKind, Content<'a>), Mistake> {
         self.unpack_response(record, function);
         let answered = |answer| Ok((EventKind::Ok, (Some(answer), Role::Kind)));
-        let kind = match (self.outcome(record, function)?, function) {
+        let meaning = match self.outcome(record, function)? {
+            Meaning::Return if has_returned => self.outcome_by_output(record, function),
+            meaning => meaning,
+        };
+        self.note_unchecked(record, function, meaning);
+        let kind = match (meaning, function) {
             (Meaning::Return | Meaning::Refused, _) if !has_returned => EventKind::Info,
             (Meaning::Absent, Function::Read | Function::Dequeue | Function::HashGet | Function::Delete) => {
                 return answered(Data::Nil);
@@ -260,11 +282,6 @@ impl RecordReader {
 
     fn key<'a>(&self, record: &mut Record<'a>) -> Option<Data<'a>> {
         record.take_key().filter(|key| self.format != Format::Csv || *key != Data::Nil)
-    }
-
-    fn time(&mut self, record: &Record<'_>, role: Role) -> Result<Option<u64>, Mistake> {
-        let time = record.get(role).filter(|time| **time != Data::Nil);
-        time.map(|time| self.times.read(time, record.at(role))).transpose()
     }
 
     /// An event has a process and a type. A row that lacks a cell has an empty one.

@@ -41,6 +41,7 @@ impl RecordReader {
             || ["status", "code"].iter().any(|part| letters(self.names.name(label.field)).contains(part));
         let usual = match (label.field.role, label.data.to_flag()) {
             _ if word.is_empty() => return Some(Meaning::Return),
+            (Some(Role::Failed), None) if label.data.is_placeholder() => Some(Meaning::Return),
             (Some(Role::Failed), Some(true)) => Some(Meaning::Refused),
             (Some(Role::Unknown), Some(true)) => Some(Meaning::Info),
             (Some(Role::Failed | Role::Error), Some(false)) | (Some(Role::Unknown), _) => {
@@ -54,7 +55,7 @@ impl RecordReader {
             (Some(Role::Error), None) if word == "[]" => Some(Meaning::Error),
             (Some(Role::Error), Some(true)) => Some(Meaning::Error),
             (Some(Role::Error), None)
-                if matches!(&*letters(&word), "" | "nil" | "null" | "none" | "noerror") =>
+                if label.data.is_placeholder() || matches!(&*letters(&word), "" | "noerror") =>
             {
                 Some(Meaning::Return)
             }

@@ -2,6 +2,8 @@
 
 use crate::formats::parsed_value::Data;
 use crate::formats::role::{Field, Names, ROLES, Role, suggests_error, suggests_outcome};
+use crate::formats::unit::Unit;
+use crate::formats::words::letters;
 use std::borrow::Cow;
 
 /// The longest name of a map whose fields are looked at. It is copied for each of them.
@@ -15,6 +17,8 @@ pub(in crate::formats) struct Record<'a> {
     pub(super) labels: Vec<Part<'a>>,
     /// The other parts of a key for which the user has named several fields.
     further_keys: Vec<Part<'a>>,
+    /// The units in fields such as `unit` or `end_unit`, and the roles that their names mention.
+    units: Vec<(Role, Unit)>,
     /// Where it starts.
     pub(in crate::formats) start: u32,
     /// The place of the parts that it lacks.
@@ -28,10 +32,36 @@ pub(super) struct Part<'a> {
     pub(super) field: Field,
 }
 
+impl Part<'_> {
+    /// The role and the unit, if this is a field such as `unit` or `end_unit`.
+    fn to_unit(&self, names: &mut Names) -> Option<(Role, Unit)> {
+        let name = names.name(self.field).trim_end_matches(['s', 'S']);
+        let (subject, end) = name.split_at_checked(name.len().checked_sub("unit".len())?)?;
+        let unit = end.eq_ignore_ascii_case("unit").then(|| Unit::of_name(&self.data.word()))??;
+        let subject = letters(subject);
+        Some((if subject.is_empty() { Role::Time } else { names.peek(&subject)? }, unit))
+    }
+
+    /// The time of which this part has the seconds, and another one the rest, as in `start_sec` and `start_nsec`.
+    fn with_fraction(&self, rest: &Self, names: &Names) -> Option<Self> {
+        let (Data::Integer(seconds), Data::Integer(count)) = (&self.data, &rest.data) else { return None };
+        let nanoseconds = u64::try_from(*count).ok()?.checked_mul(names.unit(rest.field)?.nanoseconds)?;
+        let is_split = names.unit(self.field)? == Unit::SECOND
+            && self.field.rank == rest.field.rank
+            && nanoseconds < Unit::SECOND.nanoseconds;
+        is_split.then(|| Self { data: Data::Text(format!("{seconds}.{nanoseconds:09}").into()), ..*self })
+    }
+}
+
 impl<'a> Record<'a> {
     /// Adds a part. Of two with one role, that with the lower rank stays, and `names` note the other one as ignored.
     pub(in crate::formats) fn add(&mut self, field: Field, data: Data<'a>, at: u32, names: &mut Names) {
         let mut part = Part { data, at, field };
+        if let Some(other) = field.role.and_then(|role| self.slot(role).as_mut())
+            && let Some(time) = other.with_fraction(&part, names).or_else(|| part.with_fraction(other, names))
+        {
+            return *other = time;
+        }
         match field.role {
             Some(Role::Kind | Role::Outcome | Role::Error | Role::Failed | Role::Unknown) => {
                 self.labels.retain(|other| other.field != field);
@@ -47,6 +77,9 @@ impl<'a> Record<'a> {
             },
             // The fields of another map have names such as `meta.ok`.
             None if (1..=PATH_MAX).contains(&names.name(field).len()) => {
+                if let Some(unit) = part.to_unit(names) {
+                    return self.units.push(unit);
+                }
                 for (name, data) in part.data.fields().into_iter().flatten() {
                     let path = format!("{}.{name}", names.name(field));
                     if names.peek(name).or_else(|| names.peek(&path)).is_some()
@@ -60,6 +93,12 @@ impl<'a> Record<'a> {
             None => {}
         }
         names.ignore(part.field, &part.data);
+    }
+
+    /// The unit that another field states for this one.
+    pub(super) fn unit(&self, field: Field) -> Option<Unit> {
+        let of = |wanted| self.units.iter().find(|(role, _)| *role == wanted).map(|(_, unit)| *unit);
+        of(field.role?).or(of(Role::Time))
     }
 
     pub(super) fn part(&self, role: Role) -> Option<&Part<'a>> {
@@ -137,7 +176,9 @@ impl<'a> Record<'a> {
                 }
                 // An answer may repeat the key or leave it empty, and its revision may be that of the last write.
                 Some(Role::Key | Role::Function) if outer == Role::Output => continue,
-                Some(Role::Position | Role::Time | Role::Start | Role::End) => field.role = None,
+                Some(Role::Position | Role::Time | Role::Start | Role::End | Role::Duration) => {
+                    field.role = None
+                }
                 _ => {}
             }
             self.add(field, data.clone(), at, names);

@@ -22,6 +22,12 @@ fn is_write(function: Function) -> bool {
     matches!(function, Function::Write | Function::Append | Function::Enqueue)
 }
 
+/// Whether the output of a record repeats its argument.
+fn is_echo(record: &Record<'_>) -> bool {
+    let output = record.get(Role::Output).filter(|output| **output != Data::Nil);
+    output.is_some() && [Role::Value, Role::Input].iter().any(|role| record.get(*role) == output)
+}
+
 impl RecordReader {
     /// Unpacks the maps that hold a request, and finds the name of the operation if it stands in `type` or `kind`.
     pub(super) fn unpack_request(&mut self, record: &mut Record<'_>) {
@@ -81,6 +87,11 @@ impl RecordReader {
         }
         if self.is_output_an_outcome(record, function) {
             let output = record.slot(Role::Output).take();
+            if let Some(output) =
+                output.as_ref().filter(|output| Meaning::of(&output.data.word()) == Some(Meaning::Ok))
+            {
+                self.habits.confirming_outputs[function as usize].get_or_insert(output.field);
+            }
             record.labels.extend(output);
         }
     }
@@ -88,14 +99,13 @@ impl RecordReader {
     fn is_output_an_outcome(&mut self, record: &Record<'_>, function: Function) -> bool {
         let Some(output) = record.part(Role::Output) else { return false };
         let word = output.data.word();
-        let is_echo = [Role::Value, Role::Input].iter().any(|role| record.get(*role) == Some(&output.data));
         match &output.data {
             Data::Nil | Data::List(_) => false,
             _ if word.is_empty() => false,
             _ if self.words.chosen(&word).is_some() => true,
             _ if self.habits.has_outcome_in_output && is_read(function) => true,
             Data::Integer(_) => false,
-            _ if is_echo => false,
+            _ if is_echo(record) => false,
             _ if is_read(function) || function == Function::HashGet => {
                 let has_value = record.is_filled(Role::Value) && is_read(function);
                 match Meaning::of(&word) {
@@ -123,11 +133,62 @@ impl RecordReader {
                     || self.words.chosen(ANY).is_some()
                     || (meaning.is_some()
                         && (self.habits.confirms_writes || !self.habits.writes_outcome_words));
-                if !is_outcome && meaning.is_none() {
+                let is_unused = output.data.is_placeholder()
+                    && self.habits.confirming_outputs[function as usize].is_none()
+                    && (is_write(function) || function == Function::Delete);
+                if !is_outcome && meaning.is_none() && !is_unused && !matches!(&*word, "200" | "201" | "204")
+                {
                     self.doubt_word(output.field, &word, EventKind::Ok);
                 }
                 is_outcome
             }
+        }
+    }
+
+    /// The outcome of an operation whose labels say nothing. A code as its output may mean that it was refused, and so may
+    /// an empty output where others are confirmed.
+    pub(super) fn outcome_by_output(&mut self, record: &Record<'_>, function: Function) -> Meaning {
+        if !is_write(function) && !matches!(function, Function::CompareAndSet | Function::Acquire)
+            || is_echo(record)
+        {
+            return Meaning::Return;
+        }
+        let (confirming, word) =
+            (&mut self.habits.confirming_outputs[function as usize], record.word(Role::Output));
+        let doubted = match record.part(Role::Output).map(|output| (output.field, word.parse::<i64>())) {
+            Some((field, Ok(1 | 200 | 201 | 204))) => {
+                confirming.get_or_insert(field);
+                None
+            }
+            Some((field, Ok(..0))) => Some(field),
+            Some((_, Ok(0 | 400..600))) => *confirming,
+            _ => confirming.filter(|_| word.is_empty()),
+        };
+        let Some(field) = doubted else { return Meaning::Return };
+        self.words.chosen(&word).or(self.words.chosen(ANY)).unwrap_or_else(|| {
+            self.doubt_word(field, &word, EventKind::Ok);
+            Meaning::Return
+        })
+    }
+
+    /// Notes a field that may say what a write or a delete has found. The model of a register has no such answer.
+    pub(super) fn note_unchecked(&mut self, record: &Record<'_>, function: Function, meaning: Meaning) {
+        let filled =
+            |role| record.part(role).filter(|part| part.data.is_filled() && !part.data.is_placeholder());
+        let output = filled(Role::Output).filter(|_| !is_echo(record));
+        let part = match (function, meaning) {
+            (Function::Write, Meaning::Return | Meaning::Ok) => filled(Role::Expected)
+                .or(output.filter(|output| matches!(output.data, Data::Integer(2..200 | 600..)))),
+            (Function::Delete, Meaning::Return | Meaning::Ok) => output
+                .or(record.part(Role::Found))
+                .or(record.part(Role::Output).filter(|output| output.data == Data::Integer(0))),
+            (Function::Delete, Meaning::Absent) => {
+                record.labels.iter().find(|label| Meaning::of_status(&label.data.word()) == Some(meaning))
+            }
+            _ => None,
+        };
+        if let Some(part) = part {
+            self.doubt(Doubt::Unchecked { field: self.names.name(part.field).to_owned(), function });
         }
     }
 
@@ -137,7 +198,8 @@ impl RecordReader {
             Some(true) => [Role::Input, Role::Value, Role::New],
             _ => [Role::Value, Role::Input, Role::New],
         };
-        let filled = roles.into_iter().find(|role| record.is_filled(*role));
+        let filled = roles.into_iter().filter(|role| record.is_filled(*role));
+        let filled = filled.min_by_key(|role| record.get(*role).is_some_and(Data::is_placeholder));
         let role = filled.or(roles.into_iter().find(|role| record.has(*role))).unwrap_or(Role::Value);
         let has_pair = matches!(record.get(role), Some(Data::List(_)));
         if function == Function::CompareAndSet && !has_pair && self.names.has_met(Role::Expected) {
@@ -196,8 +258,12 @@ impl RecordReader {
 
     fn answer_of_read<'a>(&mut self, record: &mut Record<'a>) -> Content<'a> {
         let (habits, is_whole) = (&mut self.habits, self.has_operations == Some(true));
-        habits.answers_in_value |= record.is_filled(Role::Value);
-        habits.answers_in_output |= record.is_filled(Role::Output);
+        let has_answer = |role, other| {
+            let is_unused = record.get(role).is_some_and(Data::is_placeholder) && record.is_filled(other);
+            record.is_filled(role) && !is_unused
+        };
+        habits.answers_in_value |= has_answer(Role::Value, Role::Output);
+        habits.answers_in_output |= has_answer(Role::Output, Role::Value);
         let role = match (habits.answers_in_value, habits.answers_in_output) {
             _ if self.names.is_chosen(Role::Output) && self.names.has_met(Role::Output) => Role::Output,
             (true, false) => Role::Value,
@@ -215,7 +281,7 @@ impl RecordReader {
                 || (self.names.has_met(Role::Found) && !record.has(Role::Found)))
             && (is_whole || habits.packs_answers || record.has(other) || self.names.has_met(Role::Found));
         if let Some(part) = record.part(other)
-            && part.data.is_filled()
+            && has_answer(other, role)
             && record.get(role) != Some(&part.data)
             && !self.names.is_chosen(Role::Output)
         {

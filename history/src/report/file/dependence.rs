@@ -1,7 +1,8 @@
 //! The conventions on which a verdict can depend, and the other way to read a file for each of them.
 
+use super::unwritten::SHOWN_MAX;
 use super::{FileOptions, Pass};
-use crate::formats::{ANY, Doubt, EventKind, Format, Role};
+use crate::formats::{ANY, Doubt, EventKind, Format, Role, ValueMeaning, is_error_text};
 use crate::report::{StandardModel, Workload};
 use crate::safe_text::shell_quoted;
 use crate::{Budget, Value};
@@ -9,6 +10,9 @@ use std::fmt;
 
 /// The most columns that are tried in each role.
 const COLUMNS_MAX: usize = 8;
+
+/// The most words that are tried in another meaning.
+const WORDS_MAX: usize = 3;
 
 /// The most bytes of a value that is tried as the initial one. A longer one comes from a write.
 const INITIAL_MAX: usize = 20;
@@ -67,6 +71,7 @@ pub(super) fn other_readings(pass: &Pass, options: &FileOptions, are_times_open:
     readings.of_key_parts();
     readings.of_initial_value(workload);
     readings.of_values(workload);
+    readings.of_words();
     if are_times_open {
         readings.of_order();
     }
@@ -131,7 +136,14 @@ impl Readings<'_> {
                 let other = self.add("a cas without success has compared nothing", "--failed-cas compared");
                 other.options.reading.has_failed_cas_compared = true;
             }
-            Doubt::FailedCas => {}
+            Doubt::Units(units @ [(start, _), (end, _)]) if self.is_linearizable && start != end => {
+                let flags = units
+                    .each_ref()
+                    .map(|(name, unit)| format!("--unit {}={}", shell_quoted(name), unit.name()));
+                let other = self.add(format!("{start:?} and {end:?} have the same unit"), flags.join(" "));
+                other.options.reading.units = units.to_vec();
+            }
+            Doubt::FailedCas | Doubt::Units(_) | Doubt::Unchecked { .. } => {}
         }
     }
 
@@ -256,6 +268,47 @@ impl Readings<'_> {
         if observed.has_spaces && !reading.keeps_spaces {
             self.add("spaces around a cell are left out", "--spaces keep").options.reading.keeps_spaces =
                 true;
+        }
+    }
+
+    /// Adds the reading in which these words in the place of a value have this meaning.
+    fn add_words(&mut self, meaning: ValueMeaning, words: &[String]) {
+        let Some(first) = words.first() else { return };
+        let name = ValueMeaning::named().find(|(named, _)| *named == meaning).map_or("", |(_, name)| name);
+        let flags: Vec<_> =
+            words.iter().map(|word| format!("--value {name}={}", shell_quoted(word))).collect();
+        let taken = if meaning == ValueMeaning::Text { "nil" } else { "a value" };
+        let other = self.add(format!("the answer {first:?} counts as {taken}"), flags.join(" "));
+        other.options.reading.values.splice(..0, words.iter().map(|word| (meaning, word.clone())));
+    }
+
+    fn of_words(&mut self) {
+        let Pass { observed, unwritten, .. } = self.pass;
+        self.add_words(ValueMeaning::Text, &Vec::from_iter(observed.words.wrong_guesses().cloned()));
+        let chosen = &self.options.reading.values;
+        let is_open = |word: &String| chosen.iter().all(|(_, chosen)| chosen != word);
+        self.add_words(ValueMeaning::Text, observed.written_nil_cell.clone().filter(is_open).as_slice());
+        if self.is_linearizable {
+            return;
+        }
+        let word = |value: &Value| {
+            Some(value.text().into_owned())
+                .filter(|word| word.len() <= SHOWN_MAX && !value.is_list() && is_open(word))
+        };
+        let answers = unwritten.read.iter().chain(&unwritten.repeated).filter_map(word);
+        self.add_words(
+            ValueMeaning::Unknown,
+            &Vec::from_iter(answers.filter(|word| is_error_text(word)).take(WORDS_MAX)),
+        );
+        for word in observed
+            .words
+            .written
+            .iter()
+            .cloned()
+            .chain(unwritten.read.iter().filter_map(word).take(1))
+            .take(WORDS_MAX)
+        {
+            self.add_words(ValueMeaning::Nil, &[word]);
         }
     }
 

@@ -1,12 +1,14 @@
 //! Checks a file as `seaworthy check` does: within limits of memory, and with the conventions on which the verdict depends.
 
 pub(super) mod dependence;
+mod unwritten;
 
 use super::long_history::Reading;
 use super::standard_model::{answer_of_read, check_workload, usual_initial};
 use super::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use crate::formats::{
-    Data, Event, EventKind, Events, Format, Function, Observed, Process, ReadError, ReadOptions, Role,
+    Data, Doubt, Event, EventKind, Events, Format, Function, Observed, Process, ReadError, ReadOptions, Role,
+    ValueMeaning, means_no_value,
 };
 use crate::safe_text::shell_quoted;
 use crate::{Budget, Value};
@@ -14,6 +16,7 @@ use dependence::{Dependence, OtherReading, other_readings};
 use rustc_hash::FxHashSet;
 use std::io::{self, Cursor, Read};
 use std::rc::Rc;
+use unwritten::Unwritten;
 
 /// The most operations that [`check_file`] keeps in memory, unless [`FileOptions::in_memory`] is set.
 pub const KEPT_MAX: usize = 4_000_000;
@@ -63,6 +66,8 @@ pub struct FileReport {
     pub has_latin_1: bool,
     /// The conventions on which the verdict depends, or may depend.
     pub dependences: Vec<Dependence>,
+    /// Signs that the file is meant in a way for which there is no option, each as a clause.
+    pub warnings: Vec<String>,
 }
 
 /// Why a file has no verdict.
@@ -120,7 +125,18 @@ fn judge(
     options: &FileOptions,
 ) -> Result<FileReport, FileError> {
     let mut options = options.clone();
+    options.reading.guesses_nil = true;
+    if let Some(Value::Text(initial)) = &options.initial
+        && means_no_value(initial)
+    {
+        options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
+    }
     let mut pass = Pass::over(open, &options, Detail::Counterexample)?;
+    let written_words = pass.observed.words.written.clone();
+    if can_be_opened_again && pass.observed.words.wrong_guesses().next().is_some() {
+        options.reading.values.extend(written_words.iter().map(|word| (ValueMeaning::Text, word.clone())));
+        pass = Pass::over(open, &options, Detail::Counterexample)?;
+    }
     let are_times_open = options.reading.uses_times.is_none();
     let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_of_jepsen;
     if can_be_opened_again && are_times_open && needs_times && !pass.uses_times {
@@ -140,13 +156,39 @@ fn judge(
             pass = Pass::over(open, &options, Detail::Counterexample)?;
         }
     }
+    pass.observed.words.written = written_words;
+    if can_be_opened_again && pass.is_linearizable() == Some(false) && pass.report.operations <= RECHECKED_MAX
+    {
+        pass.unwritten = Unwritten::of(open, &pass, &options).unwrap_or_default();
+    }
     let dependences =
         dependences(open, can_be_opened_again, &pass, other_readings(&pass, &options, are_times_open))?;
+    let warnings = warnings(&pass, &dependences);
     let is_constraining =
         pass.observed.has_telling_answers || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
     let Pass { format, workload, report, observed, .. } = pass;
     let (answered, has_latin_1) = (observed.answered, observed.has_latin_1);
-    Ok(FileReport { format, workload, report, answered, is_constraining, has_latin_1, dependences })
+    Ok(FileReport { format, workload, report, answered, is_constraining, has_latin_1, dependences, warnings })
+}
+
+/// See [`FileReport::warnings`].
+fn warnings(pass: &Pass, dependences: &[Dependence]) -> Vec<String> {
+    let doubts = pass.observed.doubts.iter().filter(|_| pass.is_linearizable() == Some(true));
+    let warnings = doubts.filter_map(|doubt| match doubt {
+Doubt::Units([(start, _), (end, _)]) if pass.uses_times && !suggests(dependences, "--unit") => Some(format!(
+"the ends in {end:?} are hundreds of times as large as the starts in {start:?}; take both from one clock, or \
+             name their units with --unit"
+)),
+Doubt::Unchecked { field, function } => Some(format!(
+"the field {field:?} of a {} is not checked; if it tells the value before it, record a `cas`", Function::NAMES[*function as usize][0]
+)),
+_ => None,
+});
+    warnings.chain(pass.unwritten.warning.clone().filter(|_| dependences.is_empty())).collect()
+}
+
+fn suggests(dependences: &[Dependence], flag: &str) -> bool {
+    dependences.iter().any(|dependence| dependence.flag.starts_with(flag))
 }
 
 /// The conventions on which the verdict of a pass depends: those of the other readings that have another one.
@@ -158,7 +200,9 @@ fn dependences(
 ) -> Result<Vec<Dependence>, FileError> {
     let mut dependences: Vec<Dependence> = Vec::new();
     for OtherReading { mut dependence, options, key, is_plausible } in readings {
-        if dependences.iter().any(|known| known.convention == dependence.convention) {
+        // Another initial value explains the same reads.
+        let is_explained = dependence.flag.starts_with("--value nil") && suggests(&dependences, "--initial");
+        if is_explained || dependences.iter().any(|known| known.convention == dependence.convention) {
             continue;
         }
         if can_be_opened_again && pass.report.operations <= RECHECKED_MAX {
@@ -202,6 +246,8 @@ pub(super) struct Pass {
     pub(super) reads_empty_text: bool,
     /// Whether a client started an operation at the time at which another one of it ended.
     pub(super) has_same_time: bool,
+    /// Empty unless there is a violation.
+    unwritten: Unwritten,
 }
 
 impl Pass {
@@ -259,6 +305,7 @@ impl Pass {
             repeats_a_key,
             reads_empty_text,
             has_same_time,
+            unwritten: Unwritten::default(),
         })
     }
 

@@ -173,6 +173,7 @@ fn each_flag_changes_the_verdict_that_depends_on_it() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
     let cases = [
         ("edn-initial.edn --initial 0", 0),
+        ("edn-initial.edn --value nil=0", 0),
         ("nil-read.edn --nil-read absent", 1),
         ("txn-nil.edn --nil-read unknown", 0),
         ("text-for-number.edn --digits text", 1),

@@ -2,7 +2,7 @@
 
 use super::values::positive;
 use clap::{Args, ValueEnum};
-use seaworthy_history::formats::{Data, EventKind, Format, Function, Role};
+use seaworthy_history::formats::{Data, EventKind, Format, Function, Role, Unit, ValueMeaning};
 use seaworthy_history::report::{FileOptions, StandardModel, Workload};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
@@ -47,7 +47,7 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
     pub(crate) initial: Option<String>,
     /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input, output, outcome,
-    /// error, failed, unknown, found, expected, new, swapped or operations
+    /// error, failed, unknown, found, expected, new, swapped, operations or duration
     #[arg(long, value_name = "ROLE=NAME", value_parser = column)]
     column: Vec<(Role, String)>,
     /// Word of the files that means invoke, ok, fail or info; * is every word in doubt
@@ -56,6 +56,12 @@ pub(crate) struct CheckArguments {
     /// Word of the files that means read, write or another operation
     #[arg(long, value_name = "NAME=WORD", value_parser = operation)]
     operation: Vec<(Function, String)>,
+    /// Word in the place of a value that means nil, text (itself) or unknown (an error)
+    #[arg(long, value_name = "AS=WORD", value_parser = value)]
+    value: Vec<(ValueMeaning, String)>,
+    /// Unit of a field with times: s, ms, us or ns; * is every field that states none
+    #[arg(long, value_name = "NAME=UNIT", value_parser = unit)]
+    unit: Vec<(String, Unit)>,
     /// Order of an end and a start of one client at the same time
     #[arg(long, value_name = "HOW", default_value = "concurrent")]
     same_time: SameTime,
@@ -130,6 +136,8 @@ impl CheckArguments {
         options.reading.columns.clone_from(&self.column);
         options.reading.outcomes.clone_from(&self.outcome);
         options.reading.operations.clone_from(&self.operation);
+        options.reading.values.clone_from(&self.value);
+        options.reading.units.clone_from(&self.unit);
         options.reading.orders_same_time = self.same_time == SameTime::Lines;
         let names_time = self.column.iter().any(|(role, _)| *role == Role::Time);
         options.reading.uses_times =
@@ -183,4 +191,20 @@ fn operation(text: &str) -> Result<(Function, String), String> {
         let names: Vec<&str> = Function::NAMES.iter().map(|names| names[0]).collect();
         format!("write NAME=WORD, such as read=fetch; the names are {}", names.join(", "))
     })
+}
+
+/// Reads a value of `--value`.
+fn value(text: &str) -> Result<(ValueMeaning, String), &'static str> {
+    let find = |(name, word): (&str, &str)| {
+        Some((ValueMeaning::named().find(|named| named.1 == name)?.0, word.to_owned()))
+    };
+    text.split_once('=')
+        .and_then(find)
+        .ok_or("write AS=WORD, such as nil=-1; the meanings are nil, text, unknown")
+}
+
+/// Reads a value of `--unit`.
+fn unit(text: &str) -> Result<(String, Unit), &'static str> {
+    let find = |(name, unit): (&str, &str)| Some((name.to_owned(), Unit::of_name(unit)?));
+    text.rsplit_once('=').and_then(find).ok_or("write NAME=UNIT, such as end=us; the units are s, ms, us, ns")
 }

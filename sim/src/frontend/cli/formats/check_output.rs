@@ -68,6 +68,7 @@ impl CheckedHistory {
             .into_iter()
             .chain(extent.map(str::to_owned))
             .chain(self.result.dependences.iter().map(ToString::to_string))
+            .chain(self.result.warnings.iter().cloned())
             .collect()
     }
 }

@@ -1,0 +1,141 @@
+//! Reads the times of records. They stay as they are written, unless their units differ: then all become nanoseconds.
+
+use super::RecordReader;
+use super::parts::{Part, Record};
+use crate::formats::conventions::Doubt;
+use crate::formats::mistake::Mistake;
+use crate::formats::parsed_value::Data;
+use crate::formats::role::{Field, Role};
+use crate::formats::time::{nanoseconds_since_1970, not_a_time};
+use crate::formats::unit::{DAY, Unit, same_date, with_units};
+use crate::formats::words::ANY;
+use crate::safe_text::shell_quoted;
+
+/// If the ends are this many times as large as the starts, they seem to have another unit. It is half the ratio of two
+/// units, because a start may be rounded up.
+const SUSPECT_RATIO: u64 = 500;
+
+/// What the times so far have shown about their units.
+#[derive(Clone, Debug, Default)]
+pub(in crate::formats) struct Clock {
+    /// See [`ReadOptions::units`](crate::formats::ReadOptions::units).
+    chosen: Vec<(String, Unit)>,
+    /// Whether all times become nanoseconds.
+    pub(in crate::formats) converts: bool,
+    first_unit: Option<Unit>,
+    /// The whole part of the last time.
+    last_number: u64,
+    /// A date that was written in two units. Without one, the size of a number does not tell its unit: the nanoseconds
+    /// since the start of a machine can look like microseconds since 1970.
+    date: Option<u64>,
+    /// For starts and for ends: their field, the least time, and the greatest one.
+    pub(in crate::formats) ranges: [Option<(Field, u64, u64)>; 2],
+}
+
+impl Clock {
+    pub(super) fn new(chosen: &[(String, Unit)]) -> Self {
+        Self { chosen: chosen.to_vec(), converts: !chosen.is_empty(), ..Self::default() }
+    }
+}
+
+/// A time as a clock showed it.
+#[derive(Clone, Copy)]
+struct Tick {
+    time: u64,
+    /// How much later it may have been. An end at 3 ms is not before a start at 3,500 µs.
+    slack: u64,
+}
+
+impl RecordReader {
+    /// The time of a start, or the latest possible one of an end.
+    pub(super) fn time(
+        &mut self,
+        record: &Record<'_>,
+        role: Role,
+        is_end: bool,
+    ) -> Result<Option<u64>, Mistake> {
+        let Some(part) = record.part(role).filter(|part| part.data != Data::Nil) else { return Ok(None) };
+        let Tick { mut time, mut slack } = self.tick(record, part)?;
+        if let Some(start) = record.part(Role::Start).filter(|_| role == Role::Duration) {
+            let start = self.tick(record, start)?;
+            (time, slack) = (time.saturating_add(start.time), slack.max(start.slack));
+        }
+        let (_, least, greatest) =
+            self.clock.ranges[usize::from(is_end)].get_or_insert((part.field, time, time));
+        (*least, *greatest) = (time.min(*least), time.max(*greatest));
+        Ok(Some(if is_end { time.saturating_add(slack) } else { time }))
+    }
+
+    fn tick(&mut self, record: &Record<'_>, part: &Part<'_>) -> Result<Tick, Mistake> {
+        let (date, span, number) = match &part.data {
+            Data::Integer(number) => (None, None, u64::try_from(*number).ok()),
+            Data::Text(text) => {
+                (nanoseconds_since_1970(text), with_units(text), Unit::NANOSECOND.convert(text))
+            }
+            _ => (None, None, None),
+        };
+        let number = date.or(span).or(number).ok_or_else(|| not_a_time(part.at))?;
+        let (clock, name) = (&mut self.clock, self.names.name(part.field));
+        let chosen =
+            |name: &str| Some(clock.chosen.iter().rfind(|(chosen, _)| chosen.eq_ignore_ascii_case(name))?.1);
+        let stated = chosen(name).or(self.names.unit(part.field)).or(record.unit(part.field)).or(chosen(ANY));
+        let stated = date.map(|_| Unit::NANOSECOND).or(stated);
+        let last = std::mem::replace(&mut clock.last_number, number);
+        if last.min(number) < last.max(number) / SUSPECT_RATIO {
+            clock.date = clock.date.or(same_date(last, number));
+        }
+        let differs = stated.is_some_and(|unit| unit != *clock.first_unit.get_or_insert(unit));
+        let needs_unit = differs || span.is_some() || part.field.role == Some(Role::Duration);
+        clock.converts |= self.is_learning && (needs_unit || clock.date.is_some());
+        if !clock.converts && !needs_unit {
+            let time = date.map_or_else(|| self.times.read(&part.data, part.at), Ok)?;
+            return Ok(Tick { time, slack: 0 });
+        }
+        let mistake = |problem: &str| {
+            let example = shell_quoted(&format!(
+                "{name}={}",
+                stated.or(Unit::of_date(number)).map_or("ms", Unit::name)
+            ));
+            let help = format!("name the unit of each field with times, such as --unit {example}");
+            Mistake::new(part.at, format!("the unit of {name:?} {problem}"), help)
+        };
+        if !clock.converts {
+            return Err(mistake("differs from that of the first times"));
+        }
+        if let Some(time) = date.or(span) {
+            let has_whole_seconds = date.is_some() && !part.data.word().contains(['.', ',']);
+            return Ok(Tick {
+                time,
+                slack: if has_whole_seconds { Unit::SECOND.nanoseconds - 1 } else { 0 },
+            });
+        }
+        let is_near =
+            |unit: &Unit| clock.date.is_some_and(|date| date.abs_diff(number * unit.nanoseconds) < 30 * DAY);
+        let unit = chosen(name).or(Unit::of_date(number).filter(is_near)).or(stated);
+        let unit = unit.or((part.data == Data::Integer(0)).then_some(Unit::NANOSECOND));
+        let (unit, text) = (unit.ok_or_else(|| mistake("is not known"))?, part.data.word());
+        let time = unit.convert(&text).ok_or_else(|| mistake("makes this time too large"))?;
+        Ok(Tick { time, slack: if text.contains(['.', ',', 'e', 'E']) { 0 } else { unit.nanoseconds - 1 } })
+    }
+
+    /// The doubt that the starts and the ends have one unit.
+    pub(in crate::formats) fn doubt_about_units(&self) -> Option<Doubt> {
+        let [Some((start, first_start, last_start)), Some((end, first_end, last_end))] = self.clock.ranges
+        else {
+            return None;
+        };
+        let ratio =
+            first_end.checked_div(first_start).unwrap_or(u64::MAX).min(last_end.checked_div(last_start)?);
+        if ratio < SUSPECT_RATIO || first_start == last_start || !self.clock.chosen.is_empty() {
+            return None;
+        }
+        let (units, apart) = (Unit::decimal(), ((ratio / SUSPECT_RATIO).ilog(1_000) as usize + 1).min(3));
+        let pairs = || units[apart..].iter().copied().zip(units);
+        let named = pairs()
+            .find(|pair| self.names.unit(start) == Some(pair.0) || self.names.unit(end) == Some(pair.1));
+        let (coarse, fine) = named.or(pairs().next())?;
+        Some(Doubt::Units(
+            [(start, coarse), (end, fine)].map(|(field, unit)| (self.names.name(field).to_owned(), unit)),
+        ))
+    }
+}

@@ -1,0 +1,105 @@
+//! Units of time, as they are written in the names of fields and after numbers.
+
+/// The unit of the numbers in a field that holds times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Unit {
+    pub(super) nanoseconds: u64,
+}
+
+/// Each unit with its spellings, the usual one first.
+const UNITS: [(u64, &str); 6] = [
+    (1, "ns nsec nsecs nano nanos nanosec nanosecs nanosecond nanoseconds"),
+    (1_000, "us µs μs usec usecs µsec μsec micro micros microsec microsecs microsecond microseconds"),
+    (1_000_000, "ms msec msecs milli millis millisec millisecs millisecond milliseconds"),
+    (1_000_000_000, "s sec secs second seconds"),
+    (60_000_000_000, "min mins minutes"),
+    (3_600_000_000_000, "h hours"),
+];
+
+/// The seconds since 1970 that are taken for a date: from 2008 to 2096.
+const DATES: std::ops::Range<u64> = 1_200_000_000..4_000_000_000;
+
+impl Unit {
+    pub(super) const NANOSECOND: Self = Self { nanoseconds: 1 };
+    pub(super) const SECOND: Self = Self { nanoseconds: 1_000_000_000 };
+
+    /// The unit with a name such as `ms` or `Seconds`.
+    pub fn of_name(name: &str) -> Option<Self> {
+        let row =
+            UNITS.iter().find(|(_, names)| names.split(' ').any(|known| known.eq_ignore_ascii_case(name)));
+        row.map(|(nanoseconds, _)| Self { nanoseconds: *nanoseconds })
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        let row = UNITS.iter().find(|(nanoseconds, _)| *nanoseconds == self.nanoseconds);
+        row.and_then(|(_, names)| names.split(' ').next()).expect("each unit has a name")
+    }
+
+    /// The spellings of the units up to a second.
+    pub(super) fn spellings() -> impl Iterator<Item = &'static str> {
+        UNITS[..4].iter().flat_map(|(_, names)| names.split(' '))
+    }
+
+    /// The units up to a second, the finest first.
+    pub(super) fn decimal() -> [Self; 4] {
+        std::array::from_fn(|row| Self { nanoseconds: UNITS[row].0 })
+    }
+
+    /// The unit that is a word of a name such as `sent_ms`, `sentMilliSeconds` or `Sent (s)`.
+    pub(super) fn among_words(name: &str) -> Option<Self> {
+        let mut spaced = String::new();
+        for letter in name.chars() {
+            spaced.extend((letter.is_uppercase() && spaced.ends_with(char::is_lowercase)).then_some(' '));
+            spaced.push(letter);
+        }
+        spaced
+            .split(|letter: char| !letter.is_alphabetic())
+            .filter_map(Self::of_name)
+            .min_by_key(|unit| unit.nanoseconds)
+    }
+
+    /// The unit in which this number is a date.
+    pub(super) fn of_date(number: u64) -> Option<Self> {
+        Self::decimal()
+            .into_iter()
+            .find(|unit| DATES.contains(&(number / (Self::SECOND.nanoseconds / unit.nanoseconds))))
+    }
+
+    /// A number of this unit in nanoseconds. It may have a fraction or an exponent.
+    pub(super) fn convert(self, number: &str) -> Option<u64> {
+        if number.contains(['e', 'E']) {
+            return self.convert(&format!("{:.9}", number.parse::<f64>().ok()?));
+        }
+        let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
+        let whole = whole.parse::<u64>().ok()?.checked_mul(self.nanoseconds)?;
+        let billionths = fraction.chars().chain(std::iter::repeat('0')).take(9);
+        let billionths =
+            billionths.map(|digit| digit.to_digit(10)).try_fold(0, |sum, digit| Some(10 * sum + digit?))?;
+        whole.checked_add((u128::from(billionths) * u128::from(self.nanoseconds) / 1_000_000_000) as u64)
+    }
+}
+
+/// The nanoseconds of a text such as `12 ms`, or `1m0.5s` as Go writes it.
+pub(super) fn with_units(mut text: &str) -> Option<u64> {
+    let mut sum = None;
+    while !text.is_empty() {
+        let (number, rest) = text.split_at(text.find(char::is_alphabetic)?);
+        let (name, rest) =
+            rest.split_at(rest.find(|letter: char| !letter.is_alphabetic()).unwrap_or(rest.len()));
+        let part = Unit::of_name(if name == "m" { "min" } else { name })?.convert(number.trim())?;
+        (sum, text) = (Some(part.checked_add(sum.unwrap_or(0))?), rest);
+    }
+    sum
+}
+
+/// The date in nanoseconds, if two numbers are within a day of it in different units.
+#[cold]
+pub(super) fn same_date(one: u64, other: u64) -> Option<u64> {
+    let (unit, other_unit) = (Unit::of_date(one)?, Unit::of_date(other)?);
+    let date = one * unit.nanoseconds;
+    (unit != other_unit && date.abs_diff(other * other_unit.nanoseconds) < DAY).then_some(date)
+}
+
+/// A day in nanoseconds.
+pub(super) const DAY: u64 = 86_400 * Unit::SECOND.nanoseconds;

@@ -1,0 +1,146 @@
+//! Words that stand in the place of a value and are none, such as `(nil)`.
+
+use super::ReadOptions;
+use super::event::{Event, EventKind, Function};
+use super::parsed_value::Data;
+use super::words::means_no_value;
+use crate::Value;
+use std::collections::BTreeSet;
+
+/// What a word in the place of a value stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ValueMeaning {
+    /// There is no value.
+    Nil,
+    /// It is a value like any other.
+    Text,
+    /// It is an error, so the outcome of the operation is unknown.
+    Unknown,
+}
+
+impl ValueMeaning {
+    /// All meanings, with the names that a user writes.
+    pub fn named() -> impl Iterator<Item = (Self, &'static str)> {
+        [(Self::Nil, "nil"), (Self::Text, "text"), (Self::Unknown, "unknown")].into_iter()
+    }
+}
+
+/// What an event does with a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ValueUse {
+    Written,
+    Read,
+    /// A compare-and-set expects it.
+    Expected,
+    /// It stands at the end of a write.
+    Repeated,
+}
+
+/// Replaces the words of one file.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ValueWords {
+    pub(super) chosen: Vec<(ValueMeaning, Value)>,
+    /// Whether a usual word for no value is nil until it is written. A line further on can prove that wrong.
+    guesses: bool,
+    /// Whether each value follows its key in a list.
+    pub(crate) has_pairs: bool,
+    /// Whether values are put together from texts, which could spell a word.
+    has_appends: bool,
+    /// The usual words for no value that were written.
+    pub(crate) written: BTreeSet<String>,
+    /// Those that were taken for nil.
+    guessed: BTreeSet<String>,
+}
+
+impl ValueWords {
+    pub(super) fn new(options: &ReadOptions, has_pairs: bool, has_appends: bool) -> Self {
+        let chosen = options.values.iter().map(|(meaning, word)| (*meaning, word.as_str().into())).collect();
+        Self { chosen, guesses: options.guesses_nil, has_pairs, has_appends, ..Self::default() }
+    }
+
+    /// The words that were taken for nil, and written further on.
+    pub(crate) fn wrong_guesses(&self) -> impl Iterator<Item = &String> {
+        self.guessed.intersection(&self.written)
+    }
+
+    /// Returns whether the answer of a read became nil.
+    pub(super) fn apply(&mut self, event: &mut Event<'_>) -> bool {
+        let (mut reads_nil, mut is_unknown) = (false, false);
+        self.has_appends |= event.function == Function::Append;
+        event.visit_values(self.has_pairs, &mut |data, usage| match self.meaning(data, usage) {
+            ValueMeaning::Nil => (*data, reads_nil) = (Data::Nil, reads_nil || usage == ValueUse::Read),
+            ValueMeaning::Unknown => is_unknown = true,
+            ValueMeaning::Text => {}
+        });
+        if is_unknown && event.kind == EventKind::Ok {
+            event.kind = EventKind::Info;
+        }
+        event.is_nil_unknown &= !reads_nil;
+        reads_nil
+    }
+
+    fn meaning(&mut self, data: &Data<'_>, usage: ValueUse) -> ValueMeaning {
+        if let Some((meaning, _)) = self.chosen.iter().find(|(_, word)| data.is(word)) {
+            return *meaning;
+        }
+        let word = match data {
+            Data::Text(word) if self.guesses && means_no_value(word) => &**word,
+            _ => return ValueMeaning::Text,
+        };
+        let (words, meaning) = match usage {
+            ValueUse::Written => (&mut self.written, ValueMeaning::Text),
+            ValueUse::Repeated => return ValueMeaning::Text,
+            _ if self.written.contains(word) => return ValueMeaning::Text,
+            _ if self.has_appends && word.starts_with(char::is_alphabetic) => return ValueMeaning::Text,
+            ValueUse::Read | ValueUse::Expected => (&mut self.guessed, ValueMeaning::Nil),
+        };
+        if !words.contains(word) {
+            words.insert(word.to_owned());
+        }
+        meaning
+    }
+}
+
+impl<'a> Event<'a> {
+    /// Visits the values that it writes or has seen, without keys and names of fields.
+    pub(crate) fn visit_values(&mut self, has_pairs: bool, visit: &mut impl FnMut(&mut Data<'a>, ValueUse)) {
+        let Some(mut value) = self.value.as_mut() else { return };
+        if has_pairs && self.key.is_none() && self.function != Function::Transaction && value.is_pair() {
+            value = &mut items(value)[1];
+        }
+        let kind = self.kind;
+        let usage = |function| match (function, kind) {
+            (Function::Read | Function::Dequeue | Function::HashGet, EventKind::Ok) => Some(ValueUse::Read),
+            (Function::Write | Function::Append | Function::Enqueue, EventKind::Invoke) => {
+                Some(ValueUse::Written)
+            }
+            (Function::Write | Function::Append | Function::Enqueue | Function::Delete, EventKind::Ok) => {
+                Some(ValueUse::Repeated)
+            }
+            _ => None,
+        };
+        match self.function {
+            Function::Transaction => {
+                for access in items(value) {
+                    let usage = access.to_access().and_then(|(function, ..)| usage(function));
+                    if let (Some(usage), [_, _, value]) = (usage, items(access)) {
+                        visit(value, usage);
+                    }
+                }
+            }
+            Function::CompareAndSet | Function::HashSet if kind == EventKind::Invoke => {
+                let [first, new] = items(value) else { return };
+                visit(new, ValueUse::Written);
+                if self.function == Function::CompareAndSet {
+                    visit(first, ValueUse::Expected);
+                }
+            }
+            function => usage(function).into_iter().for_each(|usage| visit(value, usage)),
+        }
+    }
+}
+
+fn items<'d, 'a>(data: &'d mut Data<'a>) -> &'d mut [Data<'a>] {
+    if let Data::List(items) = data { items } else { &mut [] }
+}
