@@ -2,6 +2,7 @@
 
 use crate::compact_operation::{Item, NumberedEffect};
 use crate::model::{Decision, FieldEffect, Model};
+use crate::number_lists::NumberLists;
 use crate::selected_operations::Selection;
 use crate::zones::Zones;
 use indexmap::IndexSet;
@@ -23,9 +24,9 @@ pub(crate) struct Fields {
     /// The values below this number are initial ones, or read by an item.
     read_values: usize,
     /// For each item the values that it reads, sorted by field.
-    reads: Vec<Vec<ValueNumber>>,
+    reads: NumberLists,
     /// For each item the values that it writes.
-    writes: Vec<Vec<ValueNumber>>,
+    writes: NumberLists,
     /// For each item a bit per field that it reads, and per field that it writes. Several fields may share a bit.
     masks: Vec<[u64; 2]>,
 }
@@ -50,13 +51,14 @@ impl Fields {
         let mut numbers = |list: &[_]| -> Vec<ValueNumber> {
             list.iter().map(|value| values.insert_full(*value).0 as u32).collect()
         };
-        let mut reads: Vec<_> = effects.iter().map(|effect| numbers(&effect.reads)).collect();
-        let writes: Vec<_> = effects.iter().map(|effect| numbers(&effect.writes)).collect();
+        let reads: NumberLists = effects.iter().map(|effect| numbers(&effect.reads)).collect();
+        let writes: NumberLists = effects.iter().map(|effect| numbers(&effect.writes)).collect();
         let read_values = reads.iter().flatten().fold(count, |end, value| end.max(*value as usize + 1));
         let fields =
             values.iter().map(|(field, _)| values.get_index_of(&(*field, None)).expect("it is used") as u32);
         let field_of: Vec<u32> = fields.collect();
-        for (reads, effect) in reads.iter_mut().zip(effects) {
+        let sorted = reads.iter().zip(effects).map(|(reads, effect)| {
+            let mut reads = reads.to_vec();
             if effect.reads_all {
                 let mut is_named = vec![false; count];
                 reads.iter().for_each(|value| is_named[field_of[*value as usize] as usize] = true);
@@ -64,21 +66,27 @@ impl Fields {
             }
             reads.sort_by_key(|value| (field_of[*value as usize], *value));
             reads.dedup();
-        }
-        let mask = |values: &Vec<ValueNumber>| {
+            reads
+        });
+        let reads: NumberLists = sorted.collect();
+        let mask = |values: &[ValueNumber]| {
             values.iter().fold(0, |mask, value| mask | 1 << (field_of[*value as usize] % 64))
         };
-        let masks = reads.iter().zip(&writes).map(|(reads, writes)| [mask(reads), mask(writes)]).collect();
+        let masks =
+            reads.iter().zip(writes.iter()).map(|(reads, writes)| [mask(reads), mask(writes)]).collect();
         Some(Self { count, field_of, read_values, reads, writes, masks })
     }
 
     /// Lets the first item, a checkpoint, write what it has read: see [`Part::start_at`](crate::part::Part::start_at).
     /// `None` if it does not name a value for every field.
     pub(crate) fn starting_at_checkpoint(mut self) -> Option<Self> {
-        std::mem::swap(&mut self.reads[0], &mut self.writes[0]);
+        let swapped = |first: &NumberLists, rest: &NumberLists| {
+            first.iter().take(1).chain(rest.iter().skip(1)).collect()
+        };
+        (self.reads, self.writes) = (swapped(&self.writes, &self.reads), swapped(&self.reads, &self.writes));
         self.masks[0].reverse();
-        let fields = self.writes[0].iter().map(|value| self.field_of(*value));
-        (self.reads[0].is_empty() && fields.eq(0..self.count)).then_some(self)
+        let fields = self.writes(0).iter().map(|value| self.field_of(*value));
+        (self.reads(0).is_empty() && fields.eq(0..self.count)).then_some(self)
     }
 
     /// The number of values of all fields.
@@ -91,11 +99,11 @@ impl Fields {
     }
 
     pub(crate) fn reads(&self, item: u32) -> &[ValueNumber] {
-        &self.reads[item as usize]
+        self.reads.get(item)
     }
 
     pub(crate) fn writes(&self, item: u32) -> &[ValueNumber] {
-        &self.writes[item as usize]
+        self.writes.get(item)
     }
 
     /// Whether it is evident that neither item writes a field that the other one uses.

@@ -42,6 +42,7 @@ mod split_by_key;
 mod selected_operations;
 mod compact_operation;
 mod part;
+mod number_lists;
 mod fields;
 mod zones;
 mod overwritten_values;

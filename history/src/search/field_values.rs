@@ -3,6 +3,7 @@
 use super::{Numbered, scatter};
 use crate::compact_operation::Item;
 use crate::fields::{Fields, ValueNumber};
+use crate::number_lists::NumberLists;
 
 /// The state of a part with [`Fields`], and what [`LookAhead`](super::LookAhead) counts for a whole state.
 #[derive(Debug, Default)]
@@ -12,39 +13,49 @@ pub(super) struct FieldValues {
     /// The values that were overwritten, in this order.
     overwritten: Vec<ValueNumber>,
     /// For each value the required items that read it, by their ends.
-    needs: Vec<Waiting>,
+    needs: Waiting,
     /// For each value the number of items that read it and have not taken effect, also optional ones.
     readers: Vec<u32>,
     /// For each value the items that write it, by their calls.
-    sources: Vec<Waiting>,
+    sources: Waiting,
     /// For each item whether it has taken effect.
     is_done: Vec<bool>,
     /// Identifies `current`. Values that no remaining item reads count as equal.
     pub(super) fingerprint: u128,
 }
 
-/// Items that take effect roughly in the order of their times.
-#[derive(Clone, Debug, Default)]
+/// For each value some items, which take effect roughly in the order of their list.
+#[derive(Debug, Default)]
 struct Waiting {
-    /// Sorted by time.
-    items: Vec<(u64, u32)>,
-    /// All items before this position have taken effect.
-    first: usize,
+    items: NumberLists,
+    /// For each value a position in its list before which all items have taken effect.
+    firsts: Vec<u32>,
 }
 
 impl Waiting {
-    /// The earliest time of an item that has not taken effect.
-    fn first_time(&mut self, is_done: &[bool]) -> Option<u64> {
-        while is_done[self.items.get(self.first)?.1 as usize] {
-            self.first += 1;
-        }
-        Some(self.items[self.first].0)
+    fn new<'a>(
+        count: usize,
+        items: impl Iterator<Item = u32> + Clone,
+        values: impl Fn(u32) -> &'a [ValueNumber],
+    ) -> Self {
+        let pairs = items.flat_map(|item| values(item).iter().map(move |value| (*value, item)));
+        Self { items: NumberLists::grouped(count, pairs), firsts: vec![0; count] }
     }
 
-    /// Lets an item with this time wait again.
-    fn rewind(&mut self, time: u64) {
-        while 0 < self.first && time <= self.items[self.first - 1].0 {
-            self.first -= 1;
+    /// The first item that has not taken effect.
+    fn first(&mut self, value: ValueNumber, is_done: &[bool]) -> Option<usize> {
+        let (items, first) = (self.items.get(value), &mut self.firsts[value as usize]);
+        while is_done[*items.get(*first as usize)? as usize] {
+            *first += 1;
+        }
+        Some(items[*first as usize] as usize)
+    }
+
+    /// Goes back over the items that may be waiting again.
+    fn rewind(&mut self, value: ValueNumber, may_wait: impl Fn(u32) -> bool) {
+        let (items, first) = (self.items.get(value), &mut self.firsts[value as usize]);
+        while 0 < *first && may_wait(items[*first as usize - 1]) {
+            *first -= 1;
         }
     }
 }
@@ -55,20 +66,14 @@ impl FieldValues {
         *self = Self::default();
         let Some(fields) = fields else { return };
         self.current.extend(0..fields.count as ValueNumber);
-        self.needs.resize(fields.values(), Waiting::default());
         self.readers.resize(fields.values(), 0);
-        self.sources.resize(fields.values(), Waiting::default());
         self.is_done.resize(items.len(), false);
-        for (number, item) in (0..).zip(items) {
-            self.count(fields, number, |count| count + 1);
-            for value in fields.reads(number).iter().filter(|_| item.is_required) {
-                self.needs[*value as usize].items.push((item.end, number));
-            }
-            for value in fields.writes(number) {
-                self.sources[*value as usize].items.push((item.call, number));
-            }
-        }
-        self.needs.iter_mut().for_each(|needs| needs.items.sort_unstable());
+        let all = 0..items.len() as u32;
+        all.clone().for_each(|item| self.count(fields, item, |count| count + 1));
+        let mut by_end: Vec<u32> = all.clone().filter(|item| items[*item as usize].is_required).collect();
+        by_end.sort_by_key(|item| items[*item as usize].end);
+        self.needs = Waiting::new(fields.values(), by_end.iter().copied(), |item| fields.reads(item));
+        self.sources = Waiting::new(fields.values(), all, |item| fields.writes(item));
     }
 
     /// Whether the answer of an item is possible now. Counts its work in `steps`.
@@ -95,21 +100,26 @@ impl FieldValues {
     }
 
     /// Whether each value that the last item overwrote is no longer needed, or can be written again in time.
-    pub(super) fn keeps_needed_values(&mut self, fields: &Fields, last: u32) -> bool {
+    pub(super) fn keeps_needed_values(&mut self, fields: &Fields, last: u32, items: &[Item]) -> bool {
         self.overwritten.iter().rev().take(fields.writes(last).len()).all(|old| {
-            let Some(end) = self.needs[*old as usize].first_time(&self.is_done) else { return true };
+            let Some(reader) = self.needs.first(*old, &self.is_done) else { return true };
             self.current[fields.field_of(*old)] == *old
-                || self.sources[*old as usize].first_time(&self.is_done).is_some_and(|call| call <= end)
+                || self
+                    .sources
+                    .first(*old, &self.is_done)
+                    .is_some_and(|writer| items[writer].call <= items[reader].end)
         })
     }
 
     /// Takes back the last item.
-    pub(super) fn undo(&mut self, fields: &Fields, last: u32, item: &Item) {
+    pub(super) fn undo(&mut self, fields: &Fields, last: u32, items: &[Item]) {
         self.is_done[last as usize] = false;
         self.count(fields, last, |count| count + 1);
-        fields.reads(last).iter().for_each(|value| self.needs[*value as usize].rewind(item.end));
+        fields.reads(last).iter().for_each(|value| {
+            self.needs.rewind(*value, |other| items[last as usize].end <= items[other as usize].end)
+        });
         for value in fields.writes(last) {
-            self.sources[*value as usize].rewind(item.call);
+            self.sources.rewind(*value, |other| last <= other);
             let old = self.overwritten.pop().expect("each write overwrote a value");
             self.replace(fields, old);
         }

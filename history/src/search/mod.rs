@@ -342,7 +342,7 @@ impl Search {
             return false;
         }
         if let Some(fields) = &part.fields {
-            return self.field_values.keeps_needed_values(fields, candidate);
+            return self.field_values.keeps_needed_values(fields, candidate, &part.items);
         }
         let links = &self.links;
         let is_left = |item: u32| links[links[item as usize].previous as usize].next == item;
@@ -427,7 +427,7 @@ impl Search {
         self.look_ahead.count(item, change);
         match &part.fields {
             Some(fields) if is_done => self.field_values.apply(fields, number),
-            Some(fields) => self.field_values.undo(fields, number, item),
+            Some(fields) => self.field_values.undo(fields, number, &part.items),
             None => {}
         }
         if part.positions.get(number as usize).is_some_and(Option::is_some) {

@@ -1,0 +1,47 @@
+//! Millions of short lists, without an allocation for each.
+
+/// Lists of numbers, one after another.
+#[derive(Debug, Default)]
+pub(crate) struct NumberLists {
+    numbers: Vec<u32>,
+    /// For each list the position after its last number.
+    ends: Vec<u32>,
+}
+
+impl NumberLists {
+    /// This many lists, from pairs of a list and a number. The numbers keep their order.
+    pub(crate) fn grouped(count: usize, pairs: impl Iterator<Item = (u32, u32)> + Clone) -> Self {
+        let (mut ends, mut total) = (vec![0_u32; count], 0);
+        pairs.clone().for_each(|(list, _)| ends[list as usize] += 1);
+        for end in &mut ends {
+            total += std::mem::replace(end, total);
+        }
+        let mut numbers = vec![0; total as usize];
+        for (list, number) in pairs {
+            numbers[ends[list as usize] as usize] = number;
+            ends[list as usize] += 1;
+        }
+        Self { numbers, ends }
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, list: u32) -> &[u32] {
+        let start = list.checked_sub(1).map_or(0, |before| self.ends[before as usize]);
+        &self.numbers[start as usize..self.ends[list as usize] as usize]
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &[u32]> {
+        (0..self.ends.len() as u32).map(|list| self.get(list))
+    }
+}
+
+impl<List: AsRef<[u32]>> FromIterator<List> for NumberLists {
+    fn from_iter<I: IntoIterator<Item = List>>(lists: I) -> Self {
+        let mut all = Self::default();
+        for list in lists {
+            all.numbers.extend_from_slice(list.as_ref());
+            all.ends.push(all.numbers.len() as u32);
+        }
+        all
+    }
+}
