@@ -352,3 +352,15 @@ fn a_stale_read_of_a_repeated_value_names_the_write_that_replaced_it() {
     let verdict = verdict(history, usize::MAX);
     assert!(verdict.contains("T2 wrote 2 to the register 0, and ended before T1 began."), "{verdict}");
 }
+
+#[test]
+fn of_a_long_contradiction_among_repeated_values_ten_transactions_are_shown() {
+    let mut history = "process,f,value,start,end\n".to_owned();
+    // Each reads what the one before it in a circle writes. The second write of each value comes too late.
+    for key in 0..14 {
+        history +=
+            &format!("{key},txn,[[r {key} 1] [w {} 1]],1,2\n{key},txn,[[w {key} 1]],3,4\n", (key + 1) % 14);
+    }
+    let verdict = verdict(&history, usize::MAX);
+    assert!(verdict.contains("only the last 10 of 14 are shown"), "{verdict}");
+}

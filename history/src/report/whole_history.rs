@@ -16,9 +16,8 @@ type AnyOperation = Operation<KeyedCommand<Command>, Answer>;
 /// The budget of the general explanation for transactions, whose steps take longest.
 const EXPLANATION_STEPS: u64 = 50_000_000;
 
-/// The steps for transactions take several times as long as others. So each search gets one of this many, unless the
-/// length of the history alone needs more.
-const TRANSACTIONS_SHARE: u64 = 8;
+/// The search among few reads is only a shortcut, so it gets at most one of this many steps.
+const FEW_READS_SHARE: u64 = 8;
 
 /// The general search tries each subset of the additions to a counter whose outcome is unknown. With more than these it
 /// succeeds early or never, so it gets only one of [`COUNTER_SHARE`] steps.
@@ -74,15 +73,14 @@ fn report_transactions(
         Verdict::Undecided(_) => true,
     };
     let find = |part: &[&AnyOperation]| {
-        among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / TRANSACTIONS_SHARE))
+        among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / FEW_READS_SHARE))
     };
     if needs_reads && let Some(mut found) = earliest_contradiction(model, history, &find)? {
         abridge(&mut found);
         return violated(found);
     }
-    let long = Budget { steps: budget.attempt(1, all.len()).max(budget.steps / TRANSACTIONS_SHARE) };
-    if matches!(verdict, Verdict::Undecided(_)) && short != long {
-        verdict = check(model, all, long)?;
+    if matches!(verdict, Verdict::Undecided(_)) && short != budget {
+        verdict = check(model, all, budget)?;
     }
     if let Verdict::NotLinearizable(violation) = &mut verdict {
         violation.budget.steps = budget.steps.min(EXPLANATION_STEPS);
