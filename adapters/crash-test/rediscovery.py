@@ -117,7 +117,8 @@ def search(defect: Defect, first: int, budget: float) -> Result:
         if found_in:
             return Result(seconds, found_in)
         that_fit = int((budget - seconds) / seconds * (seed - first))
-        count = max(1, min(8 * (seed - first), that_fit + 1))
+        # `bugs` ends at its first find. A sweep goes on, so a find counts only if all of its seeds fit.
+        count = max(1, min(8 * (seed - first), that_fit + 1 if defect.bug else that_fit // 2))
 
 
 def median(defect: Defect, searches: int, budget: float) -> Result:
