@@ -144,7 +144,12 @@ impl Conventions {
                 has_keys: are_pairs_keys && sample.has_pairs,
                 is_of_jepsen,
                 may_be_of_jepsen: sample.jepsen.is_possible(),
-                words: ValueWords::new(options, are_pairs_keys && sample.has_pairs, sample.has_appends),
+                words: ValueWords::new(
+                    &options.values,
+                    options.guesses_nil,
+                    are_pairs_keys && sample.has_pairs,
+                    sample.has_appends,
+                ),
                 ..Observed::default()
             },
         }

@@ -1,6 +1,5 @@
 //! Words that stand in the place of a value and are none, such as `(nil)`.
 
-use super::ReadOptions;
 use super::event::{Event, EventKind, Function};
 use super::parsed_value::Data;
 use super::words::means_no_value;
@@ -54,9 +53,14 @@ pub(crate) struct ValueWords {
 }
 
 impl ValueWords {
-    pub(super) fn new(options: &ReadOptions, has_pairs: bool, has_appends: bool) -> Self {
-        let chosen = options.values.iter().map(|(meaning, word)| (*meaning, word.as_str().into())).collect();
-        Self { chosen, guesses: options.guesses_nil, has_pairs, has_appends, ..Self::default() }
+    pub(super) fn new(
+        chosen: &[(ValueMeaning, String)],
+        guesses: bool,
+        has_pairs: bool,
+        has_appends: bool,
+    ) -> Self {
+        let chosen = chosen.iter().map(|(meaning, word)| (*meaning, word.as_str().into())).collect();
+        Self { chosen, guesses, has_pairs, has_appends, ..Self::default() }
     }
 
     /// The words that were taken for nil, and written further on.
