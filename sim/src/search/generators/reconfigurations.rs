@@ -69,13 +69,7 @@ pub(super) fn write(script: &mut Script<'_>) {
         }
     }
     if script.varies(3) {
-        // The victim campaigns alone, so that its term rises far above the others.
-        script.isolate_victim();
-        script.write();
-        for _ in 0..10 {
-            script.act(Act::Campaign);
-            script.schedule.wait(Span::millis(3));
-        }
+        script.campaign_alone();
     }
     for _ in 0..script.draw.below(3) {
         match script.draw.below(6) {
@@ -180,6 +174,16 @@ impl Script<'_> {
             4 => self.limit_reach(),
             5 => self.impair_disk(victim),
             _ => self.schedule.impair(&[Impairment::Separate(leader, leader)]),
+        }
+    }
+
+    /// The victim misses a write and campaigns alone, so that its term rises far above the others.
+    fn campaign_alone(&mut self) {
+        self.isolate_victim();
+        self.write();
+        for _ in 0..10 {
+            self.act(Act::Campaign);
+            self.schedule.wait(Span::millis(3));
         }
     }
 }
