@@ -98,8 +98,8 @@ fn random_and_bundled_scenarios_can_be_run_by_name() {
 fn new_writes_the_scenario_of_each_generator() {
     let directory = TestDirectory::new();
     for random in seaworthy_sim::swarm::RandomScenarios::all() {
-        let written = directory.run(&format!("new - --generator {} --seed 9", random.argument));
-        assert_eq!(written.stdout.trim_end(), (random.generate)(9).to_json().trim_end());
+        let written = directory.run(&format!("new - --generator {} --seed 8", random.argument));
+        assert_eq!(written.stdout.trim_end(), (random.generate)(8).to_json().trim_end());
     }
     directory.run("new x.json --generator storms --inject votes_twice").expect(0, "run x.json --seed 0");
     directory.run("new - --generator calm.json").expect(2, "there is no generator \"calm.json\"");

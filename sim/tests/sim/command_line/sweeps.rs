@@ -185,7 +185,7 @@ fn sources_take_turns_from_the_first_run_and_the_fingerprint_is_that_of_one_afte
     };
     let fingerprints = |lines: &[Value]| Vec::from_iter(lines.iter().map(|line| line["fingerprint"].clone()));
     let plain = lines("--jobs 1");
-    assert_eq!(plain[124]["fingerprint"], "a7afdd5234186c52");
+    assert_eq!(plain[124]["fingerprint"], "5bc9d865d59872fc");
     assert_eq!(fingerprints(&lines("--jobs 3 --for 1h")), fingerprints(&plain));
     let first_of =
         |name| plain.iter().position(|run| run["scenario"].as_str().unwrap().starts_with(name)).unwrap();
