@@ -4,7 +4,7 @@ pub mod results;
 pub mod shrunk_sizes;
 pub mod detection_study;
 
-use crate::base::interleaving::run_tasks;
+use crate::base::interleaving::{Need, run_tasks};
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
@@ -14,6 +14,7 @@ use crate::engine::world::Options;
 use crate::interface::replica::InjectedBug;
 use crate::scenario::Scenario;
 use crate::search::sweep::{Mix, Panic, SWARM, Selection, Source, SourceError, catch_panic};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -24,6 +25,10 @@ pub const MAX_STEPS: u64 = 300_000;
 
 /// The number of random scenarios that a search runs for each seed.
 pub const RANDOM_RUNS_PER_SEED: u64 = Mix::RANDOM_RUNS_PER_SEED;
+
+/// How many runs may begin while an earlier one has not ended. The distance grows with the length of the search. A run that
+/// makes no progress is very long, and would otherwise share its thread with thousands of later ones.
+const INTERLEAVED_AHEAD_MIN: u64 = 80;
 
 /// Gets the number of runs so far, and says whether a search has time for one more.
 type GoesOn<'a> = &'a mut (dyn FnMut(u64) -> bool + Send);
@@ -200,10 +205,14 @@ impl BugSearch {
     ) -> SearchResult {
         // Runs may be interleaved and end in any order. The first that finds the bug counts, as if there were no others.
         let missed = SearchResult { runs: clean, end: SearchEnd::Missed, found_in: String::new() };
-        let state = Mutex::new((missed, goes_on));
+        let state = Mutex::new((missed, goes_on, BTreeSet::new()));
         let lock = || state.lock().expect("nothing panics while it holds the lock");
-        let next = |_| {
-            let (result, goes_on) = &mut *lock();
+        let next = |need| {
+            let (result, goes_on, running) = &mut *lock();
+            let is_far_behind = |oldest: &u64| oldest + oldest / 8 + INTERLEAVED_AHEAD_MIN <= result.runs;
+            if need == Need::Additional && running.first().is_some_and(is_far_behind) {
+                return None;
+            }
             if result.end != SearchEnd::Missed || self.runs(&seeds) <= result.runs || !goes_on(result.runs) {
                 return None;
             }
@@ -211,17 +220,19 @@ impl BugSearch {
                 result.end = SearchEnd::Interrupted;
                 return None;
             }
+            running.insert(result.runs);
             result.runs += 1;
             Some(result.runs - 1)
         };
         run_tasks(&next, &|number| {
             let (source, seed) = self.mix.locate(seeds.start, number);
             if let Some(end) = self.check_seed(simulator, source, seed) {
-                let (result, _) = &mut *lock();
+                let (result, ..) = &mut *lock();
                 if number < result.runs {
                     *result = SearchResult { runs: number + 1, end, found_in: source.argument().to_owned() };
                 }
             }
+            lock().2.remove(&number);
         });
         lock().0.clone()
     }
