@@ -325,7 +325,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Shuts down servers permanently, in random order, as long as the others form a quorum of every configuration that
     /// may be in force: those that a server uses now, those to which it returns when it restarts from its disk, and those
-    /// that a message may still bring.
+    /// that a message or an accepted request may still bring.
     fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
         let shown = self.hosts.iter().map(|host| Membership::clone(&host.view.membership));
         let on_disks = self.hosts.iter().filter_map(|host| membership_on::<R>(host.disk.durable()));
@@ -334,6 +334,8 @@ impl<R: Replica> World<'_, R> {
         let commit = self.hosts.iter().map(|host| host.view.commit).max();
         let uncommitted = self.written_configurations.iter().filter(|(index, _)| commit < Some(*index));
         configurations.extend(uncommitted.map(|(_, membership)| membership.clone()));
+        let running = self.hosts.iter().filter(|host| host.replica.is_some());
+        configurations.extend(running.flat_map(|host| self.unwritten_changes.results(&host.view)));
         // Such a node does not show a configuration that it is still writing, but may commit it later.
         if self.declaration.capabilities.activation == Activation::WhenApplied {
             let pending = self.hosts.iter().flat_map(|host| host.disk.pending());

@@ -20,6 +20,7 @@ mod node_events;
 mod step_effects;
 mod crashes_and_starts;
 mod membership_operator;
+mod unwritten_changes;
 mod scenario_use;
 mod step_facts;
 mod stated_facts;
@@ -78,6 +79,7 @@ use seaworthy_core::types::{LogIndex, NodeId};
 use setup::{base_sync, host};
 use std::any::Any;
 use time_limits::Waits;
+use unwritten_changes::UnwrittenChanges;
 
 /// Options of a run.
 #[derive(Clone, Copy, Debug)]
@@ -146,6 +148,8 @@ pub struct World<'a, R: Replica> {
     founders: Membership,
     /// Every configuration that a node has written, with its index. Empty unless the scenario asks for a surviving quorum.
     written_configurations: Vec<(LogIndex, Membership)>,
+    /// Empty in the same case.
+    unwritten_changes: UnwrittenChanges,
     /// The node that counts as leader of a system that shows no roles.
     answered_last_write: Option<NodeId>,
     /// The highest index that any node has applied. Only kept for a system with a blocking sync.
@@ -263,6 +267,7 @@ impl<'a, R: Replica> World<'a, R> {
             declaration,
             founders: membership,
             written_configurations: Vec::new(),
+            unwritten_changes: UnwrittenChanges::default(),
             answered_last_write: None,
             highest_applied: LogIndex::ZERO,
             phase: Phase::Faults,

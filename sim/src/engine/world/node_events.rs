@@ -117,6 +117,9 @@ impl<R: Replica> World<'_, R> {
                 self.observers.note(Record::Instructed { node: at, instruction: (&instruction).into() });
                 if let Instruction::ChangeMembership(changes) = &instruction {
                     self.observers.trace.add_remark(&changes_text(changes));
+                    if self.scenario.liveness.surviving_quorum {
+                        self.unwritten_changes.on_request(&self.hosts[node].view, token, changes);
+                    }
                 }
                 self.step_replica(node, Input::Instruct { token, instruction })
             }

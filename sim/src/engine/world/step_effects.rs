@@ -41,7 +41,10 @@ impl<R: Replica> World<'_, R> {
         }
         for (seq, write) in effects.writes.drain(..) {
             if self.scenario.liveness.surviving_quorum {
-                self.written_configurations.extend(memberships_in::<R>(&write));
+                for configuration in memberships_in::<R>(&write) {
+                    self.unwritten_changes.on_write(&host.view);
+                    self.written_configurations.push(configuration);
+                }
             }
             host.disk.write(seq, write);
         }
@@ -100,6 +103,9 @@ impl<R: Replica> World<'_, R> {
         }
         let mut replies = std::mem::take(&mut self.effects.replies);
         for (token, result) in replies.drain(..) {
+            if result.is_err() {
+                self.unwritten_changes.on_refusal(token);
+            }
             self.send_reply(node, token, result);
         }
         self.effects.replies = replies;
