@@ -435,3 +435,19 @@ fn an_injected_bug_is_found_by_its_property() {
     let found = report.violation.expect("found");
     assert_eq!((report.verdict, found.property), (Verdict::Violation, Property::PersistBeforeSend));
 }
+
+#[test]
+fn the_survivors_are_also_a_quorum_of_a_change_that_the_leader_has_only_accepted() {
+    let most_shut_down = |asked| {
+        let scenario = scenario(&format!(
+            r#""duration": "100ms", "cluster": {{"spares": 1}}, "liveness": {{"surviving_quorum": true, "within": "100ms"}},
+               "timeline": [{{"at": "50ms", "do": {{"change_membership": {{"add": [4], "node": {asked}}}}}}}]"#
+        ));
+        let shut_down = |seed| {
+            let (_, recording) = run(&scenario, &mut Randomness::seeded(seed), true);
+            recording.trace.iter().filter(|line| matches!(line.record, Some(Record::ShutDown { .. }))).count()
+        };
+        (0..10).map(shut_down).max()
+    };
+    assert_eq!([1, 2].map(most_shut_down), [Some(1), Some(2)], "a follower refuses the change");
+}

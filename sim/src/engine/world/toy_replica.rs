@@ -8,7 +8,7 @@ use crate::interface::replica::{
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::kv::{Answer, Store};
 use seaworthy_core::membership::Membership;
-use seaworthy_core::raft::{AppliedEntry, Refusal};
+use seaworthy_core::raft::{AppliedEntry, Instruction, Refusal};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Instant, LogIndex, NodeId, SessionId, Term, Token, WriteSeq};
 use std::time::Duration;
@@ -189,6 +189,8 @@ impl Replica for ToyReplica {
             }
             Input::Message(message) => self.on_message(message, effects),
             Input::Request { token, request, .. } => self.on_request(token, request, effects),
+            // Accepted, and never written.
+            Input::Instruct { instruction: Instruction::ChangeMembership(_), .. } if self.id == LEADER => {}
             // Not supported.
             Input::Instruct { token, .. } => effects.replies.push((token, Err(Refusal::Busy))),
             Input::Persisted { seq } => {
