@@ -48,8 +48,8 @@ pub use options::ReadOptions;
 pub use parsed_value::Data;
 pub use role::Role;
 pub use unit::Unit;
-pub use value_words::ValueMeaning;
 pub(crate) use value_words::ValueUse;
+pub use words::ValueMeaning;
 pub(crate) use words::{ANY, is_error_text, means_no_value};
 
 use conventions::{Conventions, Sample};

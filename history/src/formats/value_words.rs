@@ -2,28 +2,9 @@
 
 use super::event::{Event, EventKind, Function};
 use super::parsed_value::Data;
-use super::words::means_no_value;
+use super::words::{ValueMeaning, means_no_value};
 use crate::Value;
 use std::collections::BTreeSet;
-
-/// What a word in the place of a value stands for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum ValueMeaning {
-    /// There is no value.
-    Nil,
-    /// It is a value like any other.
-    Text,
-    /// It is an error, so the outcome of the operation is unknown.
-    Unknown,
-}
-
-impl ValueMeaning {
-    /// All meanings, with the names that a user writes.
-    pub fn named() -> impl Iterator<Item = (Self, &'static str)> {
-        [(Self::Nil, "nil"), (Self::Text, "text"), (Self::Unknown, "unknown")].into_iter()
-    }
-}
 
 /// What an event does with a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

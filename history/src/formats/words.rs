@@ -1,7 +1,25 @@
 //! The words with which recorders name operations, and say how they ended.
 
 use super::event::{EventKind, Function};
-use super::value_words::ValueMeaning;
+
+/// What a word in the place of a value stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ValueMeaning {
+    /// There is no value.
+    Nil,
+    /// It is a value like any other.
+    Text,
+    /// It is an error, so the outcome of the operation is unknown.
+    Unknown,
+}
+
+impl ValueMeaning {
+    /// All meanings, with the names that a user writes.
+    pub fn named() -> impl Iterator<Item = (Self, &'static str)> {
+        [(Self::Nil, "nil"), (Self::Text, "text"), (Self::Unknown, "unknown")].into_iter()
+    }
+}
 
 /// What a word says about an operation. If the fields of a record say several things, the greatest one counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
