@@ -5,6 +5,7 @@ mod standard_model;
 mod any_model;
 mod whole_history;
 mod contradiction;
+mod few_reads;
 mod long_history;
 mod timeline;
 

@@ -1,7 +1,8 @@
 //! Checks a history that is in memory as a whole, and explains a violation by a [contradiction](super::contradiction).
 
 use super::any_model::{Answer, AnyModel, Command};
-use super::contradiction::{Contradiction, INVOLVED_MAX, among_few_reads};
+use super::contradiction::{Contradiction, INVOLVED_MAX};
+use super::few_reads::among_few_reads;
 use super::timeline::shortened;
 use super::{Counterexample, Detail, Report, ReportedVerdict, TEXT_MAX, counterexample, report_verdict};
 use crate::formats::History;

@@ -6,10 +6,8 @@
 mod cycle;
 mod lists;
 mod registers;
-mod few_reads;
 mod totals;
 
-pub(super) use few_reads::among_few_reads;
 pub(super) use lists::among_lists;
 pub(super) use registers::among_registers;
 pub(super) use totals::{in_counter, in_set};
@@ -31,12 +29,12 @@ pub(super) struct Contradiction {
 }
 
 impl Contradiction {
-    fn new(operations: impl Into<Vec<u32>>, reason: String) -> Self {
+    pub(super) fn new(operations: impl Into<Vec<u32>>, reason: String) -> Self {
         Self { operations: operations.into(), reason, has_labels: false }
     }
 }
 
 /// A key or a value in a sentence.
-fn shown(value: &Value) -> String {
+pub(super) fn shown(value: &Value) -> String {
     shortened(&value.to_string(), 40)
 }

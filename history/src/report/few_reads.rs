@@ -3,10 +3,10 @@
 //! If a value is written twice, a read does not name its writer, so there is no single cycle. But if all answers except a
 //! few are ignored, only the writes around those matter, and the search is short however long the history is.
 
-use super::{Contradiction, INVOLVED_MAX, shown};
+use super::any_model::{Answer, AnyModel, Command, State};
+use super::contradiction::{Contradiction, INVOLVED_MAX, shown};
 use crate::models::{Access, Keyed, KeyedCommand};
 use crate::part_checker::PartChecker;
-use crate::report::any_model::{Answer, AnyModel, Command, State};
 use crate::search::Found;
 use crate::selected_operations::{Role, Selection};
 use crate::{Model, Operation, Outcome, Value};
@@ -54,7 +54,7 @@ struct ReadChecker<'a> {
 }
 
 /// The transactions are sorted by call, and none has failed. It gives up after about this many steps.
-pub(in crate::report) fn among_few_reads(
+pub(super) fn among_few_reads(
     model: &Keyed<AnyModel>,
     transactions: &[&Transaction],
     steps_end: u64,
