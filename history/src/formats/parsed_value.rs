@@ -1,6 +1,5 @@
 //! Values as they are written in recorded histories.
 
-use super::words::is_placeholder;
 use crate::Value;
 use crate::parse_integer::integer;
 use std::borrow::Cow;
@@ -97,11 +96,6 @@ impl Data<'_> {
     /// Whether it is more than what programs write for a field that they do not use.
     pub(super) fn is_filled(&self) -> bool {
         !matches!(self, Self::Nil | Self::Integer(0)) && !matches!(self, Self::Text(text) if text.is_empty())
-    }
-
-    /// Whether it is a text such as `<nil>` or `-`.
-    pub(super) fn is_placeholder(&self) -> bool {
-        matches!(self, Self::Text(text) if is_placeholder(text))
     }
 
     /// Whether [`to_any_value`](Self::to_any_value) returns this value. It copies no text if they are equal.

@@ -1,6 +1,7 @@
 //! The words with which recorders name operations, and say how they ended.
 
 use super::event::{EventKind, Function};
+use super::parsed_value::Data;
 
 /// What a word in the place of a value stands for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -209,9 +210,12 @@ pub(crate) fn means_no_value(text: &str) -> bool {
     text == r"\N" || is_among(text, &NULL_WORDS) || is_among(text, &ABSENT_WORDS)
 }
 
-/// Whether programs print this text in a field that they do not use.
-pub(super) fn is_placeholder(text: &str) -> bool {
-    matches!(text, r"\N" | "-") || is_among(text, &NULL_WORDS) || is_among(text, &["na", "nan", "nat"])
+impl Data<'_> {
+    /// Whether programs print this text in a field that they do not use.
+    pub(super) fn is_placeholder(&self) -> bool {
+        let Self::Text(text) = self else { return false };
+        matches!(&**text, r"\N" | "-") || is_among(text, &NULL_WORDS) || is_among(text, &["na", "nan", "nat"])
+    }
 }
 
 /// Whether a text says that an operation did not succeed.
