@@ -171,6 +171,9 @@ func buildSolution(folder string) (program string, copied *source.Copy, err erro
 	if copied, err = source.NewCopy(folder, sdk); err != nil {
 		return "", nil, err
 	}
+	for _, warning := range copied.Warnings {
+		fmt.Fprintln(os.Stderr, "warning:", warning)
+	}
 	cache, err := lockedCacheFolder("labs", folder)
 	if err != nil {
 		return "", nil, err

@@ -20,6 +20,8 @@ type Copy struct {
 	Origins map[string]string
 	// What the course's tester in the solution's folder shows. Without one, it counts as old.
 	IsOldTester, TesterLacksSnapshots, TesterLacksCondInstall bool
+	// Warnings name the changes of the student that the copy leaves out.
+	Warnings []string
 
 	raftFolder   string
 	module       module
@@ -70,10 +72,11 @@ func (c *Copy) addPackage(folder string) (string, error) {
 		files = append(files, readTests(folder, name)...)
 		c.examineTester(files)
 	}
-	removeUnused(files, used, func(f *file) bool { return folder == c.raftFolder && f.isOfCourse() })
+	keptMethods := c.keptMethods(files)
+	removeUnused(files, used, keptMethods, func(f *file) bool { return folder == c.raftFolder && f.isOfCourse() })
 	declaresPersister := slices.ContainsFunc(files, func(f *file) bool { return f.Scope.Lookup("Persister") != nil })
 	if used["Persister"] || declaresPersister && folder != c.raftFolder {
-		c.Files[target+"/seaworthy_persister.go"], c.persister = persisterFor(name, files), target
+		c.Files[target+"/seaworthy_persister.go"], c.persister = persisterFor(name, files, keptMethods), target
 	}
 	return target, c.addFiles(target, folder, files)
 }
@@ -102,8 +105,9 @@ func (c *Copy) addTester() (err error) {
 	if c.IsOldTester, c.TesterLacksCondInstall = false, true; c.usedOfTester["Persister"] {
 		c.persister = testerPackage
 	}
-	c.Files[testerPackage+"/seaworthy_persister.go"] = persisterFor("tester", files) + annotationStandIns(c.usedOfTester)
-	removeUnused(files, c.usedOfTester, func(*file) bool { return true })
+	keptMethods := c.keptMethods(files)
+	c.Files[testerPackage+"/seaworthy_persister.go"] = persisterFor("tester", files, keptMethods) + annotationStandIns(c.usedOfTester)
+	removeUnused(files, c.usedOfTester, keptMethods, func(*file) bool { return true })
 	return c.addFiles(testerPackage, c.testerFolder, files)
 }
 

@@ -62,7 +62,7 @@ func owners(declaration ast.Decl) (all []string) {
 
 // removeUnused removes what the stand-ins replace, and the unused declarations of the files for which mayRemove holds.
 // It adds the uses of the others to used.
-func removeUnused(files []*file, used names, mayRemove func(*file) bool) {
+func removeUnused(files []*file, used names, keptMethods []string, mayRemove func(*file) bool) {
 	kept := map[ast.Decl]bool{}
 	for count := -1; count < len(kept); {
 		count = len(kept)
@@ -72,7 +72,7 @@ func removeUnused(files []*file, used names, mayRemove func(*file) bool) {
 				if function, ok := d.(*ast.FuncDecl); ok && f.isTest && (function.Recv != nil || function.Name.Name == "init") {
 					continue
 				}
-				if !kept[d] && !isImport(d) && !hasStandIn(f, d) &&
+				if !kept[d] && !isImport(d) && !hasStandIn(f, d, keptMethods) &&
 					(isNeeded || slices.ContainsFunc(owners(d), func(name string) bool { return used[name] })) {
 					kept[d] = true
 					used.addUses(f, d)
@@ -106,7 +106,7 @@ func isImport(declaration ast.Decl) bool {
 	return ok && group.Tok == token.IMPORT
 }
 
-// saveAfterOwnMethod makes a method that the student has added to Persister reach the disk.
+// saveAfterOwnMethod makes a method that the student has added to Persister, or changed, reach the disk.
 func (f *file) saveAfterOwnMethod(declaration ast.Decl) {
 	method, ok := declaration.(*ast.FuncDecl)
 	if ok && method.Recv != nil && owners(method)[0] == "Persister" && len(method.Recv.List[0].Names) > 0 {

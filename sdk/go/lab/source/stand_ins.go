@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"go/ast"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -113,10 +114,14 @@ import (
 func main() { lab.Main(lab.Solution{Make: raft.Make, NewPersister: persister.SeaworthyPersister}) }
 `
 
-func hasStandIn(f *file, declaration ast.Decl) bool {
+func hasStandIn(f *file, declaration ast.Decl, keptMethods []string) bool {
 	function, isFunction := declaration.(*ast.FuncDecl)
 	if slices.Contains(owners(declaration), "Persister") {
-		return !isFunction || strings.Contains(persisterStandIn, "(p *Persister) "+function.Name.Name+"(")
+		if !isFunction {
+			return true
+		}
+		_, isOfCourse := courseMethods[function.Name.Name]
+		return isOfCourse && !slices.Contains(keptMethods, function.Name.Name)
 	}
 	return isFunction && f.Name.Name == "tester" && isAnnotation(function.Name.Name)
 }
@@ -134,10 +139,15 @@ func annotationStandIns(used names) (text string) {
 }
 
 // persisterFor returns the stand-in for a package. An empty persister gives nil in 2020, and later an empty copy.
-func persisterFor(name string, files []*file) string {
+func persisterFor(name string, files []*file, keptMethods []string) string {
 	empty := "[]byte{}"
 	if slices.ContainsFunc(files, func(f *file) bool { return strings.Contains(f.text, "return ps.snapshot") }) {
 		empty = "[]byte(nil)"
 	}
-	return fmt.Sprintf(persisterStandIn, name, empty)
+	text := fmt.Sprintf(persisterStandIn, name, empty)
+	// The stand-in's methods call each other, and must not get the student's changes that way.
+	for _, method := range keptMethods {
+		text = regexp.MustCompile(`\b`+method+`\(`).ReplaceAllString(text, "seaworthyOriginal$0")
+	}
+	return text
 }
