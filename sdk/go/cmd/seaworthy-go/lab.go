@@ -181,6 +181,7 @@ func buildSolution(folder string) (program string, copied *source.Copy, err erro
 	build := overlay.Build{
 		Folder: filepath.Join(cache, "source"), Package: ".", Output: filepath.Join(cache, "lab"), OnlyInNodes: true,
 		Flags: []string{"-mod=mod"}, Env: []string{"GO111MODULE=on", "GOWORK=off"},
+		Relocation: &overlay.Relocation{ModuleFile: filepath.Join(cache, "source", "go.mod"), UserFolder: folder},
 	}
 	if err := copied.Write(build.Folder); err != nil {
 		return "", nil, err

@@ -44,6 +44,7 @@ func buildMaelstromSolution(solution, cache string) (string, error) {
 	program := overlay.Build{
 		Folder: folder, Package: ".", Output: filepath.Join(cache, "node"), Files: files, OnlyInNodes: true,
 		Env: []string{"GOWORK=" + workspace}, Flags: []string{"-mod=readonly"},
+		Relocation: &overlay.Relocation{ModuleFile: workspace, UserFolder: folder},
 	}
 	shared, err := program.Run()
 	if err != nil {

@@ -27,15 +27,21 @@ type Build struct {
 	// OnlyInNodes initializes the own packages only in each node, and not at the start of the process. The function
 	// main must then use none of their variables.
 	OnlyInNodes bool
+	// Relocation is nil if the build uses the user's own go.mod.
+	Relocation *Relocation
 }
 
 // listedPackage is an output of `go list`.
 type listedPackage struct {
 	ImportPath, Name, Dir string
 	Standard, DepOnly     bool
-	GoFiles               []string
-	Module                struct{ Path string }
+	GoFiles, Imports      []string
+	Module                module
+
+	isRelocated bool
 }
+
+type module struct{ Path, Version, Dir string }
 
 // Run builds the program. It returns the modules and packages whose variables all nodes share.
 func (b Build) Run() (shared []string, err error) {
@@ -45,20 +51,21 @@ func (b Build) Run() (shared []string, err error) {
 	}
 	changed := files{}
 	maps.Copy(changed, b.Files)
-	packages, err := b.list(tools, changed)
+	packages, err := b.listWithRelocation(tools, changed)
 	if err != nil {
 		return nil, err
 	}
 	if err := changed.changeStandardLibrary(tools); err != nil {
 		return nil, err
 	}
+	isShared := b.sharedPackages(tools, packages)
 	for _, p := range packages {
 		switch {
 		case p.Standard && standardVariables[p.ImportPath] == nil:
 		case p.Module.Path == "seaworthy/go" && p.Name != "main":
 		case tools.isInModuleCache(p.Dir):
 			shared = append(shared, p.Module.Path)
-		case b.isShared(p):
+		case isShared[p.ImportPath]:
 			shared = append(shared, p.ImportPath)
 		default:
 			if err := changed.changePackage(p, b.OnlyInNodes); err != nil {
@@ -91,7 +98,7 @@ func (b Build) isShared(p listedPackage) bool {
 }
 
 func (b Build) list(tools toolchain, changed files) ([]listedPackage, error) {
-	output, err := b.runGo(tools, changed, "list", "-deps", "-json=ImportPath,Name,Dir,Standard,DepOnly,GoFiles,Module")
+	output, err := b.runGo(tools, changed, "list", "-deps", "-json=ImportPath,Name,Dir,Standard,DepOnly,GoFiles,Imports,Module")
 	if err != nil {
 		return nil, err
 	}

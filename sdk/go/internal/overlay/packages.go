@@ -39,13 +39,15 @@ func (f files) changePackage(p listedPackage, isOnlyInNodes bool) error {
 				pointers.WriteString(", &" + variable)
 			}
 		}
-		if !p.Standard {
+		if !p.Standard && !p.isRelocated {
 			f[path] = countLoops(file, text)
 		}
 	}
 	folder := p.Dir
 	if p.Standard {
 		folder, isOnlyInNodes = "", false
+	} else if p.isRelocated {
+		folder = ""
 	}
 	f[filepath.Join(p.Dir, listFile)] = fmt.Sprintf(listTemplate, p.Name, folder, isOnlyInNodes, &pointers)
 	return nil

@@ -35,16 +35,21 @@ func findToolchain(folder string) (toolchain, error) {
 		return t, nil
 	}
 	// An overlay cannot have paths in the module cache, where GOTOOLCHAIN puts a Go.
-	cache, err := CacheFolder("toolchains", t.root)
+	t.root, err = linkInCache("toolchains", t.root)
+	return t, err
+}
+
+// linkInCache returns another path of a folder, which is the same in each build.
+func linkInCache(kind, folder string) (string, error) {
+	cache, err := CacheFolder(kind, folder)
 	if err != nil {
-		return t, err
+		return "", err
 	}
 	link := filepath.Join(cache, "go")
-	if err := os.Symlink(t.root, link); err != nil && !errors.Is(err, fs.ErrExist) {
-		return t, err
+	if err := os.Symlink(folder, link); err != nil && !errors.Is(err, fs.ErrExist) {
+		return "", err
 	}
-	t.root = link
-	return t, nil
+	return link, nil
 }
 
 func (t toolchain) isInModuleCache(path string) bool {
