@@ -175,15 +175,19 @@ fn judge(
 fn warnings(pass: &Pass, dependences: &[Dependence]) -> Vec<String> {
     let doubts = pass.observed.doubts.iter().filter(|_| pass.is_linearizable() == Some(true));
     let warnings = doubts.filter_map(|doubt| match doubt {
-Doubt::Units([(start, _), (end, _)]) if pass.uses_times && !suggests(dependences, "--unit") => Some(format!(
-"the ends in {end:?} are hundreds of times as large as the starts in {start:?}; take both from one clock, or \
-             name their units with --unit"
-)),
-Doubt::Unchecked { field, function } => Some(format!(
-"the field {field:?} of a {} is not checked; if it tells the value before it, record a `cas`", Function::NAMES[*function as usize][0]
-)),
-_ => None,
-});
+        Doubt::Units([(start, _), (end, _)]) if pass.uses_times && !suggests(dependences, "--unit") => {
+            Some(format!(
+                "the ends in {end:?} are hundreds of times as large as the starts in {start:?}; take both \
+             from one clock, or name their units with --unit"
+            ))
+        }
+        Doubt::Unchecked { field, function } => Some(format!(
+            "the field {field:?} of a {} is not checked; if it tells the value before it, \
+             record a `cas`",
+            Function::NAMES[*function as usize][0]
+        )),
+        _ => None,
+    });
     warnings.chain(pass.unwritten.warning.clone().filter(|_| dependences.is_empty())).collect()
 }
 
