@@ -70,7 +70,7 @@ pub(crate) struct KeepArguments {
 /// When to stop looking for a smaller scenario.
 #[derive(Debug, Args)]
 pub(crate) struct ShrinkLimits {
-    /// Time limit
+    /// Time limit for shrinking
     #[arg(long, value_name = "T", default_value = "60s")]
     pub(crate) budget: Span,
     /// Maximum number of smaller scenarios to try
