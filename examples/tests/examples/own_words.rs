@@ -73,6 +73,16 @@ fn a_report_has_the_write_that_lost_a_request_and_the_states_of_the_nodes() {
 }
 
 #[test]
+fn a_report_names_a_node_that_has_applied_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let scenario = r#"{"name": "a", "claim": "Nobody is answered.", "duration": "1s", "cluster": {"nodes": 3},
+        "workload": {}, "liveness": {"check": false}, "timeline": [{"at": "0s", "do": {"isolate": 3}}],
+        "expect": [{"that": {"answered_at_most": 0}}]}"#;
+    fs::write(folder.path().join("a.json"), scenario).unwrap();
+    assert_contains(&run(&folder, VIEWSTAMPED, "run a.json", 1), &["n3 applied 0;"]);
+}
+
+#[test]
 fn writes_and_disks_are_shown_by_their_debug_forms() {
     assert!(!include_str!("../../src/bin/chain_replication.rs").contains("_text"));
     let folder = folder_with("chain_replication/chain-announced-early");

@@ -127,12 +127,13 @@ pub(super) fn cut_off<'a>(run: &'a Steps, node: NodeId, at: Time) -> Option<(Vec
 /// One line per node, and one for the links that are cut.
 pub(super) fn states(run: &Steps) -> Vec<String> {
     let mut lines = Vec::new();
+    let any_applied = run.nodes.iter().any(|(_, node)| node.view.is_some_and(|view| 0 < view.applied.0));
     for (id, node) in run.nodes.iter() {
         let crash = run.steps.iter().rfind(|step| step.is_at(*id) && matches!(step.input, Input::Crash));
         let since = crash.map_or(String::new(), |step| format!(" since {}", clock(step.at)));
         let mut parts = Vec::from_iter(match node.view {
             Some(view) if run.shows_raft_state => Some(raft_state(run, node, view)),
-            Some(view) => (0 < view.applied.0).then(|| format!("{id} applied {}", view.applied)),
+            Some(view) => any_applied.then(|| format!("{id} applied {}", view.applied)),
             None if node.is_up => Some(format!("{id} starting")),
             None if run.shows_writes => Some(format!("{id} down{since}; log {}", node.durable_log)),
             None => Some(format!("{id} down{since}")),
