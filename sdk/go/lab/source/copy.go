@@ -8,7 +8,6 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -74,7 +73,7 @@ func (c *Copy) addPackage(folder string) (string, error) {
 	}
 	keptMethods := c.keptMethods(files)
 	removeUnused(files, used, keptMethods, func(f *file) bool { return folder == c.raftFolder && f.isOfCourse() })
-	declaresPersister := slices.ContainsFunc(files, func(f *file) bool { return f.Scope.Lookup("Persister") != nil })
+	declaresPersister := declarationOf("Persister", files) != nil
 	if used["Persister"] || declaresPersister && folder != c.raftFolder {
 		c.Files[target+"/seaworthy_persister.go"], c.persister = persisterFor(name, files, keptMethods), target
 	}
