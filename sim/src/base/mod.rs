@@ -25,3 +25,4 @@ pub(crate) mod node_role;
 pub(crate) mod declaration;
 pub(crate) mod design;
 pub(crate) mod quorums;
+pub(crate) mod node_sets;

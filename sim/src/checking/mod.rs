@@ -18,6 +18,7 @@
 //! [`Replica`](crate::replica::Replica), and for a recorded trace. Facts that only a bug of the simulator could produce
 //! (an unknown node, a step of a node that is down) are asserted, not reported as violations.
 
+mod observation;
 mod observed;
 mod general;
 mod raft;
@@ -39,6 +40,7 @@ pub(crate) use general::facts_agree::{Disagreement, FactsAgree, Statement};
 pub(crate) use general::linearizable::LinearizableStore;
 pub(crate) use general::linearizable_by_search::LinearizableBySearch;
 pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
+pub(crate) use observation::Observation;
 pub(crate) use observed::node_and_membership_text::{MembershipText, list_nodes};
 pub(crate) use progress::{ClientRequest, ProgressSettings, Reliability};
 pub use raft::availability::Patience;
@@ -205,6 +207,22 @@ impl Checkers {
             }
             _ => self.observe_other(fact),
         }
+    }
+
+    /// The same for any observation.
+    #[inline(always)]
+    pub(crate) fn check(&mut self, observation: Observation<'_>) -> Result<(), Violation> {
+        match observation {
+            Observation::Fact(fact) => return self.observe(fact),
+            Observation::Request(request) => self.on_client_request(request),
+            Observation::Reply { at, node, token, refusal } => {
+                self.on_client_reply(at, node, token, refusal)?
+            }
+            Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
+            Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
+            Observation::Reliability { at, reliability } => self.on_reliability(at, reliability.clone()),
+        }
+        Ok(())
     }
 
     fn observe_without_raft_state(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {

@@ -24,7 +24,7 @@ impl Checkers {
     }
 
     /// Tells which hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
-    pub(crate) fn on_reliability(&mut self, at: Time, reliability: Reliability) {
+    pub(super) fn on_reliability(&mut self, at: Time, reliability: Reliability) {
         self.appends_in_term.on_reliability(at, &reliability);
         if let Some(checker) = &mut self.requests_answered {
             checker.on_reliability(at, &reliability);
@@ -35,21 +35,21 @@ impl Checkers {
     }
 
     /// A node has stored a snapshot of this size, which is 0 if the system does not tell it.
-    pub(crate) fn on_snapshot_size(&mut self, bytes: u64) {
+    pub(super) fn on_snapshot_size(&mut self, bytes: u64) {
         if let Some(progress) = &mut self.progress {
             progress.on_snapshot(bytes);
         }
     }
 
     /// The details of a [`Fact::Requested`].
-    pub(crate) fn on_client_request(&mut self, request: ClientRequest) {
+    pub(super) fn on_client_request(&mut self, request: ClientRequest) {
         if let Some(checker) = &mut self.requests_answered {
             checker.on_request(request);
         }
     }
 
     /// The details of a [`Fact::Replied`].
-    pub(crate) fn on_client_reply(
+    pub(super) fn on_client_reply(
         &mut self,
         at: Time,
         node: NodeId,

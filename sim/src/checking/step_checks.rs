@@ -32,7 +32,7 @@ impl Checkers {
     }
 
     /// The next step of `voter` handles a request for its vote, from a candidate whose log ends with `last`.
-    pub(crate) fn on_vote_request(&mut self, voter: NodeId, last: EntryId) {
+    pub(super) fn on_vote_request(&mut self, voter: NodeId, last: EntryId) {
         self.only_voters_campaign.on_vote_request(&self.observed, voter, last);
     }
 

@@ -1,15 +1,17 @@
 //! The simulated machine of one node: its disk, clock and timer, and the messages that wait for the disk.
 
 use crate::base::history::ClientId;
-use crate::base::observation::View;
+use crate::base::observation::{EntryFact, LogFacts, View};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::Statement;
 use crate::engine::cpu::Cpu;
 use crate::engine::disk::Disk;
+use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
 use crate::engine::node_clock::Clock;
-use crate::interface::replica::{Replica, ReplyOf};
+use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
+use crate::scenario::model::Scenario;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
 use std::collections::VecDeque;
 
@@ -47,8 +49,6 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) campaigned_at: Option<Time>,
     /// The replica's state after its last step.
     pub(crate) view: View,
-    /// The incarnation and the applied index that custom properties have seen last.
-    pub(crate) checked_state: (u32, LogIndex),
     /// The requests that the replica has not answered yet.
     pub(crate) pending_requests: SortedMap<Token, PendingRequest>,
     /// The number of pieces of work that the node does beside its steps.
@@ -75,8 +75,6 @@ pub(crate) struct PendingRequest {
 pub(crate) struct Timer {
     armed: Option<Time>,
     timer_id: u32,
-    /// The time and the applied index of the last timeout, and the number of timeouts with both.
-    repeated: ((Time, LogIndex), u32),
 }
 
 impl<R: Replica> Host<R> {
@@ -93,6 +91,33 @@ impl<R: Replica> Host<R> {
     /// Whether the node can no longer be a member under its id.
     pub(crate) fn is_unusable(&self) -> bool {
         self.wiped || self.shut_down
+    }
+
+    /// The log of the node, with entries that are not durable yet.
+    pub(crate) fn log(&self) -> Vec<EntryFact> {
+        let disk = &self.disk;
+        let mut log = LogFacts::default();
+        R::describe_durable(disk.durable(), &mut log);
+        let mut more = LogFacts::default();
+        for write in disk.pending() {
+            more.clear();
+            match R::describe_write(write, &mut more) {
+                WriteFacts::HardState(_) | WriteFacts::Other => {}
+                WriteFacts::Truncate { after } => log.entries.retain(|entry| entry.id.index <= after),
+                WriteFacts::Append => {
+                    log.entries.retain(|entry| entry.id.index < more.entries[0].id.index);
+                    log.entries.append(&mut more.entries);
+                }
+                WriteFacts::Snapshot { snapshot, compacted } => {
+                    if log.entries.iter().any(|entry| entry.id == snapshot.last) {
+                        log.entries.retain(|entry| compacted < entry.id.index);
+                    } else {
+                        log.entries.clear();
+                    }
+                }
+            }
+        }
+        log.entries
     }
 
     /// Stops the replica. The disk keeps its content, and faults that were to happen in the next step are cancelled.
@@ -132,16 +157,15 @@ impl Timer {
         counts
     }
 
-    /// Counts a timeout. Returns whether there were too many without any progress of time or of the applied index.
-    pub(crate) fn is_stuck(&mut self, now: Time, applied: LogIndex) -> bool {
-        let (last, count) = self.repeated;
-        self.repeated = ((now, applied), if last == (now, applied) { count + 1 } else { 1 });
-        10_000 < self.repeated.1
-    }
-
     pub(crate) fn disarm(&mut self) {
         self.armed = None;
     }
+}
+
+/// How long the syncs of a node take without faults.
+pub(crate) fn base_sync(scenario: &Scenario, node: NodeId) -> Sampler {
+    let own = scenario.disk.nodes.iter().find(|disk| disk.node == node.get());
+    Sampler::from(own.map_or(&scenario.disk.sync, |disk| &disk.sync))
 }
 
 /// The index of a node in a list of all nodes: nodes are numbered from 1.

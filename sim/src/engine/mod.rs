@@ -3,6 +3,8 @@
 pub mod event_queue;
 pub mod event;
 pub mod world;
+mod judging;
+mod counts;
 pub(crate) mod host;
 pub mod cpu;
 pub mod node_clock;

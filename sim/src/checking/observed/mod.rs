@@ -12,6 +12,5 @@ pub(super) mod observed_environment;
 pub(super) mod view_summary;
 pub(super) mod open_requests;
 pub(super) mod inflight_messages;
-pub(super) mod node_sets;
 pub(super) mod obsolete_leader;
 pub(super) mod node_and_membership_text;

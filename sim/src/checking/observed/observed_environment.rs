@@ -1,7 +1,7 @@
 //! What faults have left of the environment of the nodes, and since when.
 
-use super::node_sets::{Nodes, only};
 use super::observed_node::position;
+use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::Environment;
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;

@@ -1,8 +1,8 @@
 //! Names a leader that should have stepped down, for the reports of a cluster that stands still.
 
 use super::node_and_membership_text::NodeAtTerm;
-use super::node_sets::{is_quorum, only};
 use super::observed_cluster::{ObservedCluster, ObservedNode, position};
+use crate::base::node_sets::{is_quorum, only};
 use crate::base::quorums::Quorum;
 
 /// A clause to append to the detail of a violation; empty if there is no such leader.

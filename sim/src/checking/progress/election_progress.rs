@@ -14,12 +14,12 @@
 
 use super::{ProgressSettings, Reliability};
 use crate::base::capabilities::Activation;
+use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::base::quorums::Quorum;
 use crate::base::time::Time;
 use crate::checking::observed::node_and_membership_text::{Voters, list_nodes};
-use crate::checking::observed::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;

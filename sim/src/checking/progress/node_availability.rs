@@ -14,11 +14,11 @@
 //! This needs the applied entries, but no state of Raft.
 
 use super::Reliability;
+use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::base::observation::{Fact, RequestKind, View};
 use crate::base::property::{Property, Violation};
 use crate::base::quorums::{Quorum, Quorums};
 use crate::base::time::{Span, Time};
-use crate::checking::observed::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::checking::observed::observed_cluster::position;
 use crate::checking::violation;
 use seaworthy_core::membership::Membership;

@@ -1,8 +1,8 @@
 //! What the checkers of progress know about the scenario, and about the environment that its faults have left.
 
+use crate::base::node_sets::{Nodes, members, only};
 use crate::base::quorums::Quorums;
 use crate::base::time::Span;
-use crate::checking::observed::node_sets::{Nodes, members, only};
 use crate::checking::observed::observed_cluster::position;
 use seaworthy_core::types::NodeId;
 

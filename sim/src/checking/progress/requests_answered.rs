@@ -12,10 +12,10 @@
 
 use super::repeated_refusals::Refusals;
 use super::{ClientRequest, Reliability};
+use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{Fact, View};
 use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
-use crate::checking::observed::node_sets::{Nodes, only};
 use crate::checking::observed::observed_cluster::position;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::Refusal;

@@ -7,11 +7,11 @@
 //! From then on a message of the old term is wrong if it has entries beyond those of that term, or if it is later than a
 //! queue of outgoing messages explains.
 
+use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{CarriedEntries, View};
 use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
-use crate::checking::observed::node_sets::{Nodes, only};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use crate::checking::progress::Reliability;
 use seaworthy_core::role::Role;

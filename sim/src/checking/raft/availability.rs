@@ -21,11 +21,11 @@
 //!
 //! The last three are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
 
+use crate::base::node_sets::{Nodes, is_quorum};
 use crate::base::observation::{HostFacts, RequestKind};
 use crate::base::property::{Property, Violation};
 use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
-use crate::checking::observed::node_sets::{Nodes, is_quorum};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use crate::checking::observed::obsolete_leader;
 use seaworthy_core::membership::Membership;

@@ -4,10 +4,10 @@
 //! cannot know which of those will stay. With the declaration `learners_campaign`, a learner may also campaign after a
 //! candidate with an older log has asked for its vote, because that candidate may need it.
 
+use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
-use crate::checking::observed::node_sets::{Nodes, only};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, NodeId};

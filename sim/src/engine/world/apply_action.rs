@@ -1,7 +1,7 @@
 //! Applies actions of the timeline and of nemeses, and ends all faults. Actions on links are in `link_actions`, those
 //! of operators in `membership_operator`.
 
-use super::{Phase, Stop, World, base_sync};
+use super::{Phase, Stop, World};
 use crate::base::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
@@ -11,13 +11,14 @@ use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
-use crate::engine::host::{Host, position};
+use crate::engine::host::{Host, base_sync, position};
 use crate::engine::nemesis::target::{ClusterStatus, NodeStatus, resolve};
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::engine::workload::ScriptedOperation;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::Replica;
+use crate::scenario::UnusedPart;
 use crate::scenario::model::Action;
 use crate::scenario::scalar::Target;
 use seaworthy_core::membership::Membership;
@@ -35,6 +36,35 @@ impl<R: Replica> World<'_, R> {
             None => self.apply_watched_action(position),
             Some(later) => self.end_pause(self.ending_pauses[later]),
         }
+    }
+
+    /// Applies the action at this position of the timeline, and notes if it does nothing.
+    fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
+        let scenario = self.scenario;
+        let action = &scenario.timeline[position].action;
+        let faults =
+            |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
+        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.len());
+        let before = (faults(self), traces(self));
+        let was_clogged = matches!(action, Action::Unclog {})
+            && self
+                .hosts
+                .iter()
+                .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
+        let aimed = self.aim(Owner::Timeline, action);
+        self.apply_aimed_actions(Owner::Timeline, &aimed)?;
+        let has_changed = match action {
+            Action::Invoke { .. } => true,
+            Action::Unclog {} => was_clogged,
+            // The trace has these even if they change nothing.
+            Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
+            _ => before != (faults(self), traces(self)),
+        };
+        if !has_changed {
+            let part = if aimed.is_empty() { UnusedPart::NoTarget } else { UnusedPart::NoChange };
+            self.observers.judge.scenario_use.note_unused(part(position));
+        }
+        Ok(())
     }
 
     pub(super) fn wake_nemesis(&mut self, position: usize) -> Result<(), Stop> {
@@ -106,8 +136,8 @@ impl<R: Replica> World<'_, R> {
             match action {
                 Action::Invoke { .. } => {}
                 // No leader needs its disk to keep its leadership.
-                Action::SlowDisk { .. } => self.environment_changed = true,
-                _ => self.disturb(),
+                Action::SlowDisk { .. } => self.observers.judge.note_change(),
+                _ => self.observers.disturb(),
             }
             self.apply_resolved_action(owner, action)
         })
@@ -249,7 +279,7 @@ impl<R: Replica> World<'_, R> {
             Action::JumpClock { by, .. } => {
                 host.clock.jump(*by);
                 self.note(Record::ClockJumped { node, by: *by });
-                self.note_fault(ActiveFault::ClockJump(node));
+                self.observers.note_fault(ActiveFault::ClockJump(node));
                 // A deadline may have passed by the new time.
                 self.arm_timer(position(node));
                 self.count_fault_if(FaultKind::ClockJump, true);
@@ -293,8 +323,9 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
         self.phase = Phase::Healed;
         self.effects.fault_points.ended = true;
-        self.disturb();
-        self.note_unmatched_rules();
+        self.observers.disturb();
+        let (judge, run) = self.judge();
+        judge.scenario_use.note_unmatched_rules(&run);
         self.network.end_faults(self.scenario);
         self.release_clogged();
         if self.scenario.liveness.surviving_quorum {

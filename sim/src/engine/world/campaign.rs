@@ -54,7 +54,7 @@ impl<R: Replica> World<'_, R> {
         }
         let mut skipped = 0;
         for _ in 0..MAX_TIMEOUTS {
-            self.check_custom_properties()?;
+            self.show_passing_state()?;
             self.time_out_after(node, Span(wait))?;
             let Some(last) = self.activity(node) else { break };
             skipped += wait;
@@ -72,7 +72,7 @@ impl<R: Replica> World<'_, R> {
         if Span::ZERO < jump {
             self.hosts[node].clock.jump(jump);
             self.note(Record::ClockJumped { node: id, by: jump });
-            self.note_fault(ActiveFault::ClockJump(id));
+            self.observers.note_fault(ActiveFault::ClockJump(id));
         }
         self.note(Record::Timeout { node: id });
         self.step_replica(node, Input::Timeout)

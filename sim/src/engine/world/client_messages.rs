@@ -80,7 +80,7 @@ impl<R: Replica> World<'_, R> {
                     position(node) < self.hosts.len(),
                     "a client sent a request to {node}, which does not exist"
                 );
-                self.observers.operations.on_sent(client, &request);
+                self.observers.judge.operations.on_sent(client, &request);
                 self.observers.note_detail(|| Detail::RequestSent(client, token));
                 match self.network.route_client(now, client.0, self.random) {
                     Some(arrival) => {
@@ -95,23 +95,20 @@ impl<R: Replica> World<'_, R> {
                 Ok(())
             }
             ClientEffect::History(event) => {
-                if let HistoryEvent::Completed { client, completion, .. } = &event {
+                if let HistoryEvent::Completed { completion, .. } = &event {
                     let counts = &mut self.counts.operations;
                     match completion {
                         Completion::Ok(_) => counts.ok += 1,
                         Completion::Failed => counts.fail += 1,
                         Completion::Unknown => counts.info += 1,
                     }
-                    self.last_completions.insert(*client, completion.clone());
                 }
-                if let Some(waits) = &mut self.waits {
-                    waits.on_client(&event);
-                }
-                self.observers.record_client_event(&event)?;
-                Ok(self.check_guarantees(&event)?)
+                self.observers.record_client_event(&event);
+                let (judge, run) = self.judge();
+                judge.on_client(&run, &event)
             }
             ClientEffect::KeyRetired(key) => {
-                self.observers.operations.checkers.iter_mut().for_each(|checker| checker.on_retired(&key));
+                self.observers.judge.operations.on_retired(&key);
                 Ok(())
             }
         }

@@ -1,13 +1,13 @@
 //! Crashes a node, and starts it from its disk.
 
-use super::setup::{config, session_limits};
+use super::setup::config;
 use super::{Stop, World};
 use crate::base::breakpoint;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
-use crate::base::property::rule;
 use crate::base::randomness::Stream;
 use crate::engine::disk::StartFailure;
+use crate::engine::judging::Judge;
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Boot, Replica};
@@ -32,11 +32,11 @@ impl<R: Replica> World<'_, R> {
 
     /// Marks a node as down. `pending` writes were not yet reported durable.
     pub(super) fn go_down(&mut self, node: usize, pending: usize) -> Result<(), Stop> {
-        self.disturb();
-        self.keep_crashed_replica(node);
-        self.note_fault(ActiveFault::Down(self.hosts[node].id));
+        self.observers.disturb();
         let host = &mut self.hosts[node];
         let id = host.id;
+        self.observers.judge.keep_crashed_replica(id, self.observers.now, host.replica.take());
+        self.observers.note_fault(ActiveFault::Down(id));
         host.go_down();
         for event in std::mem::take(&mut host.backlog) {
             self.drop_event(event);
@@ -48,7 +48,7 @@ impl<R: Replica> World<'_, R> {
     /// Starts a node from its disk. If recovery refuses the disk, the node stays down.
     pub(super) fn boot(&mut self, node: usize, initial: bool) -> Result<(), Stop> {
         self.observers.steps += 1;
-        self.disturb();
+        self.observers.disturb();
         if !initial {
             match self.hosts[node].disk.recover() {
                 Ok(()) => {
@@ -73,7 +73,7 @@ impl<R: Replica> World<'_, R> {
         let boot = Boot {
             config: &config,
             founders: &self.founders,
-            limits: session_limits(self.scenario),
+            limits: self.scenario.cluster.session_limits(),
             injected: &self.scenario.injected,
             bugs: self.bugs,
             context: self.context,
@@ -101,7 +101,7 @@ impl<R: Replica> World<'_, R> {
         host.incarnation += 1;
         // The state of the last incarnation must not count as the state before this step.
         reset_view(&mut host.view);
-        self.note_if_slow(ActiveFault::SlowHost(self.hosts[node].id), self.hosts[node].busy_until);
+        self.note_busy_host(node);
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)
@@ -111,10 +111,7 @@ impl<R: Replica> World<'_, R> {
     fn refuse_disk(&mut self, node: usize, why: RecoveryError, corrupted: bool) -> Result<(), Stop> {
         let id = self.hosts[node].id;
         self.observers.note(Record::Refused { node: id, why });
-        if !corrupted {
-            let detail = format!("{id} cannot start: {why}; its disk had no faults but crashes");
-            return Err(Stop::Violation(rule::DISK_IS_READABLE.violation(id, detail)));
-        }
+        Judge::<R>::on_refused_disk(id, why, corrupted)?;
         self.counts.fault(FaultKind::RefusedDisk);
         self.hosts[node].wiped = true;
         self.mark_shut_down(id);

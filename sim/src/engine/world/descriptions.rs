@@ -40,7 +40,7 @@ enum DiskChange<R: Replica> {
 
 impl<R: Replica> Descriptions<R> {
     /// A node starts. The last line of the trace says so.
-    pub(super) fn on_boot(&mut self, host: &Host<R>, observers: &mut Observers<R::Application>) {
+    pub(super) fn on_boot(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
         self.states[position(host.id)] = None;
         if observers.trace.has_own_words() {
             if let Some(text) = disk_text::<R>(host.disk.durable()) {
@@ -56,7 +56,7 @@ impl<R: Replica> Descriptions<R> {
     }
 
     /// The oldest pending write of a node becomes durable.
-    pub(super) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R::Application>) {
+    pub(super) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
         if let Some(write) = host.disk.pending().next().filter(|_| observers.trace.has_own_words()) {
             self.writes[position(host.id)] += 1;
             self.add(host.id, DiskChange::Written(write.clone()), observers);
@@ -75,7 +75,7 @@ impl<R: Replica> Descriptions<R> {
         self.changes.iter_mut().for_each(|(detail, ..)| *detail = *detail - first + moved_to);
     }
 
-    fn add(&mut self, node: NodeId, change: DiskChange<R>, observers: &mut Observers<R::Application>) {
+    fn add(&mut self, node: NodeId, change: DiskChange<R>, observers: &mut Observers<R>) {
         let is_write = matches!(change, DiskChange::Written(_));
         self.changes.push((observers.details.as_ref().map_or(0, Vec::len), node, change));
         observers.note_detail(|| Detail::Disk { node, is_write, text: None, removed: Vec::new() });

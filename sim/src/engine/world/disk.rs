@@ -2,15 +2,15 @@
 
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::{EntryFact, Fact, LogFacts};
+use crate::base::observation::Fact;
 use crate::base::randomness::Stream;
+use crate::checking::Observation;
 use crate::engine::disk::DiskFailure;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
 use crate::engine::host::position;
 use crate::engine::trace::Record;
 use crate::interface::replica::{Input, Replica, WriteFacts};
-use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn begin_sync(&mut self, node: usize) {
@@ -82,8 +82,10 @@ impl<R: Replica> World<'_, R> {
                 }
             })
         })?;
-        if is_snapshot && let Some(checkers) = &mut observers.checkers {
-            checkers.on_snapshot_size(R::state_size(host.disk.durable()));
+        if is_snapshot {
+            observers
+                .judge
+                .observe(Observation::SnapshotStored { bytes: R::state_size(host.disk.durable()) })?;
         }
         if host.held_facts.is_empty() { Ok(()) } else { self.count_durable_facts(position(node)) }
     }
@@ -100,32 +102,5 @@ impl<R: Replica> World<'_, R> {
         let pending = self.hosts[node].disk.pending_len();
         self.hosts[node].disk.stop();
         self.go_down(node, pending)
-    }
-
-    /// The log of a node, with entries that are not durable yet.
-    pub(super) fn log(&self, node: NodeId) -> Vec<EntryFact> {
-        let disk = &self.hosts[position(node)].disk;
-        let mut log = LogFacts::default();
-        R::describe_durable(disk.durable(), &mut log);
-        let mut more = LogFacts::default();
-        for write in disk.pending() {
-            more.clear();
-            match R::describe_write(write, &mut more) {
-                WriteFacts::HardState(_) | WriteFacts::Other => {}
-                WriteFacts::Truncate { after } => log.entries.retain(|entry| entry.id.index <= after),
-                WriteFacts::Append => {
-                    log.entries.retain(|entry| entry.id.index < more.entries[0].id.index);
-                    log.entries.append(&mut more.entries);
-                }
-                WriteFacts::Snapshot { snapshot, compacted } => {
-                    if log.entries.iter().any(|entry| entry.id == snapshot.last) {
-                        log.entries.retain(|entry| compacted < entry.id.index);
-                    } else {
-                        log.entries.clear();
-                    }
-                }
-            }
-        }
-        log.entries
     }
 }

@@ -18,7 +18,7 @@ use seaworthy_core::Application;
 use std::any::Any;
 
 /// What a run is repeated from.
-pub(super) struct Beginning<A: Application> {
+pub(super) struct StartOfRun<A: Application> {
     declaration: Declaration,
     specification: Specification<A>,
     random: Randomness,
@@ -27,7 +27,7 @@ pub(super) struct Beginning<A: Application> {
     pub(super) limit: Option<RecordingLimit>,
 }
 
-impl<A: Application> Beginning<A> {
+impl<A: Application> StartOfRun<A> {
     /// `None` if the scenario expects no violation.
     pub(super) fn of(
         scenario: &Scenario,

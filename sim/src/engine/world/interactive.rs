@@ -39,7 +39,7 @@ impl<R: Replica> World<'_, R> {
         &self,
         client: ClientId,
     ) -> Option<&Completion<<R::Application as Application>::Answer>> {
-        self.last_completions.get(&client)
+        self.observers.judge.last_completion(client)
     }
 }
 

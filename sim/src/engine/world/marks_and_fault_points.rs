@@ -63,19 +63,21 @@ impl<R: Replica> World<'_, R> {
         }
         // As after any fault, the cluster gets time before it must answer again or keep its leader.
         if fired {
-            self.disturb();
-            self.note_fault(ActiveFault::FaultPoint(self.effects.fault_points.node));
+            self.observers.disturb();
+            self.observers.note_fault(ActiveFault::FaultPoint(self.effects.fault_points.node));
         }
     }
 
     /// Takes the counts at the end of the run.
     pub(super) fn take_reached(&mut self) -> Reached {
-        let unused = self.take_unused();
+        let (judge, run) = self.judge();
+        let (unused, nothing_checked) =
+            (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
         let points = self.effects.fault_points.points.iter();
         Reached {
             cutoff_detail: None,
             unused,
-            nothing_checked: self.has_checked_nothing(),
+            nothing_checked,
             fault_points_asked: points
                 .clone()
                 .map(|point| (point.name.clone(), point.asked.iter().sum()))

@@ -1,6 +1,5 @@
 //! Operators, who request changes of the membership and repeat them until they are done, also after a new election.
 
-use super::environment_report::patience;
 use super::{Phase, Stop, World};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
@@ -10,6 +9,7 @@ use crate::base::randomness::Stream;
 use crate::engine::disk::Disk;
 use crate::engine::event::Event;
 use crate::engine::host::{Host, position};
+use crate::engine::judging::patience;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
@@ -227,7 +227,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Sends an instruction to a node, which receives it at once.
     fn instruct(&mut self, node: NodeId, instruction: Instruction) {
-        self.disturb();
+        self.observers.disturb();
         if let Instruction::ChangeMembership(changes) = &instruction
             && self.declaration.design.removal_is_final
         {

@@ -1,8 +1,7 @@
-//! The event loop of the simulation. It takes the next event, applies it, and reports the resulting facts to the
-//! checkers.
+//! The event loop of the simulation. It takes the next event, applies it, and tells the judge what has happened.
 //!
-//! Data flows in one direction: an event changes a host, the network or the clients. The effects of that become facts
-//! for the checkers, records for the trace, and further events.
+//! Data flows in one direction: an event changes a host, the network or the clients. The effects of that become
+//! observations for the judge, records for the trace, and further events.
 
 mod setup;
 mod apply_action;
@@ -11,7 +10,6 @@ mod campaign;
 mod client_messages;
 mod disk;
 mod blocking_sync;
-mod environment_report;
 mod operator_requests_after_faults;
 mod interactive;
 mod link_actions;
@@ -21,18 +19,12 @@ mod step_effects;
 mod crashes_and_starts;
 mod membership_operator;
 mod unwritten_changes;
-mod scenario_use;
-mod step_facts;
+mod step_observations;
 mod stated_facts;
 mod descriptions;
-mod client_operations;
-mod custom_properties;
-mod faults_in_force;
-mod calm_period;
-mod convergence;
-mod time_limits;
 mod limits;
-mod verdict;
+mod liveness_phase;
+mod result;
 mod expected_violation;
 mod observers;
 mod recording_limit;
@@ -44,41 +36,36 @@ mod design_tests;
 #[cfg(test)]
 mod toy_replica;
 
+pub use crate::engine::judging::Stop;
+
 use crate::base::declaration::Declaration;
-use crate::base::fault::FaultKind;
-use crate::base::history::{ClientId, Completion};
 use crate::base::observation::{LogFacts, View};
-use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::checking::{FactsAgree, Visibility};
+use crate::checking::Visibility;
+use crate::engine::counts::Counts;
 use crate::engine::event::Event;
 use crate::engine::event_queue::Queue;
 use crate::engine::host::{Host, position};
+use crate::engine::judging::{Judge, Situation};
 use crate::engine::nemesis::Nemeses;
 use crate::engine::network::Network;
-use crate::engine::report::{Cutoff, MessageCounts, OperationCounts};
+use crate::engine::report::Cutoff;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
 use crate::interface::replica::{Effects, Replica, deviations};
-use crate::scenario::model::{Action, Expectation, Scenario};
-use convergence::Convergence;
-use custom_properties::CustomProperties;
+use crate::scenario::model::{Action, Scenario};
 use descriptions::Descriptions;
-use expected_violation::Beginning;
+use expected_violation::StartOfRun;
 use membership_operator::Operators;
 use observers::Observers;
 use operator_requests_after_faults::RecoveryCheck;
-use scenario_use::ScenarioUse;
-use seaworthy_core::Application;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
-use setup::{base_sync, host};
+use setup::{config, host};
 use std::any::Any;
-use time_limits::Waits;
 use unwritten_changes::UnwrittenChanges;
 
 /// Options of a run.
@@ -92,25 +79,6 @@ pub struct Options {
     pub check: bool,
     /// The number of steps after which the run ends undecided.
     pub max_steps: u64,
-}
-
-/// Why a run ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Stop {
-    /// It reached its regular end.
-    Ended,
-    /// A property does not hold.
-    Violation(Violation),
-    /// An expectation of the scenario was not met: which one.
-    Missed(String),
-    /// It reached a limit.
-    Cutoff(Cutoff),
-}
-
-impl From<Violation> for Stop {
-    fn from(violation: Violation) -> Self {
-        Self::Violation(violation)
-    }
 }
 
 /// The largest number of future events, so that a run in which messages keep causing more messages ends before it uses
@@ -133,16 +101,11 @@ pub struct World<'a, R: Replica> {
     nemeses: Nemeses,
     operators: Operators,
     recovery_check: RecoveryCheck,
-    observers: Observers<R::Application>,
+    observers: Observers<R>,
     /// `None` unless the run is recorded with its details.
     descriptions: Option<Descriptions<R>>,
-    facts: FactsAgree,
-    /// `None` if the system has no custom properties.
-    custom: Option<Box<CustomProperties<R::Application>>>,
-    /// `None` if the system promises only linearizability.
-    convergence: Option<Box<Convergence<R>>>,
     /// `None` if the scenario expects no violation.
-    beginning: Option<Beginning<R::Application>>,
+    start: Option<StartOfRun<R::Application>>,
     /// The step of the breakpoint; `u64::MAX` without one.
     break_at: u64,
     founders: Membership,
@@ -155,19 +118,7 @@ pub struct World<'a, R: Replica> {
     /// The highest index that any node has applied. Only kept for a system with a blocking sync.
     highest_applied: LogIndex,
     phase: Phase,
-    /// The time of the last disturbance, once a run goes on although its cluster has recovered.
-    calm_since: Option<Time>,
-    /// Whether a fault began or ended in the current event, or an operator sent an instruction.
-    environment_changed: bool,
-    /// The time of the latest event that may be the reason for a change of leader.
-    disturbed_at: Time,
-    /// For each expectation of the scenario, whether it was checked.
-    expectations_checked: Vec<bool>,
-    /// `None` if the scenario has no time limits.
-    waits: Option<Waits>,
-    last_completions: SortedMap<ClientId, Completion<<R::Application as Application>::Answer>>,
     counts: Counts,
-    scenario_use: ScenarioUse,
     /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
     ending_pauses: Vec<(NodeId, u32)>,
     /// Messages that are held back, in the order of their arrival.
@@ -186,21 +137,6 @@ enum Phase {
     Faults,
     /// No more faults. The cluster must converge.
     Healed,
-}
-
-#[derive(Debug, Default)]
-struct Counts {
-    messages: MessageCounts,
-    operations: OperationCounts,
-    elections: u64,
-    faults: SortedMap<FaultKind, u64>,
-}
-
-impl Counts {
-    /// Counts a fault that took effect.
-    fn fault(&mut self, kind: FaultKind) {
-        *self.faults.get_or_default(kind) += 1;
-    }
 }
 
 impl<'a, R: Replica> World<'a, R> {
@@ -234,14 +170,14 @@ impl<'a, R: Replica> World<'a, R> {
         let (learners, voters): (Vec<_>, Vec<_>) = founders.partition(learns);
         let membership = Membership { learners, ..Membership::new(voters) };
         let bugs = deviations(&R::declared_bugs(), scenario.injected.iter().map(String::as_str));
-        let custom = specification.properties.iter().filter(|custom| declaration.checks(custom.property));
-        let checkers = || setup::checkers(scenario, &declaration, &nodes, &membership);
+        let settings = config(scenario, &declaration.capabilities, nodes[0], 0);
+        let judge = Judge::new(scenario, &declaration, specification, &settings, &membership, options.check);
         let mut world = Self {
             scenario,
             context,
             bugs,
             break_at: crate::base::breakpoint::begin_run(),
-            beginning: Beginning::of(scenario, &declaration, specification, random),
+            start: StartOfRun::of(scenario, &declaration, specification, random),
             random,
             options,
             queue: Queue::default(),
@@ -254,16 +190,8 @@ impl<'a, R: Replica> World<'a, R> {
             recovery_check: RecoveryCheck::new(
                 scenario.liveness.recovery_check && !scenario.liveness.surviving_quorum,
             ),
-            observers: Observers::new(
-                options.check.then(checkers),
-                setup::operations(specification, scenario, &declaration, options),
-                specification,
-                options,
-            ),
+            observers: Observers::new(judge, specification, options),
             descriptions: None,
-            facts: FactsAgree::default(),
-            custom: (!specification.properties.is_empty()).then(|| CustomProperties::new(custom)),
-            convergence: Convergence::new(&declaration, &specification.text),
             declaration,
             founders: membership,
             written_configurations: Vec::new(),
@@ -271,14 +199,7 @@ impl<'a, R: Replica> World<'a, R> {
             answered_last_write: None,
             highest_applied: LogIndex::ZERO,
             phase: Phase::Faults,
-            calm_since: None,
-            environment_changed: false,
-            disturbed_at: Time::ZERO,
-            expectations_checked: vec![false; scenario.expect.len()],
-            waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
-            last_completions: SortedMap::new(),
             counts: Counts::default(),
-            scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             ending_pauses: Vec::new(),
             effects: Effects::default(),
             clogged: Vec::new(),
@@ -299,11 +220,10 @@ impl<'a, R: Replica> World<'a, R> {
     /// Limits what the checkers see.
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
-        if let Some(beginning) = &mut self.beginning {
-            beginning.visibility = Some(visibility);
+        if let Some(start) = &mut self.start {
+            start.visibility = Some(visibility);
         }
-        self.observers.checkers =
-            self.observers.checkers.map(|checkers| checkers.with_visibility(visibility));
+        self.observers.judge.limit_visibility(visibility);
         self
     }
 
@@ -365,28 +285,23 @@ impl<'a, R: Replica> World<'a, R> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.observers.now <= now, "virtual time never goes back");
         let before = std::mem::replace(&mut self.observers.now, now);
-        if self.waits.is_some() {
-            self.check_time_limits(before)?;
-        }
-        if self.custom.is_some() {
-            self.follow_rules();
+        if self.observers.judge.watches_time() {
+            let (judge, run) = self.judge();
+            judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
         }
         let steps = self.observers.steps;
         self.handle(event)?;
-        if self.custom.is_some() && steps < self.observers.steps {
-            self.check_custom_properties()?;
-        }
-        self.report_environment_if_changed()?;
+        self.let_judge_look(steps < self.observers.steps)?;
         if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
             self.near_limit_of_steps()?;
         }
         if MAX_PENDING < self.queue.len() {
             return Err(Stop::Cutoff(Cutoff::Pending));
         }
-        if self.phase == Phase::Healed && self.calm_since.is_none() {
+        if self.phase == Phase::Healed && !self.observers.judge.is_in_calm_period() {
             self.check_settled()?;
             // The recovery check may have sent an instruction, which the leader may carry out in the next event.
-            self.report_environment_if_changed()?;
+            self.let_judge_look(false)?;
         }
         Ok(())
     }
@@ -422,8 +337,7 @@ impl<'a, R: Replica> World<'a, R> {
             Event::Expect { position } => self.check_expectation(position),
             Event::Start => self.start(),
             Event::DurationElapsed => self.end_fault_phase(),
-            Event::LivenessDeadline if self.calm_since.is_some() => Err(Stop::Ended),
-            Event::LivenessDeadline => self.check_liveness_deadline(),
+            Event::LivenessDeadline => self.on_liveness_deadline(),
         }
     }
 
@@ -438,13 +352,49 @@ impl<'a, R: Replica> World<'a, R> {
         self.apply_client_effects()
     }
 
-    fn end_fault_phase(&mut self) -> Result<(), Stop> {
-        if !self.scenario.liveness.check {
-            return Err(Stop::Ended);
+    /// The judge, and what it may read.
+    #[inline]
+    fn judge(&mut self) -> (&mut Judge<R>, Situation<'_, R>) {
+        let run = Situation {
+            now: self.observers.now,
+            scenario: self.scenario,
+            declaration: &self.declaration,
+            hosts: &self.hosts,
+            network: &self.network,
+            effects: &self.effects,
+            counts: &self.counts,
+            operators_are_idle: self.operators.are_idle(),
+            is_healed: self.phase == Phase::Healed,
+        };
+        (&mut self.observers.judge, run)
+    }
+
+    #[inline(always)]
+    fn let_judge_look(&mut self, has_stepped: bool) -> Result<(), Stop> {
+        if !self.observers.judge.must_look() {
+            return Ok(());
         }
-        self.heal_everything()?;
-        self.queue.schedule_last(self.now() + self.scenario.liveness.within, Event::LivenessDeadline);
-        Ok(())
+        let (judge, run) = self.judge();
+        judge.after_event(&run, has_stepped)
+    }
+
+    /// Shows the judge a state that will be gone at the end of the event.
+    fn show_passing_state(&mut self) -> Result<(), Stop> {
+        let (judge, run) = self.judge();
+        judge.check_custom_properties(&run)
+    }
+
+    /// Gives nodes the same `state_hash` if their values are equal, for the expectation `converged`.
+    fn show_values(&mut self) {
+        let (judge, run) = self.judge();
+        for (node, hash) in judge.hashes_of_values(&run) {
+            self.hosts[position(node)].view.state_hash = hash;
+        }
+    }
+
+    fn stop_between_events(&mut self, (at, stop): (Time, Stop)) -> Stop {
+        self.observers.now = at;
+        stop
     }
 
     fn note(&mut self, record: Record) {

@@ -3,8 +3,7 @@
 use super::{Stop, World};
 use crate::base::breakpoint;
 use crate::base::observation::{Fact, RequestKind};
-use crate::base::property::rule;
-use crate::checking::ClientRequest;
+use crate::checking::{ClientRequest, Observation};
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
@@ -64,13 +63,13 @@ impl<R: Replica> World<'_, R> {
             Event::Deliver { from, to, message } => {
                 self.counts.messages.delivered += 1;
                 let facts = R::describe_message(from, to, &message);
-                if self.scenario_use.watches_kinds {
-                    self.scenario_use.note_delivered(facts.kind);
+                if self.observers.judge.scenario_use.watches_kinds {
+                    self.observers.judge.scenario_use.note_delivered(facts.kind);
                 }
-                if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote)
-                    && let Some(checkers) = &mut self.observers.checkers
-                {
-                    checkers.on_vote_request(to, facts.about);
+                if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote) {
+                    self.observers
+                        .judge
+                        .observe(Observation::VoteRequest { voter: to, last: facts.about })?;
                 }
                 self.observers.note_frequent(Record::Delivered { message: facts });
                 if self.options.record {
@@ -91,17 +90,9 @@ impl<R: Replica> World<'_, R> {
                     }
                 };
                 self.observers.observe(&Fact::Requested { node: at, token, asks })?;
-                if let Some(checkers) = &mut self.observers.checkers {
-                    let (now, id, is_write) = (self.observers.now, (*session, *sequence), writes.is_some());
-                    checkers.on_client_request(ClientRequest {
-                        at: now,
-                        node: at,
-                        token,
-                        client,
-                        id,
-                        is_write,
-                    });
-                }
+                let (now, id, is_write) = (self.observers.now, (*session, *sequence), writes.is_some());
+                let arrival = ClientRequest { at: now, node: at, token, client, id, is_write };
+                self.observers.judge.observe(Observation::Request(arrival))?;
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, writes });
                 self.step_replica(node, Input::Request { token, request, mode })
             }
@@ -160,11 +151,7 @@ impl<R: Replica> World<'_, R> {
             self.arm_timer(node);
             return Ok(());
         }
-        if host.timer.is_stuck(self.observers.now, host.view.applied) {
-            let detail =
-                format!("{} times out again and again: a timeout must move its deadline on", host.id);
-            return Err(rule::NO_ENDLESS_LOOP.violation(host.id, detail).into());
-        }
+        self.observers.judge.on_timeout(host.id, self.observers.now, host.view.applied)?;
         self.observers.note(Record::Timeout { node: host.id });
         self.step_replica(node, Input::Timeout)
     }
@@ -198,8 +185,9 @@ impl<R: Replica> World<'_, R> {
         } else {
             replica.step(local, input, &mut self.effects);
         }
-        if self.scenario_use.watches_snapshots {
-            self.note_installed_snapshot(node);
+        if self.observers.judge.scenario_use.watches_snapshots {
+            let (judge, run) = self.judge();
+            judge.scenario_use.note_installed_snapshot(&run, node);
         }
         self.observe_marks_and_firings();
         self.observe_step(node)?;
@@ -213,7 +201,15 @@ impl<R: Replica> World<'_, R> {
         self.effects.sends.iter().for_each(|(.., message)| work += R::message_work(message));
         work.applied += self.effects.applied.len() as u64;
         host.busy_until = self.observers.now + host.cpu.duration(work);
-        self.note_if_slow(ActiveFault::SlowHost(self.hosts[node].id), self.hosts[node].busy_until);
+        self.note_busy_host(node);
+    }
+
+    /// Tells the judge until when a node works on its latest step.
+    pub(super) fn note_busy_host(&mut self, node: usize) {
+        if self.observers.judge.follows_faults() {
+            let (judge, run) = self.judge();
+            judge.note_if_slow(&run, ActiveFault::SlowHost(run.hosts[node].id), run.hosts[node].busy_until);
+        }
     }
 }
 

@@ -1,26 +1,28 @@
-//! Passes everything that happens to the checkers, the trace and the history.
+//! Passes everything that happens to the judge, the trace and the history.
 
-use super::client_operations::ClientOperations;
 use super::{Options, Stop};
 use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::base::observation::Fact;
 use crate::base::time::Time;
-use crate::checking::Checkers;
+use crate::checking::Observation;
+use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::specification::{Specification, TextForm};
 use crate::engine::trace::{AppliedAction, Detail, Omitted, PlacedDetail, Record, RecordingLimit, Trace};
-use crate::interface::replica::Firing;
+use crate::interface::custom_property::ActiveFault;
+use crate::interface::replica::{Firing, Replica};
 use crate::scenario::model::Action;
 use seaworthy_core::Application;
 
+type Command<R> = <<R as Replica>::Application as Application>::Command;
+
 /// The recipients of all facts and records. They never influence the run.
-pub(super) struct Observers<A: Application> {
+pub(super) struct Observers<R: Replica> {
     pub(super) now: Time,
     pub(super) steps: u64,
-    pub(super) checkers: Option<Checkers>,
-    pub(super) operations: ClientOperations<A>,
-    pub(super) text: TextForm<A>,
-    key: fn(&A::Command) -> String,
+    pub(super) judge: Judge<R>,
+    pub(super) text: TextForm<R::Application>,
+    key: fn(&Command<R>) -> String,
     pub(super) trace: Trace,
     /// The events of clients; `None` unless the run is recorded.
     pub(super) history: Option<Vec<RecordedEvent>>,
@@ -33,22 +35,18 @@ pub(super) struct Observers<A: Application> {
     /// `None` if all of the recording is kept.
     pub(super) limit: Option<RecordingLimit>,
     pub(super) omitted: Omitted,
-    /// The position in the scenario of the expectation that was not met.
-    pub(super) missed: Option<usize>,
 }
 
-impl<A: Application> Observers<A> {
+impl<R: Replica> Observers<R> {
     pub(super) fn new(
-        checkers: Option<Checkers>,
-        operations: ClientOperations<A>,
-        specification: &Specification<A>,
+        judge: Judge<R>,
+        specification: &Specification<R::Application>,
         Options { record, details, .. }: Options,
     ) -> Self {
         Self {
             now: Time::ZERO,
             steps: 0,
-            checkers,
-            operations,
+            judge,
             text: specification.text.clone(),
             key: specification.key,
             trace: Trace::new(record),
@@ -58,7 +56,6 @@ impl<A: Application> Observers<A> {
             firings: Vec::new(),
             limit: None,
             omitted: Omitted::default(),
-            missed: None,
         }
     }
 
@@ -67,10 +64,17 @@ impl<A: Application> Observers<A> {
         if self.details.is_some() {
             self.add_detail_of(fact.clone());
         }
-        match &mut self.checkers {
-            Some(checkers) => Ok(checkers.observe(fact)?),
-            None => Ok(()),
-        }
+        self.judge.observe(Observation::Fact(fact))
+    }
+
+    /// Notes a fault, a repair or an instruction of an operator that may be the reason for a change of leader.
+    pub(super) fn disturb(&mut self) {
+        self.judge.disturb(self.now);
+    }
+
+    /// Notes a fault that may be over before the event is.
+    pub(super) fn note_fault(&mut self, fault: ActiveFault) {
+        self.judge.note_fault(fault, self.now);
     }
 
     pub(super) fn note(&mut self, record: Record) {
@@ -122,8 +126,8 @@ impl<A: Application> Observers<A> {
 
     pub(super) fn record_client_event(
         &mut self,
-        event: &HistoryEvent<A::Command, A::Answer>,
-    ) -> Result<(), Stop> {
+        event: &HistoryEvent<Command<R>, <R::Application as Application>::Answer>,
+    ) {
         let recorded = self.history.as_mut().and_then(|history| {
             let text =
                 |command: &_| CommandText { key: (self.key)(command), text: (self.text.command)(command) };
@@ -131,10 +135,5 @@ impl<A: Application> Observers<A> {
             history.last()
         });
         self.trace.note_client(self.steps, event, recorded);
-        self.observe(&match event {
-            HistoryEvent::Invoked { .. } => Fact::OperationBegan,
-            HistoryEvent::Completed { .. } => Fact::OperationEnded,
-        })?;
-        Ok(self.operations.on_client(event)?)
     }
 }

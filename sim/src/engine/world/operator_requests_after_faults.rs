@@ -8,7 +8,6 @@
 use super::membership_operator::MembershipGoal;
 use super::{Stop, World};
 use crate::base::time::{Span, Time};
-use crate::checking::Checkers;
 use crate::engine::event::Event;
 use crate::engine::host::position;
 use crate::engine::nemesis::target::ClusterStatus;
@@ -93,8 +92,7 @@ impl<R: Replica> World<'_, R> {
     /// node owes a reply.
     pub(super) fn continue_recovery_check(&mut self) -> Result<(), Stop> {
         if self.recovery_check.remaining.is_empty() && self.recovery_check.pending.is_none() {
-            let awaits_reply = self.observers.checkers.as_ref().is_some_and(Checkers::awaits_reply);
-            return if awaits_reply { Ok(()) } else { Err(Stop::Ended) };
+            return if self.observers.judge.awaits_reply() { Ok(()) } else { Err(Stop::Ended) };
         }
         if let Some(PendingInstruction { expected, retry_at }) = self.recovery_check.pending {
             if !self.is_done(expected) {

@@ -10,8 +10,8 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn limit_recording(&mut self, limit: Option<RecordingLimit>) {
         self.observers.limit = limit;
         self.observers.trace.values.are_whole = limit.is_some_and(|limit| limit.has_whole_values);
-        if let Some(beginning) = &mut self.beginning {
-            beginning.limit = limit;
+        if let Some(start) = &mut self.start {
+            start.limit = limit;
         }
     }
 

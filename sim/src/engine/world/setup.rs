@@ -1,84 +1,23 @@
-//! Builds the hosts, the settings and the checkers that a scenario describes.
+//! Builds the hosts and the settings that a scenario describes.
 
-use super::client_operations::ClientOperations;
-use super::{Options, environment_report};
 use crate::base::capabilities::{Capabilities, Feature};
-use crate::base::declaration::Declaration;
 use crate::base::observation::{HardStateFact, View};
-use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
-use crate::checking::{Checkers, Limits};
 use crate::engine::cpu::Cpu;
 use crate::engine::disk::{Disk, Settings};
-use crate::engine::duration_sampler::Sampler;
-use crate::engine::host::{Host, Timer};
+use crate::engine::host::{Host, Timer, base_sync};
 use crate::engine::node_clock::Clock;
-use crate::engine::specification::Specification;
 use crate::interface::replica::{InitialState, Replica};
-use crate::scenario::model::{Cluster, Scenario};
+use crate::scenario::model::Scenario;
 use crate::scenario::scalar::Ppm;
-use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::state_machine;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 use std::collections::VecDeque;
-use std::num::{NonZeroU32, NonZeroU64};
+use std::num::NonZeroU64;
 use std::sync::Arc;
-
-/// The checkers of the clients' operations.
-pub(super) fn operations<A: Application>(
-    specification: &Specification<A>,
-    scenario: &Scenario,
-    declaration: &Declaration,
-    options: Options,
-) -> ClientOperations<A> {
-    let is_linearizable = declaration.checks(Property::Linearizability);
-    let linearizability = is_linearizable.then_some(&specification.linearizability);
-    // It follows commands by their sessions, and runs them on the application.
-    let mistakes =
-        specification.mistakes.iter().filter(|_| !declaration.converges && declaration.has_sessions());
-    let makers = mistakes.chain(linearizability).filter(|_| options.check);
-    let checkers = makers.map(|make| make(scenario, declaration.capabilities.shows)).collect();
-    ClientOperations::new(checkers, declaration.unchecked.clone(), !specification.properties.is_empty())
-}
-
-/// The checkers that `scenario` needs.
-pub(super) fn checkers(
-    scenario: &Scenario,
-    declaration: &Declaration,
-    nodes: &[NodeId],
-    membership: &Membership,
-) -> Checkers {
-    let system = &declaration.capabilities;
-    let config = config(scenario, system, nodes[0], 0);
-    let checkers = Checkers::new(nodes, membership, Limits::of(&config));
-    let patience = environment_report::patience(scenario);
-    let checkers = checkers.with_session_checks(session_limits(scenario));
-    let mut checkers = checkers.with_leader_stability_checks(patience.election);
-    if scenario.cluster.check_quorum && system.has(Feature::CheckQuorum)
-        || scenario.expects_violation_of(Property::Availability)
-    {
-        checkers = checkers.with_availability_checks(patience);
-    }
-    let settings = environment_report::progress_settings(scenario, declaration);
-    checkers
-        .with_progress_checks(settings)
-        .with_request_checks(declaration, settings.timeout)
-        .for_system(declaration)
-}
-
-/// The limits with which all members start.
-pub(super) fn session_limits(scenario: &Scenario) -> state_machine::Limits {
-    let Cluster { max_sessions, session_lifetime, .. } = scenario.cluster;
-    state_machine::Limits {
-        max_sessions: NonZeroU32::new(max_sessions).expect("a valid scenario allows at least one session"),
-        session_lifetime: NonZeroU64::new(session_lifetime).expect("a valid scenario has a session lifetime"),
-        max_sessions_per_origin: None,
-    }
-}
 
 /// The host of a node that has not started, with the initial disk of the scenario.
 pub(super) fn host<R: Replica>(
@@ -90,7 +29,7 @@ pub(super) fn host<R: Replica>(
     let clock = scenario.clocks.iter().find(|clock| clock.node == id.get());
     let initial = scenario.cluster.initial.iter().find(|initial| initial.node == id.get());
     let founds = id.get() <= scenario.cluster.nodes;
-    let limits = session_limits(scenario);
+    let limits = scenario.cluster.session_limits();
     let mut founder = InitialState { membership: membership.clone(), limits, ..InitialState::default() };
     if let Some(initial) = initial {
         let vote = initial.vote.and_then(NodeId::try_new);
@@ -123,16 +62,9 @@ pub(super) fn host<R: Replica>(
         pending_requests: SortedMap::new(),
         background_work: 0,
         incarnation: 0,
-        checked_state: (0, LogIndex::ZERO),
         wiped: false,
         shut_down: false,
     }
-}
-
-/// How long the syncs of a node take without faults.
-pub(super) fn base_sync(scenario: &Scenario, node: NodeId) -> Sampler {
-    let own = scenario.disk.nodes.iter().find(|disk| disk.node == node.get());
-    Sampler::from(own.map_or(&scenario.disk.sync, |disk| &disk.sync))
 }
 
 /// The settings of a node.

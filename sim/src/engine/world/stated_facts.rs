@@ -1,4 +1,4 @@
-//! Holds the facts that nodes state until their writes are durable, and then passes them to their checker.
+//! Holds the facts that nodes state until their writes are durable, and then passes them to the judge.
 
 use super::{Stop, World};
 use crate::base::property::Property;
@@ -16,7 +16,7 @@ impl<R: Replica> World<'_, R> {
         let (host, observers) = (&mut self.hosts[node], &mut self.observers);
         for (after, key, value) in self.effects.facts.drain(..) {
             let statement = Statement { node: host.id, at: observers.now, step: observers.steps, value };
-            if !self.facts.is_repeated(&key, &statement) {
+            if !observers.judge.is_repeated(&key, &statement) {
                 observers.trace.note_statement(&key, &statement);
                 host.held_facts.push_back((after, key, statement));
             }
@@ -30,8 +30,7 @@ impl<R: Replica> World<'_, R> {
         let host = &mut self.hosts[node];
         let count = host.held_facts.partition_point(|(after, ..)| *after <= host.disk.synced());
         for (_, key, statement) in host.held_facts.drain(..count) {
-            if let Err(disagreement) = self.facts.count(key, statement) {
-                let violation = disagreement.violation();
+            if let Err((violation, disagreement)) = self.observers.judge.on_statement(key, statement) {
                 self.observers.note_detail(|| Detail::Disagreement(disagreement));
                 return Err(violation.into());
             }

@@ -55,7 +55,7 @@ impl<R: Replica> World<'_, R> {
         self.send_replies(node);
         if crashes {
             // After the event, this state is gone.
-            self.check_custom_properties()?;
+            self.show_passing_state()?;
             self.counts.fault(FaultKind::CrashMidStep);
             // The writes of the step may already be in progress.
             self.hosts[node].disk.begin_sync();
@@ -127,12 +127,13 @@ impl<R: Replica> World<'_, R> {
             .observe(&released)
             .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
         self.counts.messages.sent += 1;
-        if self.scenario_use.watches_kinds {
-            self.scenario_use.note_sent(facts.kind);
+        if self.observers.judge.scenario_use.watches_kinds {
+            self.observers.judge.scenario_use.note_sent(facts.kind);
         }
         let route = self.network.route(now, &facts, self.random);
-        if self.custom.is_some() {
-            self.note_route(from, to, route);
+        if self.observers.judge.follows_faults() {
+            let (judge, run) = self.judge();
+            judge.note_route(&run, from, to, route);
         }
         if route.decided_by_rule {
             self.counts.fault(FaultKind::Rule);

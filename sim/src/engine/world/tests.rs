@@ -1,7 +1,9 @@
 use super::toy_replica::ToyReplica;
 use super::*;
 use crate::base::fault::FAULT_KINDS;
+use crate::base::fault::FaultKind;
 use crate::base::property::Property;
+use crate::base::property::Violation;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
@@ -183,11 +185,11 @@ fn a_crash_loses_a_suffix_of_the_unsynced_writes_and_nothing_else() {
         let mut world = World::<ToyReplica>::new(&scenario, &mut random, UNCHECKED);
         let (mut log, mut durable) = (Vec::new(), 0);
         while world.node(leader).0 || world.steps() == 0 {
-            log = world.log(leader);
+            log = world.hosts[position(leader)].log();
             durable = log.len() - world.hosts[0].disk.pending_len();
             world.step().expect("checkers are off");
         }
-        let left = world.log(leader);
+        let left = world.hosts[position(leader)].log();
         assert!((durable..=log.len()).contains(&left.len()));
         assert_eq!(left, log[..left.len()]);
         if durable < log.len() {
@@ -315,7 +317,7 @@ fn expectations_are_checked_after_all_events_of_the_same_time() {
     );
     let mut random = Randomness::seeded(1);
     let mut world = World::<ToyReplica>::new(&scenario, &mut random, UNCHECKED);
-    while !world.expectations_checked[0] {
+    while world.observers.judge.unchecked_expectation() == Some(0) {
         world.step().expect("checkers are off");
     }
     assert_eq!(world.now(), Time(1_000_000_000));
@@ -378,7 +380,7 @@ fn all_faults_end_with_the_duration() {
     let mut world = World::<ToyReplica>::new(&scenario, &mut random, UNCHECKED);
     while world.step().is_ok() {}
     assert!(world.hosts.iter().all(|host| host.replica.is_some() && !host.paused));
-    let lengths: Vec<usize> = (1..=3).map(|node| world.log(NodeId::new(node)).len()).collect();
+    let lengths: Vec<usize> = (1..=3).map(|node| world.hosts[node - 1].log().len()).collect();
     assert!(lengths[0] > 0 && lengths.iter().all(|length| *length == lengths[0]), "{lengths:?}");
 }
 

@@ -25,8 +25,10 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use schemars::JsonSchema;
 use seaworthy_core::raft::ReadMode;
+use seaworthy_core::state_machine::Limits;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::num::{NonZeroU32, NonZeroU64};
 
 /// A cluster, its environment, the faults and operations of a run, and what must hold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -417,6 +419,16 @@ impl Default for Cluster {
 }
 
 impl Cluster {
+    /// The limits of sessions with which all members start.
+    pub(crate) fn session_limits(&self) -> Limits {
+        Limits {
+            max_sessions: NonZeroU32::new(self.max_sessions).expect("a valid scenario allows a session"),
+            session_lifetime: NonZeroU64::new(self.session_lifetime)
+                .expect("a valid scenario has a lifetime"),
+            max_sessions_per_origin: None,
+        }
+    }
+
     /// The number of all nodes, including the spares.
     pub fn servers(&self) -> u64 {
         self.nodes.saturating_add(self.spares)

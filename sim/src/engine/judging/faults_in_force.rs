@@ -1,93 +1,96 @@
 //! Follows the faults of a run for the properties of a user. Without such properties, nothing is followed.
 
-use super::setup::base_sync;
-use super::{Phase, World};
+use super::{Judge, Situation};
 use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
+use crate::engine::host::base_sync;
 use crate::engine::network::{LossCause, Route};
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> Judge<R> {
+    /// Whether the functions below do anything.
+    #[inline(always)]
+    pub(crate) fn follows_faults(&self) -> bool {
+        self.custom.is_some()
+    }
+
     /// Notes a fault that may be over before the event is.
-    pub(super) fn note_fault(&mut self, fault: ActiveFault) {
-        self.note_fault_until(fault, self.now());
-    }
-
-    /// Notes a fault if something that begins now takes too long.
-    pub(super) fn note_if_slow(&mut self, fault: ActiveFault, end: Time) {
-        if self.now() + self.longest_healthy_delay() < end {
-            self.note_fault_until(fault, end);
-        }
-    }
-
-    /// Notes what happens to a single message. A late one is still under way when its cause is repaired.
-    #[inline(never)]
-    pub(super) fn note_route(&mut self, from: NodeId, to: NodeId, route: Route) {
-        if route.arrival == Err(LossCause::Rule) {
-            self.note_fault(ActiveFault::LossyLink(from, to));
-        }
-        if let Some(last) = route.arrival.ok().max(route.second_arrival) {
-            self.note_if_slow(ActiveFault::SlowLink(from, to), last);
-        }
-    }
-
-    /// Notes the rules that have begun or ended since the last event. They have no events of their own.
-    #[inline(never)]
-    pub(super) fn follow_rules(&mut self) {
-        while let Some(at) = self.custom.as_ref().and_then(|custom| custom.next_rule_change)
-            && at <= self.now()
-        {
-            self.find_faults(at);
-        }
-    }
-
-    /// Looks at all hosts and links.
-    #[inline(never)]
-    pub(super) fn find_faults(&mut self, at: Time) {
-        let Some(mut custom) = self.custom.take() else { return };
-        let (limit, mut found) = (self.longest_healthy_delay(), Vec::new());
-        let usual_latency = Sampler::from(&self.scenario.network.latency).longest();
-        for host in &self.hosts {
-            let (id, usual_sync) = (host.id, base_sync(self.scenario, host.id).longest());
-            let drifts =
-                self.scenario.clocks.iter().any(|clock| clock.node == id.get() && clock.drift_ppm != 0);
-            let of_host = [
-                host.replica.is_none().then_some(ActiveFault::Down(id)),
-                host.paused.then_some(ActiveFault::Paused(id)),
-                (!self.is_fast(host)).then_some(ActiveFault::SlowHost(id)),
-                (usual_sync.min(limit) < host.disk.sync.longest()).then_some(ActiveFault::SlowDisk(id)),
-                host.disk.is_full().then_some(ActiveFault::FullDisk(id)),
-                drifts.then_some(ActiveFault::ClockDrift(id)),
-            ];
-            found.extend(of_host.into_iter().flatten());
-            for to in self.hosts.iter().map(|to| to.id).filter(|to| *to != id) {
-                if self.network.is_blocked(at, id, to) {
-                    found.push(ActiveFault::CutLink(id, to));
-                } else if self.network.is_lossy(at, id, to) {
-                    found.push(ActiveFault::LossyLink(id, to));
-                }
-                if self.network.is_slow(at, id, to, usual_latency, limit) {
-                    found.push(ActiveFault::SlowLink(id, to));
-                }
-            }
-        }
-        custom.faults.set_open(at, found);
-        if self.phase == Phase::Healed {
-            custom.faults.repaired_at.get_or_insert(at);
-        }
-        let changes = self.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
-        custom.next_rule_change = changes.map(|span| Time::ZERO + span).filter(|change| at < *change).min();
-        self.custom = Some(custom);
-    }
-
-    fn note_fault_until(&mut self, fault: ActiveFault, end: Time) {
+    pub(crate) fn note_fault(&mut self, fault: ActiveFault, end: Time) {
         if let Some(custom) = &mut self.custom {
             custom.faults.add_until(fault, end);
         }
     }
 
+    /// Notes a fault if something that begins now takes too long.
+    pub(crate) fn note_if_slow(&mut self, run: &Situation<'_, R>, fault: ActiveFault, end: Time) {
+        if run.now + run.longest_healthy_delay() < end {
+            self.note_fault(fault, end);
+        }
+    }
+
+    /// Notes what happens to a single message. A late one is still under way when its cause is repaired.
+    #[inline(never)]
+    pub(crate) fn note_route(&mut self, run: &Situation<'_, R>, from: NodeId, to: NodeId, route: Route) {
+        if route.arrival == Err(LossCause::Rule) {
+            self.note_fault(ActiveFault::LossyLink(from, to), run.now);
+        }
+        if let Some(last) = route.arrival.ok().max(route.second_arrival) {
+            self.note_if_slow(run, ActiveFault::SlowLink(from, to), last);
+        }
+    }
+
+    /// Notes the rules that have begun or ended since the last event. They have no events of their own.
+    #[inline(never)]
+    pub(super) fn follow_rules(&mut self, run: &Situation<'_, R>) {
+        while let Some(at) = self.custom.as_ref().and_then(|custom| custom.next_rule_change)
+            && at <= run.now
+        {
+            self.find_faults(run, at);
+        }
+    }
+
+    /// Looks at all hosts and links.
+    #[inline(never)]
+    pub(super) fn find_faults(&mut self, run: &Situation<'_, R>, at: Time) {
+        let Some(custom) = &mut self.custom else { return };
+        let (limit, mut found) = (run.longest_healthy_delay(), Vec::new());
+        let usual_latency = Sampler::from(&run.scenario.network.latency).longest();
+        for host in run.hosts {
+            let (id, usual_sync) = (host.id, base_sync(run.scenario, host.id).longest());
+            let drifts =
+                run.scenario.clocks.iter().any(|clock| clock.node == id.get() && clock.drift_ppm != 0);
+            let of_host = [
+                host.replica.is_none().then_some(ActiveFault::Down(id)),
+                host.paused.then_some(ActiveFault::Paused(id)),
+                (!run.is_fast(host)).then_some(ActiveFault::SlowHost(id)),
+                (usual_sync.min(limit) < host.disk.sync.longest()).then_some(ActiveFault::SlowDisk(id)),
+                host.disk.is_full().then_some(ActiveFault::FullDisk(id)),
+                drifts.then_some(ActiveFault::ClockDrift(id)),
+            ];
+            found.extend(of_host.into_iter().flatten());
+            for to in run.hosts.iter().map(|to| to.id).filter(|to| *to != id) {
+                if run.network.is_blocked(at, id, to) {
+                    found.push(ActiveFault::CutLink(id, to));
+                } else if run.network.is_lossy(at, id, to) {
+                    found.push(ActiveFault::LossyLink(id, to));
+                }
+                if run.network.is_slow(at, id, to, usual_latency, limit) {
+                    found.push(ActiveFault::SlowLink(id, to));
+                }
+            }
+        }
+        custom.faults.set_open(at, found);
+        if run.is_healed {
+            custom.faults.repaired_at.get_or_insert(at);
+        }
+        let changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
+        custom.next_rule_change = changes.map(|span| Time::ZERO + span).filter(|change| at < *change).min();
+    }
+}
+
+impl<R: Replica> Situation<'_, R> {
     /// With this limit, a round trip with a sync at each end fits into the shortest election timeout.
     fn longest_healthy_delay(&self) -> Span {
         Span(self.scenario.cluster.election_timeout_min.0 / 4)

@@ -1,7 +1,7 @@
 //! Watches whether a run tests what its scenario says: whether rules match and actions change something, and whether the
 //! marks, messages and snapshots that it expects occur.
 
-use super::{Stop, World};
+use super::{Judge, Situation};
 use crate::base::capabilities::Shows;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
@@ -9,21 +9,20 @@ use crate::base::observation::LogFacts;
 use crate::base::property::Property;
 use crate::base::time::Time;
 use crate::engine::host::position;
-use crate::engine::network::Owner;
 use crate::interface::replica::{MessageKind, Replica, WriteFacts};
 use crate::scenario::diagnostic::message_wording::quoted;
 use crate::scenario::model::Workload;
-use crate::scenario::model::{Action, Predicate, Scenario};
+use crate::scenario::model::{Predicate, Scenario};
 use crate::scenario::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
 
 /// What a run has used of its scenario so far.
 #[derive(Debug)]
-pub(super) struct ScenarioUse {
+pub(crate) struct ScenarioUse {
     unused: Unused,
     /// Whether the kinds of messages are noted.
-    pub(super) watches_kinds: bool,
-    pub(super) watches_snapshots: bool,
+    pub(crate) watches_kinds: bool,
+    pub(crate) watches_snapshots: bool,
     kinds_delivered: Vec<MessageKind>,
     /// The nodes that have installed a snapshot.
     installed: Vec<NodeId>,
@@ -50,80 +49,50 @@ impl ScenarioUse {
         }
     }
 
-    pub(super) fn note_sent(&mut self, kind: MessageKind) {
+    pub(crate) fn note_sent(&mut self, kind: MessageKind) {
         add_once(&mut self.unused.kinds_sent, kind);
     }
 
-    pub(super) fn note_delivered(&mut self, kind: MessageKind) {
+    pub(crate) fn note_delivered(&mut self, kind: MessageKind) {
         add_once(&mut self.kinds_delivered, kind);
     }
-}
 
-fn add_once<T: PartialEq>(all: &mut Vec<T>, one: T) {
-    if !all.contains(&one) {
-        all.push(one);
-    }
-}
-
-impl<R: Replica> World<'_, R> {
-    /// Applies the action at this position of the timeline, and notes if it does nothing.
-    pub(super) fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
-        let scenario: &Scenario = self.scenario;
-        let action = &scenario.timeline[position].action;
-        let faults =
-            |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
-        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.len());
-        let before = (faults(self), traces(self));
-        let was_clogged = matches!(action, Action::Unclog {})
-            && self
-                .hosts
-                .iter()
-                .any(|from| self.hosts.iter().any(|to| self.network.is_clogged(from.id, to.id)));
-        let aimed = self.aim(Owner::Timeline, action);
-        self.apply_aimed_actions(Owner::Timeline, &aimed)?;
-        let has_changed = match action {
-            Action::Invoke { .. } => true,
-            Action::Unclog {} => was_clogged,
-            // The trace has these even if they change nothing.
-            Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
-            _ => before != (faults(self), traces(self)),
-        };
-        if !has_changed {
-            let part = if aimed.is_empty() { UnusedPart::NoTarget } else { UnusedPart::NoChange };
-            self.scenario_use.unused.parts.push(part(position));
-        }
-        Ok(())
+    pub(crate) fn note_unused(&mut self, part: UnusedPart) {
+        self.unused.parts.push(part);
     }
 
     /// Notes the rules that have matched nothing. Call it before they are removed at the end of the faults.
-    pub(super) fn note_unmatched_rules(&mut self) {
-        let has_begun = |position: &usize| {
-            Time(self.scenario.rules[*position].after.unwrap_or_default().0) <= self.observers.now
-        };
-        let unmatched = self.network.unmatched_rules().filter(has_begun);
-        self.scenario_use.unused.parts.extend(unmatched.map(UnusedPart::Rule));
+    pub(crate) fn note_unmatched_rules<R: Replica>(&mut self, run: &Situation<'_, R>) {
+        let has_begun =
+            |position: &usize| Time(run.scenario.rules[*position].after.unwrap_or_default().0) <= run.now;
+        let unmatched = run.network.unmatched_rules().filter(has_begun);
+        self.unused.parts.extend(unmatched.map(UnusedPart::Rule));
     }
 
     /// Notes whether the step that a node has just taken writes a snapshot of entries that it has not applied itself.
     #[cold]
-    pub(super) fn note_installed_snapshot(&mut self, node: usize) {
-        let host = &self.hosts[node];
-        for (_, write) in &self.effects.writes {
+    pub(crate) fn note_installed_snapshot<R: Replica>(&mut self, run: &Situation<'_, R>, node: usize) {
+        let host = &run.hosts[node];
+        for (_, write) in &run.effects.writes {
             if let WriteFacts::Snapshot { snapshot, .. } = R::describe_write(write, &mut LogFacts::default())
                 && host.view.applied < snapshot.last.index
-                && self.effects.applied.iter().all(|entry| entry.id != snapshot.last)
+                && run.effects.applied.iter().all(|entry| entry.id != snapshot.last)
             {
-                add_once(&mut self.scenario_use.installed, host.id);
+                add_once(&mut self.installed, host.id);
             }
         }
     }
 
     /// Checks a statement about what has occurred so far; `None` if it is of another kind.
-    pub(super) fn has_occurred(&self, that: &Predicate) -> Option<Result<(), String>> {
-        let ScenarioUse { unused, kinds_delivered, installed, .. } = &self.scenario_use;
+    pub(super) fn has_occurred<R: Replica>(
+        &self,
+        run: &Situation<'_, R>,
+        that: &Predicate,
+    ) -> Option<Result<(), String>> {
+        let ScenarioUse { unused, kinds_delivered, installed, .. } = self;
         let missed = match that {
             Predicate::Marked(name) => {
-                let reached: Vec<String> = self.effects.marks.names().map(str::to_owned).collect();
+                let reached: Vec<String> = run.effects.marks.names().map(str::to_owned).collect();
                 (!reached.contains(name)).then(|| {
                     let hint = match nearest(name, R::MARKS.iter().copied()) {
                         Some(declared) if declared == name => String::new(),
@@ -147,7 +116,7 @@ impl<R: Replica> World<'_, R> {
             Predicate::InstalledSnapshot(number) => {
                 let node = NodeId::new(*number);
                 (!installed.contains(&node)).then(|| {
-                    let own = self.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
+                    let own = run.hosts[position(node)].view.snapshot.is_some_and(|last| 0 < last.index.0);
                     let found = if own { "it has only taken its own" } else { "it has none" };
                     format!("expected {node} to install a snapshot from another node; {found}")
                 })
@@ -158,44 +127,48 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// What the run has not used of its scenario, at its end.
-    pub(super) fn take_unused(&mut self) -> Unused {
-        self.note_unmatched_rules();
-        let mut unused = std::mem::take(&mut self.scenario_use.unused);
-        unused.roles = self.declaration.roles;
-        let triggers = self.effects.fault_points.triggers.iter().enumerate();
-        let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= self.now());
+    pub(crate) fn take_unused<R: Replica>(&mut self, run: &Situation<'_, R>) -> Unused {
+        self.note_unmatched_rules(run);
+        let mut unused = std::mem::take(&mut self.unused);
+        unused.roles = run.declaration.roles;
+        let triggers = run.effects.fault_points.triggers.iter().enumerate();
+        let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= run.now);
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
-        for (position, event) in self.scenario.timeline.iter().enumerate() {
+        for (position, event) in run.scenario.timeline.iter().enumerate() {
             use FaultKind::{CrashAt, CrashMidStep, FailSync, FillDisk, KillAt};
             if let Some(kind @ (CrashMidStep | CrashAt | KillAt | FailSync | FillDisk)) =
                 event.action.fault_kind()
-                && !self.counts.faults.contains_key(&kind)
-                && Time::ZERO + event.at <= self.now()
+                && !run.counts.faults.contains_key(&kind)
+                && Time::ZERO + event.at <= run.now
                 && !unused.parts.contains(&UnusedPart::NoTarget(position))
                 && !unused.parts.contains(&UnusedPart::NoChange(position))
             {
                 unused.parts.push(UnusedPart::NeverDue(position));
             }
         }
-        for (position, expectation) in self.scenario.expect.iter().enumerate() {
+        for (position, expectation) in run.scenario.expect.iter().enumerate() {
             unused
                 .parts
-                .extend(self.not_shown(&expectation.that).map(|help| UnusedPart::NotShown(position, help)));
+                .extend(run.not_shown(&expectation.that).map(|help| UnusedPart::NotShown(position, help)));
         }
         unused
     }
+}
 
+impl<R: Replica> Judge<R> {
     /// For a system without clients, whether the run has had nothing to judge it by.
-    pub(super) fn has_checked_nothing(&self) -> Option<bool> {
-        let declaration = &self.declaration;
+    pub(crate) fn has_checked_nothing(&self, run: &Situation<'_, R>) -> Option<bool> {
+        let declaration = run.declaration;
         (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
             self.facts.is_empty()
                 && !self.custom.as_ref().is_some_and(|custom| custom.was_checked)
-                && !(declaration.checks(Property::CONVERGENCE) && self.scenario.liveness.check)
-                && self.scenario.expect.iter().all(|expected| self.not_shown(&expected.that).is_some())
+                && !(declaration.checks(Property::CONVERGENCE) && run.scenario.liveness.check)
+                && run.scenario.expect.iter().all(|expected| run.not_shown(&expected.that).is_some())
         })
     }
+}
 
+impl<R: Replica> Situation<'_, R> {
     /// What the system lacks, if the verdict on `predicate` says nothing about it.
     fn not_shown(&self, predicate: &Predicate) -> Option<&'static str> {
         use Predicate::*;
@@ -228,5 +201,11 @@ impl<R: Replica> World<'_, R> {
             _ => return None,
         };
         is_missing.then_some(help)
+    }
+}
+
+fn add_once<T: PartialEq>(all: &mut Vec<T>, one: T) {
+    if !all.contains(&one) {
+        all.push(one);
     }
 }

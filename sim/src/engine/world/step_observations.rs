@@ -1,8 +1,9 @@
-//! Reports a step of a node to the checkers and the trace.
+//! Reports a step of a node to the judge and the trace.
 
 use super::{Stop, World};
 use crate::base::observation::{Fact, View};
 use crate::base::short_text::short_debug;
+use crate::checking::Observation;
 use crate::engine::trace::{Detail, Record};
 use crate::interface::replica::{Replica, WriteFacts};
 use seaworthy_core::raft::AppliedEntry;
@@ -74,7 +75,7 @@ impl<R: Replica> World<'_, R> {
             self.observers.note(Record::Applied { node, id, executed, state_hash });
             self.observers.observe(&Fact::Applied { node, id, request, executed, state_hash })?;
             if let Some(request) = request.filter(|_| executed) {
-                self.observers.operations.on_executed(id.index, request)?;
+                self.observers.judge.operations.on_executed(id.index, request)?;
             }
         }
         for (token, result) in &self.effects.replies[start[2]..end[2]] {
@@ -83,9 +84,8 @@ impl<R: Replica> World<'_, R> {
                 refusal: result.as_ref().err().map(short_debug),
             });
             self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
-            if let Some(checkers) = &mut self.observers.checkers {
-                checkers.on_client_reply(self.observers.now, node, *token, result.as_ref().err())?;
-            }
+            let (at, refusal) = (self.observers.now, result.as_ref().err());
+            self.observers.judge.observe(Observation::Reply { at, node, token: *token, refusal })?;
         }
         Ok(())
     }

@@ -1,8 +1,7 @@
 //! Shows the nodes and the clients of a convergent system to its checkers.
 
-use super::World;
+use super::{ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
-use crate::base::history::HistoryEvent;
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -13,7 +12,6 @@ use crate::engine::host::{Host, position};
 use crate::engine::specification::TextForm;
 use crate::interface::replica::Replica;
 use crate::interface::replica::guarantees::{CommandAndAnswer, Guarantees};
-use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 use xxhash_rust::xxh3::xxh3_64;
@@ -22,7 +20,6 @@ use xxhash_rust::xxh3::xxh3_64;
 const CRASHES_KEPT: usize = 64;
 
 type Operation<'a, R> = CommandAndAnswer<'a, <R as Replica>::Application>;
-type ClientEvent<A> = HistoryEvent<<A as Application>::Command, <A as Application>::Answer>;
 
 /// The checkers of the guarantees other than linearizability.
 pub(super) struct Convergence<R: Replica> {
@@ -58,61 +55,66 @@ impl<R: Replica> Convergence<R> {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> Judge<R> {
     /// Checks what a client has learned against what it was promised.
-    pub(super) fn check_guarantees(&mut self, event: &ClientEvent<R::Application>) -> Result<(), Violation> {
-        let Some(convergence) = self.convergence.as_mut().filter(|_| self.options.check) else {
+    pub(super) fn check_guarantees(
+        &mut self,
+        run: &Situation<'_, R>,
+        event: &ClientEvent<R::Application>,
+    ) -> Result<(), Violation> {
+        let Some(convergence) = self.convergence.as_mut().filter(|_| self.checkers.is_some()) else {
             return Ok(());
         };
-        convergence.history.on_client(event, &Nodes { hosts: &self.hosts, states: &convergence.states })
+        convergence.history.on_client(event, &Nodes { hosts: run.hosts, states: &convergence.states })
     }
 
     /// Takes the replica of a node that goes down.
-    pub(super) fn keep_crashed_replica(&mut self, node: usize) {
+    pub(crate) fn keep_crashed_replica(&mut self, node: NodeId, at: Time, replica: Option<R>) {
         let Some(convergence) = &mut self.convergence else { return };
-        let (States { roles, crashed, .. }, host) = (&mut convergence.states, &mut self.hosts[node]);
-        let Some(replica) = host.replica.take_if(|_| roles.of(host.id).has_state) else { return };
+        let States { roles, crashed, .. } = &mut convergence.states;
+        let Some(replica) = replica.filter(|_| roles.of(node).has_state) else { return };
         if crashed.len() == CRASHES_KEPT {
             crashed.pop_front();
         }
-        crashed.push_back((host.id, self.observers.now, replica));
+        crashed.push_back((node, at, replica));
     }
 
-    pub(super) fn have_values_converged(&self) -> bool {
-        self.convergent()
-            .is_none_or(|(history, nodes)| history.has_converged(&nodes, &self.declaration.unchecked))
+    pub(super) fn have_values_converged(&self, run: &Situation<'_, R>) -> bool {
+        self.convergent(run)
+            .is_none_or(|(history, nodes)| history.has_converged(&nodes, &run.declaration.unchecked))
     }
 
-    pub(super) fn check_convergence(&self) -> Result<(), Violation> {
-        self.convergent()
-            .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &self.declaration.unchecked))
+    pub(super) fn check_convergence(&self, run: &Situation<'_, R>) -> Result<(), Violation> {
+        self.convergent(run)
+            .map_or(Ok(()), |(history, nodes)| history.check_convergence(&nodes, &run.declaration.unchecked))
     }
 
     /// Two values that differ, in words; `None` if all are equal, or the system is not a convergent one.
-    pub(super) fn difference_of_values(&self) -> Option<String> {
-        let (_, nodes) = self.convergent()?;
+    pub(super) fn difference_of_values(&self, run: &Situation<'_, R>) -> Option<String> {
+        let (_, nodes) = self.convergent(run)?;
         Some(difference(&nodes, unequal(&nodes, &nodes.running())?))
     }
 
-    /// Gives nodes the same `state_hash` if their values are equal, for the expectation `converged`.
-    pub(super) fn show_values(&mut self) {
-        let Some(convergence) = &self.convergence else { return };
-        let nodes = Nodes { hosts: &self.hosts, states: &convergence.states };
+    /// For each running node of a convergent system, a hash that is equal for equal values.
+    pub(crate) fn hashes_of_values(&self, run: &Situation<'_, R>) -> Vec<(NodeId, u64)> {
+        let Some(convergence) = &self.convergence else { return Vec::new() };
+        let nodes = Nodes { hosts: run.hosts, states: &convergence.states };
         let running = nodes.running();
         let hash = |node: &NodeId| {
             // Equal values may differ as text.
             let first = running.iter().find(|first| nodes.are_equal([**first, *node])).unwrap_or(node);
-            xxh3_64(nodes.value_text(*first).as_bytes())
+            (*node, xxh3_64(nodes.value_text(*first).as_bytes()))
         };
-        let hashes: Vec<u64> = running.iter().map(hash).collect();
-        for (node, hash) in running.into_iter().zip(hashes) {
-            self.hosts[position(node)].view.state_hash = hash;
-        }
+        running.iter().map(hash).collect()
     }
 
-    fn convergent(&self) -> Option<(&ConvergentHistory<R::Application>, Nodes<'_, R>)> {
-        let Convergence { history, states } = self.convergence.as_deref().filter(|_| self.options.check)?;
-        Some((history, Nodes { hosts: &self.hosts, states }))
+    fn convergent<'a>(
+        &'a self,
+        run: &Situation<'a, R>,
+    ) -> Option<(&'a ConvergentHistory<R::Application>, Nodes<'a, R>)> {
+        let Convergence { history, states } =
+            self.convergence.as_deref().filter(|_| self.checkers.is_some())?;
+        Some((history, Nodes { hosts: run.hosts, states }))
     }
 }
 

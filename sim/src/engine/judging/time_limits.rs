@@ -1,11 +1,11 @@
 //! The expectations `answered_within` and `leaderless_at_most`, which are checked at every step.
 
-use super::{Stop, World, position};
+use super::{Judge, Situation, Stop};
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::quorums::Quorum;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::host::Host;
+use crate::engine::host::{Host, position};
 use crate::interface::replica::Replica;
 use crate::scenario::model::Predicate;
 use seaworthy_core::role::Role;
@@ -68,28 +68,34 @@ impl Waits {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> Judge<R> {
     /// Checks that nothing has been missing for too long. Nothing has happened between `since` and now.
-    #[cold]
-    pub(super) fn check_time_limits(&mut self, since: Time) -> Result<(), Stop> {
-        let has_leader = self.hosts.iter().any(|host| self.leads_majority(host, since));
-        let Some(waits) = &mut self.waits else { return Ok(()) };
-        waits.on_leader(has_leader, since);
-        let open = self
+    ///
+    /// # Errors
+    /// With the time at which a limit was exceeded, which lies between two events.
+    pub(crate) fn check_time_limits(
+        &mut self,
+        run: &Situation<'_, R>,
+        since: Time,
+    ) -> Result<(), (Time, Stop)> {
+        let Some(waits) = &mut self.expectations.waits else { return Ok(()) };
+        waits.on_leader(run.hosts.iter().any(|host| run.leads_majority(host, since)), since);
+        let open = run
             .scenario
             .expect
             .iter()
             .enumerate()
-            .filter(|(position, _)| !self.expectations_checked[*position]);
+            .filter(|(position, _)| !self.expectations.checked[*position]);
         let exceeded = open.filter_map(|(position, expectation)| {
-            Some((waits.exceeded(&expectation.that, self.observers.now)?, position))
+            Some((waits.exceeded(&expectation.that, run.now)?, position))
         });
         let Some(((at, what), position)) = exceeded.min() else { return Ok(()) };
-        // The run ends between two events.
-        (self.observers.now, self.observers.missed) = (at, Some(position));
-        Err(Stop::Missed(what))
+        self.expectations.missed = Some(position);
+        Err((at, Stop::Missed(what)))
     }
+}
 
+impl<R: Replica> Situation<'_, R> {
     fn leads_majority(&self, leader: &Host<R>, at: Time) -> bool {
         let passes = |from, to| from == to || !self.network.is_blocked(at, from, to);
         let follows = |host: &Host<R>| {

@@ -4,14 +4,15 @@ use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::property::{Property, Unchecked, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::checking::ApplicationChecker;
+use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
-use seaworthy_core::types::{LogIndex, SessionId};
+use seaworthy_core::types::{Bytes, LogIndex, SessionId};
 use std::collections::BTreeMap;
 
 /// The operations of a run, and their checkers.
-pub(super) struct ClientOperations<A: Application> {
-    pub(super) checkers: Vec<Box<dyn ApplicationChecker<A>>>,
+pub(crate) struct ClientOperations<A: Application> {
+    checkers: Vec<Box<dyn ApplicationChecker<A>>>,
     unchecked: Unchecked,
     /// Whether the fields below are filled.
     keeps_commands: bool,
@@ -68,7 +69,7 @@ impl<A: Application> ClientOperations<A> {
         self.check(|checker| checker.on_client(event))
     }
 
-    pub(super) fn on_sent(&mut self, client: ClientId, request: &Request<A::Command>) {
+    pub(crate) fn on_sent(&mut self, client: ClientId, request: &Request<A::Command>) {
         if let Some(open) = self.open.get_mut(&client).filter(|open| !open.is_sent)
             && let Operation::Command(command) = &request.operation
             && !A::is_read(command)
@@ -79,7 +80,7 @@ impl<A: Application> ClientOperations<A> {
     }
 
     /// A node has run the command of a request. Only the first node counts.
-    pub(super) fn on_executed(
+    pub(crate) fn on_executed(
         &mut self,
         index: LogIndex,
         request: (SessionId, u64),
@@ -97,6 +98,20 @@ impl<A: Application> ClientOperations<A> {
             return Ok(());
         }
         self.check(|checker| checker.on_end(violation))
+    }
+
+    /// This key will get no more operations.
+    pub(crate) fn on_retired(&mut self, key: &Bytes) {
+        self.checkers.iter_mut().for_each(|checker| checker.on_retired(key));
+    }
+
+    pub(super) fn is_undecided(&self) -> bool {
+        self.checkers.iter().any(|checker| checker.is_undecided())
+    }
+
+    /// The operations that no order explains, after a violation of linearizability.
+    pub(crate) fn contradiction(&self) -> Option<&Contradiction> {
+        self.checkers.iter().find_map(|checker| checker.contradiction())
     }
 
     pub(super) fn executed_up_to(&self, applied: LogIndex) -> &[A::Command] {

@@ -1,11 +1,11 @@
 //! Tells the checkers what faults have left of the environment.
 
-use super::{Stop, World};
+use super::{Judge, Situation, Stop};
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Environment, Fact, HostFacts};
-use crate::base::time::Span;
-use crate::checking::{Patience, ProgressSettings, Reliability};
+use crate::base::time::{Span, Time};
+use crate::checking::{Observation, Patience, ProgressSettings, Reliability};
 use crate::engine::host::Host;
 use crate::interface::replica::{Replica, Work};
 use crate::scenario::Scenario;
@@ -15,7 +15,7 @@ use seaworthy_core::types::NodeId;
 
 /// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
 /// longest election timeouts. Nodes measure them by their own clocks.
-pub(super) fn patience(scenario: &Scenario) -> Patience {
+pub(crate) fn patience(scenario: &Scenario) -> Patience {
     let slowest = scenario.clocks.iter().map(|clock| clock.drift_ppm).min().unwrap_or(0).min(0);
     let rate = 1_000_000_u64.saturating_add_signed(slowest);
     let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
@@ -43,29 +43,35 @@ pub(super) fn progress_settings(scenario: &Scenario, declaration: &Declaration) 
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> Judge<R> {
     /// Notes a fault, a repair or an instruction of an operator that may be the reason for a change of leader.
-    pub(super) fn disturb(&mut self) {
-        self.environment_changed = true;
-        self.disturbed_at = self.observers.now;
+    pub(crate) fn disturb(&mut self, now: Time) {
+        (self.environment_changed, self.disturbed_at) = (true, now);
     }
 
-    /// Reports the environment if it has changed since the last report.
-    #[inline]
-    pub(super) fn report_environment_if_changed(&mut self) -> Result<(), Stop> {
-        if std::mem::take(&mut self.environment_changed) { self.report_environment() } else { Ok(()) }
+    /// Notes a fault or a repair that is no such reason.
+    pub(crate) fn note_change(&mut self) {
+        self.environment_changed = true;
     }
 
     #[inline(never)]
-    fn report_environment(&mut self) -> Result<(), Stop> {
-        self.find_faults(self.now());
-        if self.observers.checkers.is_none() {
+    pub(super) fn report_environment(&mut self, run: &Situation<'_, R>) -> Result<(), Stop> {
+        self.find_faults(run, run.now);
+        if self.checkers.is_none() {
             return Ok(());
         }
+        let (environment, reliability) = run.environment(self.disturbed_at);
+        self.observe(Observation::Reliability { at: run.now, reliability: &reliability })?;
+        self.observe(Observation::Fact(&Fact::EnvironmentChanged { at: run.now, environment: &environment }))
+    }
+}
+
+impl<R: Replica> Situation<'_, R> {
+    fn environment(&self, disturbed_at: Time) -> (Environment, Reliability) {
         let timeout = self.scenario.cluster.election_timeout_min;
         // An election takes four messages and two syncs, which must end well before the next election timeout.
         let (latency, sync) = (Span(timeout.0 / 8), Span(timeout.0 / 5));
-        let now = self.observers.now;
+        let now = self.now;
         let senders = |which: &dyn Fn(NodeId) -> bool| {
             self.hosts.iter().map(|from| from.id).filter(|from| which(*from)).map(bit).sum()
         };
@@ -82,13 +88,10 @@ impl<R: Replica> World<'_, R> {
         };
         let environment = Environment {
             hosts: self.hosts.iter().map(host).collect(),
-            undisturbed_since: self.is_undisturbed().then_some(self.disturbed_at),
+            undisturbed_since: self.is_undisturbed().then_some(disturbed_at),
         };
         let reliability = self.reliability(&environment, latency);
-        if let Some(checkers) = &mut self.observers.checkers {
-            checkers.on_reliability(now, reliability);
-        }
-        self.observers.observe(&Fact::EnvironmentChanged { at: now, environment: &environment })
+        (environment, reliability)
     }
 
     /// The hosts and links that never fail in this environment. Messages usually take at most `latency` on such a link.
@@ -99,7 +102,7 @@ impl<R: Replica> World<'_, R> {
             let is_reliable = facts.disk_works
                 && host.disk.sync.longest().0 <= timeout.0 / 2
                 && self.is_fast(host)
-                && !self.effects.fault_points.can_fire_again(host.id, self.now())
+                && !self.effects.fault_points.can_fire_again(host.id, self.now)
                 && host.cpu.state_duration(ProgressSettings::LARGE_STATE) <= timeout;
             let mut hears = bit(host.id);
             if facts.responds {
@@ -157,10 +160,10 @@ impl<R: Replica> World<'_, R> {
             host.replica.is_some() && !host.paused && !host.is_unusable() && self.is_fast(host)
         };
         let drifts_little = |clock: &Clock| clock.drift_ppm.abs() <= 100_000;
-        self.operators.are_idle()
+        self.operators_are_idle
             && self.hosts.iter().all(works)
             && self.scenario.clocks.iter().all(drifts_little)
-            && self.network.is_undisturbed(self.observers.now, limit)
+            && self.network.is_undisturbed(self.now, limit)
     }
 }
 

@@ -1,17 +1,20 @@
 //! Shows the cluster to the properties of a user.
 
-use super::{Phase, Stop, World};
+use super::{Judge, Situation, Stop};
 use crate::base::property::Violation;
 use crate::base::time::Time;
 use crate::interface::custom_property::{Cluster, CustomCheckers, CustomProperty, Faults, RunningNode, When};
 use crate::interface::replica::Replica;
 use seaworthy_core::Application;
+use seaworthy_core::types::LogIndex;
 
 /// The properties of a user in one run, and what is followed only for them.
 pub(super) struct CustomProperties<A: Application> {
     checkers: CustomCheckers<A>,
     /// Whether any of them has seen the cluster.
     pub(super) was_checked: bool,
+    /// For each node, the incarnation and the applied index that they have seen last.
+    checked_states: Vec<(u32, LogIndex)>,
     pub(super) faults: Faults,
     /// The next time at which a rule of the network begins or ends.
     pub(super) next_rule_change: Option<Time>,
@@ -20,11 +23,15 @@ pub(super) struct CustomProperties<A: Application> {
 }
 
 impl<A: Application> CustomProperties<A> {
-    pub(super) fn new<'a>(properties: impl Iterator<Item = &'a CustomProperty<A>>) -> Box<Self> {
+    pub(super) fn new<'a>(
+        properties: impl Iterator<Item = &'a CustomProperty<A>>,
+        nodes: usize,
+    ) -> Box<Self> {
         let checkers = CustomCheckers::new(properties);
         Box::new(Self {
             checkers,
             was_checked: false,
+            checked_states: vec![(0, LogIndex::ZERO); nodes],
             faults: Faults::default(),
             next_rule_change: None,
             hold_since: None,
@@ -36,41 +43,49 @@ impl<A: Application> CustomProperties<A> {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> Judge<R> {
+    pub(super) fn has_custom(&self, when: When) -> bool {
+        self.custom.as_ref().is_some_and(|custom| custom.has(when))
+    }
+
     /// Checks the properties after a step.
-    pub(super) fn check_custom_properties(&mut self) -> Result<(), Stop> {
-        self.check_custom(When::Always)?;
-        self.hosts.iter_mut().for_each(|host| host.checked_state = (host.incarnation, host.view.applied));
-        if self.phase == Phase::Healed {
+    pub(crate) fn check_custom_properties(&mut self, run: &Situation<'_, R>) -> Result<(), Stop> {
+        self.check_custom(run, When::Always)?;
+        let Some(custom) = &mut self.custom else { return Ok(()) };
+        for (checked, host) in custom.checked_states.iter_mut().zip(run.hosts) {
+            *checked = (host.incarnation, host.view.applied);
+        }
+        if run.is_healed {
             // It is no violation before the deadline.
-            let _ = self.check_custom(When::Eventually);
-            self.check_lasting_properties()?;
+            let _ = self.check_custom(run, When::Eventually);
+            self.check_lasting_properties(run)?;
         }
         Ok(())
     }
 
-    pub(super) fn check_custom(&mut self, when: When) -> Result<(), Violation> {
+    pub(super) fn check_custom(&mut self, run: &Situation<'_, R>, when: When) -> Result<(), Violation> {
         if self.environment_changed {
-            self.find_faults(self.now());
+            self.find_faults(run, run.now);
         }
-        let Some(custom) = self.custom.as_mut().filter(|custom| custom.has(when)) else { return Ok(()) };
-        let operations = &self.observers.operations;
-        let nodes = self.hosts.iter().filter_map(|host| {
+        let Some(custom) = self.custom.as_deref_mut().filter(|custom| custom.has(when)) else {
+            return Ok(());
+        };
+        let operations = &self.operations;
+        let nodes = run.hosts.iter().zip(&custom.checked_states).filter_map(|(host, checked)| {
             let replica = host.replica.as_ref()?;
-            let has_applied =
-                when != When::Always || host.checked_state != (host.incarnation, host.view.applied);
+            let has_applied = when != When::Always || *checked != (host.incarnation, host.view.applied);
             let commands = operations.executed_up_to(host.view.applied);
             Some(RunningNode {
                 has_applied,
                 has_lost_disk: host.wiped,
-                role: self.declaration.roles.of(host.id),
+                role: run.declaration.roles.of(host.id),
                 view: &host.view,
                 application: replica.application(),
                 commands,
                 replica,
             })
         });
-        let (now, answered) = (self.observers.now, &operations.answered);
+        let (now, answered) = (run.now, &operations.answered);
         (custom.faults.now, custom.was_checked) = (now, true);
         custom
             .checkers

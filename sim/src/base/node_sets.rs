@@ -1,6 +1,5 @@
 //! Sets of nodes as bits.
 
-use super::observed_node::position;
 use crate::base::quorums::{Quorum, Quorums};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
@@ -10,7 +9,7 @@ pub(crate) type Nodes = u32;
 
 /// The set of this node alone.
 pub(crate) fn only(node: NodeId) -> Nodes {
-    1 << position(node)
+    1 << (node.get() - 1)
 }
 
 /// The nodes of a set, ascending.

@@ -1,0 +1,36 @@
+//! The one kind of event that checkers hear of.
+
+use super::progress::{ClientRequest, Reliability};
+use crate::base::observation::Fact;
+use crate::base::time::Time;
+use seaworthy_core::raft::Refusal;
+use seaworthy_core::types::{EntryId, NodeId, Token};
+
+/// Something that has happened in a run. [`Fact`] is frozen, so every further kind is a variant here.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Observation<'a> {
+    Fact(&'a Fact<'a>),
+    /// The details of a [`Fact::Requested`].
+    Request(ClientRequest),
+    /// The details of a [`Fact::Replied`].
+    Reply {
+        at: Time,
+        node: NodeId,
+        token: Token,
+        refusal: Option<&'a Refusal>,
+    },
+    /// The next step of `voter` handles a request for its vote, from a candidate whose log ends with `last`.
+    VoteRequest {
+        voter: NodeId,
+        last: EntryId,
+    },
+    /// A node has stored a snapshot of this size, which is 0 if the system does not tell it.
+    SnapshotStored {
+        bytes: u64,
+    },
+    /// These hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
+    Reliability {
+        at: Time,
+        reliability: &'a Reliability,
+    },
+}

@@ -1,0 +1,20 @@
+//! What the world counts in a run, for its report and its expectations.
+
+use crate::base::fault::FaultKind;
+use crate::base::sorted_map::SortedMap;
+use crate::engine::report::{MessageCounts, OperationCounts};
+
+#[derive(Debug, Default)]
+pub(crate) struct Counts {
+    pub(crate) messages: MessageCounts,
+    pub(crate) operations: OperationCounts,
+    pub(crate) elections: u64,
+    pub(crate) faults: SortedMap<FaultKind, u64>,
+}
+
+impl Counts {
+    /// Counts a fault that took effect.
+    pub(crate) fn fault(&mut self, kind: FaultKind) {
+        *self.faults.get_or_default(kind) += 1;
+    }
+}

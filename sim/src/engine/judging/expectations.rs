@@ -1,0 +1,72 @@
+//! Checks the expectations of a scenario when they are due.
+
+use super::time_limits::Waits;
+use super::{Judge, Situation, Stop};
+use crate::engine::host::position;
+use crate::interface::replica::Replica;
+use crate::scenario::evaluate_expectations::{RunState, holds};
+use crate::scenario::model::{Expectation, Predicate, Scenario};
+
+/// How far the expectations of a scenario are checked.
+pub(super) struct Expectations {
+    /// For each, whether it was checked.
+    pub(super) checked: Vec<bool>,
+    /// `None` if the scenario has no time limits.
+    pub(super) waits: Option<Waits>,
+    /// The position of the one that was not met.
+    pub(super) missed: Option<usize>,
+}
+
+impl Expectations {
+    pub(super) fn new(scenario: &Scenario) -> Self {
+        Self {
+            checked: vec![false; scenario.expect.len()],
+            waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
+            missed: None,
+        }
+    }
+}
+
+impl<R: Replica> Judge<R> {
+    /// The position of the first expectation that was not checked yet.
+    pub(crate) fn unchecked_expectation(&self) -> Option<usize> {
+        self.expectations.checked.iter().position(|is_checked| !is_checked)
+    }
+
+    /// The position of the expectation that was not met.
+    pub(crate) fn missed_expectation(&self) -> Option<usize> {
+        self.expectations.missed
+    }
+
+    pub(crate) fn check_expectation(&mut self, run: &Situation<'_, R>, position: usize) -> Result<(), Stop> {
+        self.expectations.checked[position] = true;
+        let that = &run.scenario.expect[position].that;
+        let verdict = self.scenario_use.has_occurred(run, that).unwrap_or_else(|| self.holds(run, that));
+        verdict.map_err(|what| {
+            self.expectations.missed = Some(position);
+            let difference = self.difference_of_values(run).filter(|_| *that == Predicate::Converged(true));
+            Stop::Missed(difference.map_or(what, |difference| format!("expected equal values: {difference}")))
+        })
+    }
+
+    fn holds(&self, run: &Situation<'_, R>, that: &Predicate) -> Result<(), String> {
+        // A node without state counts as down, so that it need not converge.
+        let counts =
+            |node| !matches!(that, Predicate::Converged(_)) || run.declaration.roles.of(node).has_state;
+        let as_text =
+            self.last_completions.iter().map(|(client, last)| (*client, last.map(self.text.answer)));
+        let state = RunState {
+            nodes: run
+                .hosts
+                .iter()
+                .map(|host| (host.replica.is_some() && counts(host.id), &host.view))
+                .collect(),
+            log_terms: &|node| run.hosts[position(node)].log().iter().map(|entry| entry.id.term).collect(),
+            elections: run.counts.elections,
+            answered: run.counts.operations.ok,
+            last_completions: &as_text.collect(),
+            violated: None,
+        };
+        holds(that, &state)
+    }
+}

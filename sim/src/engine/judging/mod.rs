@@ -1,0 +1,183 @@
+//! The judge: everything that turns the events of a run into its verdict.
+//!
+//! The world tells the judge what happens, as [`Observation`]s, and lets it read its [`Situation`]. The judge changes
+//! nothing there. It only decides when the run ends.
+
+mod situation;
+mod setup;
+mod client_operations;
+mod convergence;
+mod custom_properties;
+mod faults_in_force;
+mod environment_report;
+mod stuck_nodes;
+mod expectations;
+mod time_limits;
+mod scenario_use;
+mod recovery;
+mod calm_period;
+mod verdict;
+
+pub(crate) use environment_report::patience;
+pub(crate) use situation::Situation;
+pub use verdict::Stop;
+pub(crate) use verdict::until_panic;
+
+use crate::base::declaration::Declaration;
+use crate::base::history::{ClientId, Completion, HistoryEvent};
+use crate::base::observation::Fact;
+use crate::base::property::Violation;
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use crate::checking::{Checkers, Disagreement, FactsAgree, Observation, Statement, Visibility};
+use crate::engine::specification::{Specification, TextForm};
+use crate::interface::replica::Replica;
+use crate::scenario::model::Scenario;
+use client_operations::ClientOperations;
+use convergence::Convergence;
+use custom_properties::CustomProperties;
+use expectations::Expectations;
+use scenario_use::ScenarioUse;
+use seaworthy_core::Application;
+use seaworthy_core::config::Config;
+use seaworthy_core::membership::Membership;
+use stuck_nodes::RepeatedTimeouts;
+
+type Answer<R> = <<R as Replica>::Application as Application>::Answer;
+type ClientEvent<A> = HistoryEvent<<A as Application>::Command, <A as Application>::Answer>;
+
+/// The checkers and expectations of one run.
+pub(crate) struct Judge<R: Replica> {
+    /// `None` if the run is not checked.
+    checkers: Option<Checkers>,
+    pub(crate) operations: ClientOperations<R::Application>,
+    facts: FactsAgree,
+    /// `None` if the system has no custom properties.
+    custom: Option<Box<CustomProperties<R::Application>>>,
+    /// `None` if the system promises only linearizability.
+    convergence: Option<Box<Convergence<R>>>,
+    expectations: Expectations,
+    pub(crate) scenario_use: ScenarioUse,
+    last_completions: SortedMap<ClientId, Completion<Answer<R>>>,
+    text: TextForm<R::Application>,
+    /// By node.
+    timeouts: Vec<RepeatedTimeouts>,
+    /// Whether a fault began or ended in the current event, or an operator sent an instruction.
+    environment_changed: bool,
+    /// The time of the latest event that may be the reason for a change of leader.
+    disturbed_at: Time,
+    /// The time of the last disturbance, once a run goes on although its cluster has recovered.
+    calm_since: Option<Time>,
+}
+
+impl<R: Replica> Judge<R> {
+    /// `config` has the settings of the nodes. Unless the run `is_checked`, the built-in checkers are left out.
+    pub(crate) fn new(
+        scenario: &Scenario,
+        declaration: &Declaration,
+        specification: &Specification<R::Application>,
+        config: &Config,
+        founders: &Membership,
+        is_checked: bool,
+    ) -> Self {
+        let nodes = scenario.cluster.servers() as usize;
+        let custom = specification.properties.iter().filter(|custom| declaration.checks(custom.property));
+        Self {
+            checkers: is_checked.then(|| setup::checkers(scenario, declaration, config, founders)),
+            operations: setup::operations(specification, scenario, declaration, is_checked),
+            facts: FactsAgree::default(),
+            custom: (!specification.properties.is_empty()).then(|| CustomProperties::new(custom, nodes)),
+            convergence: Convergence::new(declaration, &specification.text),
+            expectations: Expectations::new(scenario),
+            scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
+            last_completions: SortedMap::new(),
+            text: specification.text.clone(),
+            timeouts: vec![RepeatedTimeouts::default(); nodes],
+            environment_changed: false,
+            disturbed_at: Time::ZERO,
+            calm_since: None,
+        }
+    }
+
+    /// Limits what the checkers see.
+    pub(crate) fn limit_visibility(&mut self, visibility: Visibility) {
+        self.checkers = self.checkers.take().map(|checkers| checkers.with_visibility(visibility));
+    }
+
+    #[inline(always)]
+    pub(crate) fn observe(&mut self, observation: Observation<'_>) -> Result<(), Stop> {
+        match &mut self.checkers {
+            Some(checkers) => Ok(checkers.check(observation)?),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether [`Judge::before_event`] has anything to do.
+    #[inline(always)]
+    pub(crate) fn watches_time(&self) -> bool {
+        self.expectations.waits.is_some() || self.custom.is_some()
+    }
+
+    /// Time has passed without an event `since` then.
+    ///
+    /// # Errors
+    /// With the time at which a limit was exceeded.
+    pub(crate) fn before_event(&mut self, run: &Situation<'_, R>, since: Time) -> Result<(), (Time, Stop)> {
+        self.check_time_limits(run, since)?;
+        self.follow_rules(run);
+        Ok(())
+    }
+
+    /// Whether [`Judge::after_event`] has anything to do.
+    #[inline(always)]
+    pub(crate) fn must_look(&self) -> bool {
+        self.environment_changed || self.custom.is_some()
+    }
+
+    /// Looks at what an event has changed. `has_stepped` says whether the event counts as a step.
+    pub(crate) fn after_event(&mut self, run: &Situation<'_, R>, has_stepped: bool) -> Result<(), Stop> {
+        if has_stepped {
+            self.check_custom_properties(run)?;
+        }
+        if std::mem::take(&mut self.environment_changed) { self.report_environment(run) } else { Ok(()) }
+    }
+
+    /// A client has begun or ended an operation.
+    pub(crate) fn on_client(
+        &mut self,
+        run: &Situation<'_, R>,
+        event: &ClientEvent<R::Application>,
+    ) -> Result<(), Stop> {
+        if let HistoryEvent::Completed { client, completion, .. } = event {
+            self.last_completions.insert(*client, completion.clone());
+        }
+        if let Some(waits) = &mut self.expectations.waits {
+            waits.on_client(event);
+        }
+        self.observe(Observation::Fact(&match event {
+            HistoryEvent::Invoked { .. } => Fact::OperationBegan,
+            HistoryEvent::Completed { .. } => Fact::OperationEnded,
+        }))?;
+        self.operations.on_client(event)?;
+        Ok(self.check_guarantees(run, event)?)
+    }
+
+    /// The result of a client's last operation; `None` before its first one ended.
+    pub(crate) fn last_completion(&self, client: ClientId) -> Option<&Completion<Answer<R>>> {
+        self.last_completions.get(&client)
+    }
+
+    /// Whether a node has stated this fact before.
+    pub(crate) fn is_repeated(&self, key: &str, statement: &Statement) -> bool {
+        self.facts.is_repeated(key, statement)
+    }
+
+    /// A fact that a node has stated waits for no write any more. The error comes with its evidence.
+    pub(crate) fn on_statement(
+        &mut self,
+        key: String,
+        statement: Statement,
+    ) -> Result<(), (Violation, Box<Disagreement>)> {
+        self.facts.count(key, statement).map_err(|disagreement| (disagreement.violation(), disagreement))
+    }
+}

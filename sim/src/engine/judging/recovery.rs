@@ -1,0 +1,55 @@
+//! Whether a cluster has recovered after the last fault.
+
+use super::{Judge, Situation};
+use crate::base::property::{PropertyRule, Violation, rule};
+use crate::checking::Checkers;
+use crate::interface::custom_property::When;
+use crate::interface::replica::Replica;
+
+impl<R: Replica> Judge<R> {
+    /// Whether the nodes have converged, and no property waits to become true.
+    pub(crate) fn has_converged(&self, run: &Situation<'_, R>) -> bool {
+        self.checkers.as_ref().is_none_or(Checkers::has_converged)
+            && !self.has_custom(When::Eventually)
+            && self.have_values_converged(run)
+    }
+
+    /// Whether a run that has converged should go on, because a node still owes a reply.
+    pub(crate) fn awaits_reply(&self) -> bool {
+        self.checkers.as_ref().is_some_and(Checkers::awaits_reply)
+    }
+
+    /// The time to recover is over. So many operations are `open`, and an `instruction` may not have been carried out.
+    pub(crate) fn check_recovery(
+        &mut self,
+        run: &Situation<'_, R>,
+        open: usize,
+        instruction: Option<String>,
+    ) -> Result<(), Violation> {
+        let liveness = |missing: Option<(&'static PropertyRule, String)>| {
+            let verdict = missing.map_or(Ok(()), |(rule, missing)| Err(rule.violation(None, missing)));
+            run.declaration.unchecked.filter(verdict)
+        };
+        // Operators send their instructions only when all else holds.
+        liveness(self.missing_for_convergence(open))
+            .and_then(|()| self.check_convergence(run))
+            .and_then(|()| self.check_custom(run, When::Eventually))
+            .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))
+            .map_err(|violation| {
+                let within = run.scenario.liveness.within;
+                Violation {
+                    detail: format!("{within} after the last fault: {}", violation.detail),
+                    ..violation
+                }
+            })
+    }
+
+    /// What the run still waits for, in words; `None` if the cluster has converged.
+    fn missing_for_convergence(&self, open: usize) -> Option<(&'static PropertyRule, String)> {
+        self.checkers.as_ref().and_then(Checkers::unmet_liveness_rule).or_else(|| match open {
+            0 => None,
+            1 => Some((rule::OPERATIONS_END, "one operation is unanswered".into())),
+            open => Some((rule::OPERATIONS_END, format!("{open} operations are unanswered"))),
+        })
+    }
+}

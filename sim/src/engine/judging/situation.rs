@@ -1,0 +1,25 @@
+//! What the judge may read of the world.
+
+use crate::base::declaration::Declaration;
+use crate::base::time::Time;
+use crate::engine::counts::Counts;
+use crate::engine::host::Host;
+use crate::engine::network::Network;
+use crate::interface::replica::{Effects, Replica};
+use crate::scenario::model::Scenario;
+
+/// The state of a run at one moment.
+pub(crate) struct Situation<'a, R: Replica> {
+    pub(crate) now: Time,
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) declaration: &'a Declaration,
+    pub(crate) hosts: &'a [Host<R>],
+    pub(crate) network: &'a Network,
+    /// Those of the latest step, with the marks and fault points of the whole run.
+    pub(crate) effects: &'a Effects<R>,
+    pub(crate) counts: &'a Counts,
+    /// Whether no operator works on a change of the membership.
+    pub(crate) operators_are_idle: bool,
+    /// Whether all faults have ended.
+    pub(crate) is_healed: bool,
+}

@@ -1,0 +1,122 @@
+//! Runs a world to its end, and makes its report.
+
+use super::{Stop, World};
+use crate::base::interruption::RunDeadline;
+use crate::base::property::Property;
+use crate::base::time::Time;
+use crate::engine::judging::until_panic;
+use crate::engine::report::{Cutoff, FoundViolation, Reached, RunReport};
+use crate::engine::trace::Recording;
+use crate::interface::replica::Replica;
+
+impl<R: Replica> World<'_, R> {
+    /// Runs to the end. A panic ends the run as a violation, so that it has a trace and can be shrunk.
+    ///
+    /// A run whose scenario expects a violation goes on past those of other properties, unless it was begun with
+    /// [`World::step`].
+    pub fn run(mut self) -> (RunReport, Recording) {
+        let start = self.start.take().filter(|_| self.steps() == 0);
+        let (context, scenario, options) = (self.context, self.scenario, self.options);
+        let first = self.run_to_first_stop();
+        start
+            .and_then(|start| start.run_to_expected_violation::<R>(context, scenario, options, &first.0))
+            .unwrap_or(first)
+    }
+
+    pub(super) fn run_to_first_stop(mut self) -> (RunReport, Recording) {
+        let deadline = RunDeadline::from_now();
+        let stop = until_panic(|| {
+            loop {
+                if let Err(stop) = self.step() {
+                    break stop;
+                }
+                if deadline.ends_run() {
+                    break Stop::Cutoff(Cutoff::Steps);
+                }
+                if let Some(limit) = self.observers.limit {
+                    self.keep_recording_within(limit);
+                }
+            }
+        });
+        self.into_report(stop)
+    }
+
+    /// Makes the report of a run that ended with `stop`.
+    pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
+        // A step that has panicked was not observed.
+        self.observe_marks_and_firings();
+        let stop = until_panic(|| match stop {
+            Stop::Ended => self.end().err().unwrap_or_else(|| self.observers.judge.regular_end()),
+            Stop::Violation(violation) => self.observers.judge.cause_of(violation),
+            other => other,
+        });
+        self.describe_end();
+        let verdict = stop.verdict(self.scenario);
+        let (violation, missed, cutoff) = match stop {
+            Stop::Ended => (None, None, None),
+            Stop::Violation(violation) => (Some(violation), None, None),
+            Stop::Missed(what) => (None, Some(what), None),
+            Stop::Cutoff(cutoff) => (None, None, Some(cutoff)),
+        };
+        let (at, step) = (self.observers.now, self.observers.steps);
+        let found = violation.map(|violation| FoundViolation::new(violation, at, step));
+        let report = RunReport {
+            system: R::SYSTEM.to_owned(),
+            scenario: self.scenario.name.clone(),
+            seed: 0,
+            verdict,
+            violation: found,
+            missed,
+            cutoff,
+            fingerprint: self.observers.trace.fingerprint(),
+            steps: step,
+            virtual_time: at - Time::ZERO,
+            messages: self.counts.messages,
+            operations: self.counts.operations,
+            elections: self.counts.elections,
+            faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
+            enabled_faults: self.scenario.enabled_faults(),
+            reached: Reached {
+                cutoff_detail: cutoff.and_then(|cutoff| self.frequent_events(cutoff)),
+                ..self.take_reached()
+            },
+        };
+        let judge = &self.observers.judge;
+        let recording = Recording {
+            has_own_words: self.observers.trace.has_own_words(),
+            is_shrunk: self.options.record && self.scenario.is_shrunk(),
+            lacks_sessions: !self.declaration.has_sessions(),
+            records: self.observers.trace.records.take().unwrap_or_default(),
+            trace: self.observers.trace.into_lines(),
+            history: self.observers.history.unwrap_or_default(),
+            actions: self.observers.actions.unwrap_or_default(),
+            missed: judge.missed_expectation().map(|position| self.scenario.expect[position].clone()),
+            omitted: self.observers.omitted,
+            firings: self.observers.firings,
+            details: self.observers.details.unwrap_or_default(),
+            contradiction: judge
+                .operations
+                .contradiction()
+                .filter(|_| report.violated() == Some(Property::Linearizability))
+                .cloned(),
+        };
+        (report, recording)
+    }
+
+    /// Lets the judge make its last checks at the regular end of a run.
+    fn end(&mut self) -> Result<(), Stop> {
+        let (judge, run) = self.judge();
+        judge.check_end(&run)?;
+        judge.check_time_limits(&run, run.now).map_err(|stop| self.stop_between_events(stop))?;
+        while let Some(position) = self.observers.judge.unchecked_expectation() {
+            self.check_expectation(position)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_expectation(&mut self, position: usize) -> Result<(), Stop> {
+        self.show_values();
+        let (judge, run) = self.judge();
+        judge.check_expectation(&run, position)
+    }
+}
