@@ -2,10 +2,11 @@
 
 use super::Checkers;
 use super::general::bounded_resources;
+use super::progress::leader_stability;
 use super::raft::{
     commit_justified, election_safety, index_order, leader_append_only, leader_completeness, leader_quorum,
-    leader_stability, lease_exclusivity, lost_disks, match_soundness, membership_safety, monotonicity,
-    snapshot_matches_log, state_machine_safety,
+    lease_exclusivity, lost_disks, match_soundness, membership_safety, monotonicity, snapshot_matches_log,
+    state_machine_safety,
 };
 use crate::base::observation::{Fact, View};
 use crate::base::property::Violation;

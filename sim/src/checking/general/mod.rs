@@ -10,7 +10,6 @@ pub(super) mod exactly_once;
 pub(super) mod session_lifetime;
 pub(super) mod replicas_agree;
 pub(super) mod facts_agree;
-pub(super) mod liveness;
 pub(super) mod bounded_resources;
 pub(super) mod crash_consistency;
 pub(super) mod unneeded_files_deleted;

@@ -4,7 +4,10 @@
 //! They accuse only hosts and links that are reliable: nothing is lost there, and nothing is late. So chance is no
 //! excuse, and a few attempts that fail are evidence. Only `catch_up_under_loss` judges lossy links, and waits much longer.
 
-mod reliability;
+mod settings;
+pub(super) mod liveness;
+pub(super) mod availability;
+pub(super) mod leader_stability;
 mod node_availability;
 mod catch_up;
 mod catch_up_under_loss;
@@ -14,8 +17,8 @@ mod requests_answered;
 mod repeated_refusals;
 
 pub(crate) use client_request::ClientRequest;
-pub(crate) use reliability::{ProgressSettings, Reliability};
 pub(crate) use requests_answered::RequestsAnswered;
+pub(crate) use settings::{ProgressSettings, Reliability};
 
 use crate::base::capabilities::Activation;
 use crate::base::observation::{Fact, View};

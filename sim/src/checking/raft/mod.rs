@@ -3,7 +3,6 @@
 pub(super) mod election_safety;
 pub(super) mod vote_once;
 pub(super) mod leader_quorum;
-pub(super) mod leader_stability;
 pub(super) mod lease_exclusivity;
 pub(super) mod leader_append_only;
 pub(super) mod leader_completeness;
@@ -20,5 +19,4 @@ pub(super) mod only_voters_campaign;
 pub(super) mod snapshot_matches_log;
 pub(super) mod log_size_after_snapshots;
 pub(super) mod lost_disks;
-pub(super) mod availability;
 pub(super) mod appends_in_term;

@@ -9,7 +9,7 @@ mod client_operations;
 mod convergence;
 mod custom_properties;
 mod faults_in_force;
-mod environment_report;
+mod grading;
 mod stuck_nodes;
 mod expectations;
 mod time_limits;
@@ -18,7 +18,7 @@ mod recovery;
 mod calm_period;
 mod verdict;
 
-pub(crate) use environment_report::patience;
+pub(crate) use grading::patience;
 pub(crate) use situation::Situation;
 pub use verdict::Stop;
 pub(crate) use verdict::until_panic;

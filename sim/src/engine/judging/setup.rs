@@ -1,7 +1,7 @@
 //! Builds the checkers that a scenario and a system need.
 
 use super::client_operations::ClientOperations;
-use super::environment_report;
+use super::grading;
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::property::Property;
@@ -39,7 +39,7 @@ pub(super) fn checkers(
 ) -> Checkers {
     let nodes: Vec<NodeId> = (1..=scenario.cluster.servers()).map(NodeId::new).collect();
     let checkers = Checkers::new(&nodes, founders, Limits::of(config));
-    let patience = environment_report::patience(scenario);
+    let patience = grading::patience(scenario);
     let checkers = checkers.with_session_checks(scenario.cluster.session_limits());
     let mut checkers = checkers.with_leader_stability_checks(patience.election);
     if scenario.cluster.check_quorum && declaration.capabilities.has(Feature::CheckQuorum)
@@ -47,7 +47,7 @@ pub(super) fn checkers(
     {
         checkers = checkers.with_availability_checks(patience);
     }
-    let settings = environment_report::progress_settings(scenario, declaration);
+    let settings = grading::progress_settings(scenario, declaration);
     checkers
         .with_progress_checks(settings)
         .with_request_checks(declaration, settings.timeout)
