@@ -26,3 +26,5 @@ pub(crate) mod declaration;
 pub(crate) mod design;
 pub(crate) mod quorums;
 pub(crate) mod node_sets;
+pub(crate) mod excuse;
+pub(crate) mod health;

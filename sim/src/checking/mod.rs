@@ -42,15 +42,14 @@ pub(crate) use general::linearizable_by_search::LinearizableBySearch;
 pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
 pub(crate) use observation::Observation;
 pub(crate) use observed::node_and_membership_text::{MembershipText, list_nodes};
-pub use progress::availability::Patience;
-pub(crate) use progress::{ClientRequest, ProgressSettings, Reliability};
+pub use progress::Patience;
+pub(crate) use progress::{ClientRequest, ProgressSettings};
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::base::capabilities::{Activation, Shows};
+use crate::base::capabilities::Activation;
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
 use crate::base::property::{Property, PropertyRule, Violation, rule};
-use crate::base::time::Span;
 use general::crash_consistency;
 use general::crash_consistency::{CrashConsistency, DiskState};
 use general::exactly_once::ExactlyOnce;
@@ -60,9 +59,8 @@ use general::without_raft_state::WithoutRaftState;
 use observed::inflight_messages::InflightMessages;
 use observed::observed_cluster::{BootState, ObservedCluster};
 use observed::open_requests::OpenRequests;
-use progress::availability::Availability;
+use progress::ProgressCheckers;
 use progress::liveness::Liveness;
-use progress::{ProgressCheckers, RequestsAnswered};
 use raft::appends_in_term::AppendsInTerm;
 use raft::log_matching::LogMatching;
 use raft::log_size_after_snapshots::LogCompaction;
@@ -94,14 +92,8 @@ pub struct Checkers {
     session_lifetime: SessionLifetime,
     replicas_agree: ReplicasAgree,
     liveness: Liveness,
-    availability: Availability,
-    /// `None` if progress is not checked, or all faults have ended: then `liveness` sets the deadline.
-    progress: Option<ProgressCheckers>,
-    /// `None` if the system promises no progress.
-    requests_answered: Option<RequestsAnswered>,
+    progress: ProgressCheckers,
     appends_in_term: AppendsInTerm,
-    /// How long a cluster may still change its leader after a disturbance; `None` if leader stability is not checked.
-    settling: Option<Span>,
 }
 
 /// Old entries are forgotten only when there are at least this many.
@@ -128,11 +120,8 @@ impl Checkers {
             session_lifetime: SessionLifetime::new(),
             replicas_agree: ReplicasAgree::new(),
             liveness: Liveness::default(),
-            availability: Availability::new(count),
-            progress: None,
-            requests_answered: None,
+            progress: ProgressCheckers::default(),
             appends_in_term: AppendsInTerm::new(count),
-            settling: None,
             observed,
         }
     }
@@ -143,10 +132,6 @@ impl Checkers {
         if !system.shows_raft_state() {
             self.visibility = Visibility::Clients;
             self.without_raft_state = Some(WithoutRaftState::new(system.shows, declaration.roles));
-        }
-        if system.shows == Shows::Answers {
-            // Such a node may be catching up for any time.
-            self.progress = None;
         }
         self.observed.design = declaration.design.clone();
         self.observed.unchecked = declaration.unchecked.clone();
@@ -160,25 +145,6 @@ impl Checkers {
         self
     }
 
-    /// Also checks availability.
-    #[must_use]
-    pub fn with_availability_checks(mut self, patience: Patience) -> Self {
-        self.availability.enable(patience);
-        self
-    }
-
-    /// Also checks leader stability. `settling` is how long a cluster may still change its leader after a disturbance.
-    #[must_use]
-    pub fn with_leader_stability_checks(self, settling: Span) -> Self {
-        Self { settling: Some(settling), ..self }
-    }
-
-    /// Also checks that single nodes and elections make progress while faults last.
-    pub(crate) fn with_progress_checks(mut self, settings: ProgressSettings) -> Self {
-        self.appends_in_term.allow_send_queues_of(settings.timeout);
-        Self { progress: Some(ProgressCheckers::new(self.observed.nodes().count(), settings)), ..self }
-    }
-
     /// Restricts the facts that the checkers use.
     #[must_use]
     pub fn with_visibility(mut self, visibility: Visibility) -> Self {
@@ -186,7 +152,7 @@ impl Checkers {
             self.observed.unchecked.by_user.push(property);
         }
         if visibility == Visibility::Clients && self.without_raft_state.is_none() {
-            self.requests_answered = None;
+            self.progress.requests_answered = None;
         }
         // A system without Raft's state shows less already.
         Self { visibility: self.visibility.max(visibility), ..self }
@@ -220,7 +186,8 @@ impl Checkers {
             }
             Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
             Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
-            Observation::Reliability { at, reliability } => self.on_reliability(at, reliability.clone()),
+            Observation::Graded { at, grades } => self.on_grades(at, grades),
+            Observation::Mishap { mishap, until } => self.on_mishap(mishap, until),
         }
         Ok(())
     }
@@ -268,7 +235,8 @@ impl Checkers {
             }
             Fact::Requested { node, token, asks } => {
                 self.requests.ask(node, token, asks);
-                self.observed.unchecked.filter(self.availability.on_request(&self.observed, node, asks))
+                let Some(availability) = &mut self.progress.availability else { return Ok(()) };
+                self.observed.unchecked.filter(availability.on_request(&self.observed, node, asks))
             }
             Fact::Replied { node, token, granted } => {
                 self.on_reply(node, token, granted);
@@ -289,7 +257,8 @@ impl Checkers {
                 sequence,
             )),
             Fact::EnvironmentChanged { at, environment } => {
-                self.observed.environment.change(at, environment);
+                self.observed.environment.health.adopt(at, environment);
+                self.observed.environment.on_change();
                 Ok(())
             }
             Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
@@ -322,8 +291,10 @@ impl Checkers {
 
     /// A node answered a request.
     fn on_reply(&mut self, node: NodeId, token: Token, granted: bool) {
-        if let Some(asks) = self.requests.reply(node, token, granted).filter(|_| granted) {
-            self.availability.on_answer(&self.observed, asks);
+        if let Some(asks) = self.requests.reply(node, token, granted).filter(|_| granted)
+            && let Some(availability) = &mut self.progress.availability
+        {
+            availability.on_answer(&self.observed, asks);
         }
     }
 
@@ -343,7 +314,7 @@ impl Checkers {
             Fact::OperationBegan => self.liveness.on_operation_began(),
             Fact::OperationEnded => self.liveness.on_operation_ended(),
             Fact::Healed => {
-                self.progress = None;
+                self.progress.is_healed = true;
                 self.liveness.on_healed();
             }
             Fact::Ended => {

@@ -1,6 +1,7 @@
 //! The one kind of event that checkers hear of.
 
-use super::progress::{ClientRequest, Reliability};
+use super::progress::ClientRequest;
+use crate::base::health::{Grades, Mishap};
 use crate::base::observation::Fact;
 use crate::base::time::Time;
 use seaworthy_core::raft::Refusal;
@@ -28,9 +29,14 @@ pub(crate) enum Observation<'a> {
     SnapshotStored {
         bytes: u64,
     },
-    /// These hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
-    Reliability {
+    /// The hosts and links have these grades from `at` on. It takes the place of [`Fact::EnvironmentChanged`].
+    Graded {
         at: Time,
-        reliability: &'a Reliability,
+        grades: &'a Grades,
+    },
+    /// A mishap that ends at `until`.
+    Mishap {
+        mishap: Mishap,
+        until: Time,
     },
 }

@@ -1,8 +1,14 @@
-//! What the checkers of progress are told, besides the steps of a Raft. Most of it is no [`Fact`], because that enum is frozen.
+//! Sets up the checkers of progress, and passes observations to them.
 
 use super::Checkers;
-use super::progress::{ClientRequest, Reliability, RequestsAnswered};
+use super::progress::{
+    Availability, ClientRequest, LeaderStability, Patience, ProgressSettings, RequestsAnswered,
+    WhileFaultsLast,
+};
+use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
+use crate::base::excuse::Excuse;
+use crate::base::health::{Grades, Mishap};
 use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::{Span, Time};
@@ -10,45 +16,79 @@ use seaworthy_core::raft::Refusal;
 use seaworthy_core::types::{NodeId, Token};
 
 impl Checkers {
-    /// Also checks that requests get replies, if the system promises progress. `timeout` is the longest election timeout.
-    pub(crate) fn with_request_checks(self, declaration: &Declaration, timeout: Span) -> Self {
-        let applies = declaration.checks(Property::REQUESTS_ANSWERED)
+    /// Also checks availability.
+    #[must_use]
+    pub fn with_availability_checks(mut self, patience: Patience) -> Self {
+        self.progress.availability = Some(Availability::new(self.observed.nodes().count(), patience));
+        self
+    }
+
+    /// Also checks leader stability. `settling` is how long a cluster may still change its leader after a disturbance.
+    #[must_use]
+    pub fn with_leader_stability_checks(mut self, settling: Span) -> Self {
+        self.progress.leader_stability = Some(LeaderStability::new(settling));
+        self
+    }
+
+    /// Also checks the progress of single nodes, elections and requests, as far as the system promises it.
+    pub(crate) fn with_progress_checks(
+        mut self,
+        settings: ProgressSettings,
+        declaration: &Declaration,
+    ) -> Self {
+        self.appends_in_term.allow_send_queues_of(settings.timeout);
+        let nodes = self.observed.nodes().count();
+        // A node that shows only answers may be catching up for any time.
+        self.progress.while_faults_last =
+            (declaration.capabilities.shows != Shows::Answers).then(|| WhileFaultsLast::new(nodes, settings));
+        let owes_replies = declaration.checks(Property::REQUESTS_ANSWERED)
             && declaration.checks(Property::Liveness)
             && !declaration.unchecked.names(rule::OPERATIONS_END);
-        let (nodes, every_request) =
-            (self.observed.nodes().count(), declaration.design.answers_every_request);
-        Self {
-            requests_answered: applies.then(|| RequestsAnswered::new(nodes, timeout, every_request)),
-            ..self
+        self.progress.requests_answered = owes_replies.then(|| {
+            RequestsAnswered::new(nodes, settings.timeout, declaration.design.answers_every_request)
+        });
+        self
+    }
+
+    /// Whether a property of progress was judged in this run; `None` for any other property, and for `liveness`.
+    pub(crate) fn was_judged(&self, property: Property) -> Option<Result<(), Excuse>> {
+        self.progress.was_judged(property)
+    }
+
+    /// Whether a run that has converged should go on, because a node still owes a reply.
+    pub(crate) fn awaits_reply(&self) -> bool {
+        self.progress.requests_answered.as_ref().is_some_and(RequestsAnswered::awaits_reply)
+    }
+
+    pub(super) fn on_grades(&mut self, at: Time, grades: &Grades) {
+        let environment = &mut self.observed.environment;
+        if environment.health.regrade(at, grades) {
+            environment.on_change();
+            if let Some(checker) = &mut self.progress.requests_answered {
+                checker.on_change(at, &environment.health);
+            }
         }
     }
 
-    /// Tells which hosts and links are reliable from `at` on. [`Fact::EnvironmentChanged`] follows.
-    pub(super) fn on_reliability(&mut self, at: Time, reliability: Reliability) {
-        self.appends_in_term.on_reliability(at, &reliability);
-        if let Some(checker) = &mut self.requests_answered {
-            checker.on_reliability(at, &reliability);
-        }
-        if let Some(progress) = &mut self.progress {
-            progress.on_reliability(reliability);
+    pub(super) fn on_mishap(&mut self, mishap: Mishap, until: Time) {
+        self.observed.environment.health.note(mishap, until);
+        if let Some(checker) = &mut self.progress.requests_answered {
+            checker.on_mishap(mishap, until);
         }
     }
 
-    /// A node has stored a snapshot of this size, which is 0 if the system does not tell it.
     pub(super) fn on_snapshot_size(&mut self, bytes: u64) {
-        if let Some(progress) = &mut self.progress {
-            progress.on_snapshot(bytes);
+        if let Some(checkers) = self.progress.while_faults_last() {
+            checkers.catch_up_under_loss.on_snapshot(bytes);
         }
     }
 
-    /// The details of a [`Fact::Requested`].
     pub(super) fn on_client_request(&mut self, request: ClientRequest) {
-        if let Some(checker) = &mut self.requests_answered {
+        if let Some(checker) = &mut self.progress.requests_answered {
             checker.on_request(request);
         }
     }
 
-    /// The details of a [`Fact::Replied`].
     pub(super) fn on_client_reply(
         &mut self,
         at: Time,
@@ -56,22 +96,19 @@ impl Checkers {
         token: Token,
         refusal: Option<&Refusal>,
     ) -> Result<(), Violation> {
-        let Some(checker) = &mut self.requests_answered else { return Ok(()) };
+        let Some(checker) = &mut self.progress.requests_answered else { return Ok(()) };
         self.observed.unchecked.filter(checker.on_reply(at, node, token, refusal))
-    }
-
-    /// Whether a run that has converged should go on, because a node still owes a reply.
-    pub(crate) fn awaits_reply(&self) -> bool {
-        self.requests_answered.as_ref().is_some_and(RequestsAnswered::awaits_reply)
     }
 
     /// Checks that each node serves, which needs no state of Raft.
     #[inline(always)]
     pub(super) fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        if let Some(checker) = &mut self.requests_answered {
+        if let Some(checker) = &mut self.progress.requests_answered {
             self.observed.unchecked.filter(checker.observe(fact))?;
         }
-        let Some(progress) = &mut self.progress else { return Ok(()) };
-        self.observed.unchecked.filter(progress.observe_service(fact))
+        let checker =
+            self.progress.while_faults_last().and_then(|checkers| checkers.node_availability.as_mut());
+        let Some(checker) = checker else { return Ok(()) };
+        self.observed.unchecked.filter(checker.observe(fact, &self.observed.environment.health))
     }
 }

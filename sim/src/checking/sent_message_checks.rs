@@ -91,8 +91,8 @@ impl Checkers {
         entries: CarriedEntries,
     ) -> Result<(), Violation> {
         self.observed.use_leadership(from);
-        if let Some(progress) = &mut self.progress {
-            progress.on_leader_message(from, to, entries.previous);
+        if let Some(progress) = self.progress.while_faults_last() {
+            progress.catch_up.on_leader_message(self.observed.node(from), to, entries.previous);
         }
         self.if_disks_are_visible(self.appends_in_term.on_send(&self.observed, (from, term), to, entries))
     }

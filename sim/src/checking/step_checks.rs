@@ -2,7 +2,6 @@
 
 use super::Checkers;
 use super::general::bounded_resources;
-use super::progress::leader_stability;
 use super::raft::{
     commit_justified, election_safety, index_order, leader_append_only, leader_completeness, leader_quorum,
     lease_exclusivity, lost_disks, match_soundness, membership_safety, monotonicity, snapshot_matches_log,
@@ -48,7 +47,9 @@ impl Checkers {
         self.if_checked(monotonicity::on_step(observed, view))?;
         index_order::on_step(observed, view)?;
         if observed.becomes_leader(view) {
-            self.availability.on_election(observed, view.node);
+            if let Some(availability) = &mut self.progress.availability {
+                availability.on_election(observed, view.node);
+            }
             self.if_checked(election_safety::on_election(observed, view))?;
             self.if_checked(leader_quorum::on_election(observed, view))?;
             self.if_checked(leader_completeness::on_election(observed, view))?;
@@ -74,8 +75,8 @@ impl Checkers {
             self.if_disks_are_visible(commit_justified::check_quorum(observed, view, term))?;
             self.if_checked(leader_completeness::on_commit(observed, view, term))?;
         }
-        if let Some(settling) = self.settling {
-            self.if_checked(leader_stability::on_step(observed, view, at, settling))?;
+        if let Some(stability) = &mut self.progress.leader_stability {
+            observed.unchecked.filter(stability.on_step(observed, view, at))?;
         }
         observed.unchecked.filter(self.only_voters_campaign.on_step(observed, view))?;
         self.if_checked(membership_safety::on_step(observed, view, self.activation))?;
@@ -91,7 +92,7 @@ impl Checkers {
         self.requests.step(view.node);
         self.snapshot_progress.on_step(view);
         self.appends_in_term.on_step(observed, view, at);
-        if let Some(progress) = &mut self.progress {
+        if let Some(progress) = self.progress.while_faults_last() {
             progress.on_step(observed, view, at, self.activation)?;
         }
         self.observed.step(view, at);

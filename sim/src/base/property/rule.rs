@@ -262,6 +262,8 @@ rules! {
         "A process keeps to the process protocol.", or("the run cannot be judged"), essential();
     NO_STANDSTILL = Property::CATCH_UP, "catch_up.standstill",
         "A healthy member gets the committed entries that it lacks.";
+    SEARCH_ENDS = Property::CATCH_UP, "catch_up.search",
+        "A leader does not search back slowly through entries that a healthy member has never had.";
     NO_SNAPSHOT_LOOP = Property::CATCH_UP, "catch_up.snapshots",
         "A healthy member does not need one slow snapshot after another.";
     CATCHES_UP_UNDER_LOSS = Property::CATCH_UP, "catch_up.lossy_link",

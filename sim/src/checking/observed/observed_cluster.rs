@@ -61,7 +61,7 @@ impl ObservedCluster {
             snapshots: ObservedSnapshots::default(),
             leaders: NodesByTerm::default(),
             initial_terms: Vec::new(),
-            environment: ObservedEnvironment::default(),
+            environment: ObservedEnvironment::new(nodes.len()),
             unchecked: Unchecked::default(),
             design: Design::new(),
         }

@@ -1,7 +1,8 @@
 //! Names a leader that should have stepped down, for the reports of a cluster that stands still.
 
 use super::node_and_membership_text::NodeAtTerm;
-use super::observed_cluster::{ObservedCluster, ObservedNode, position};
+use super::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::base::health::{HostGrade, LinkGrade};
 use crate::base::node_sets::{is_quorum, only};
 use crate::base::quorums::Quorum;
 
@@ -17,18 +18,19 @@ pub(crate) fn remark(observed: &ObservedCluster) -> String {
 }
 
 fn reason(observed: &ObservedCluster, leader: &ObservedNode) -> Option<String> {
-    let hosts = &observed.environment.latest.hosts;
-    let host = hosts.get(position(leader.id)).filter(|host| host.responds)?;
+    let health = &observed.environment.health;
+    if health.host(leader.id) == HostGrade::Stopped {
+        return None;
+    }
     let (index, committed) = observed.committed_log.configurations.latest();
     if !committed.voters.contains(leader.id) && index <= leader.last_view.commit {
         return Some(format!("it has committed the configuration at index {index}, in which it has no vote"));
     }
-    let heard = observed.nodes().zip(hosts).filter(|(node, other)| {
-        let both_ways =
-            host.hears_eventually & only(node.id) != 0 && other.hears_eventually & only(leader.id) != 0;
-        node.id == leader.id || other.responds && both_ways
-    });
-    let heard: Vec<&ObservedNode> = heard.map(|(node, _)| node).collect();
+    let answers = |node| {
+        health.host(node) != HostGrade::Stopped && health.between(leader.id, node) != LinkGrade::Blocked
+    };
+    let heard: Vec<&ObservedNode> =
+        observed.nodes().filter(|node| node.id == leader.id || answers(node.id)).collect();
     if !is_quorum(
         &observed.design.quorums,
         Quorum::Either,

@@ -21,8 +21,10 @@
 //!
 //! The last three are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
 
-use crate::base::node_sets::{Nodes, is_quorum};
-use crate::base::observation::{HostFacts, RequestKind};
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::{HostGrade, LastFault, LinkGrade};
+use crate::base::node_sets::{Nodes, is_quorum, members, those_of};
+use crate::base::observation::RequestKind;
 use crate::base::property::{Property, Violation};
 use crate::base::quorums::Quorum;
 use crate::base::time::{Span, Time};
@@ -35,10 +37,11 @@ use seaworthy_core::types::{LogIndex, NodeId};
 /// The requests that the cluster has answered, and those that it has not.
 #[derive(Clone, Debug)]
 pub(crate) struct Availability {
-    /// `None`: this property is not checked.
-    patience: Option<Patience>,
+    patience: Patience,
     reads: Progress,
     writes: Progress,
+    pub(super) attempts: Attempts,
+    next_attempt: Time,
 }
 
 /// How long a cluster may take if nothing disturbs it.
@@ -68,7 +71,7 @@ struct Progress {
 const NEW_LEADERS: u32 = 2;
 
 impl Availability {
-    pub(crate) fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize, patience: Patience) -> Self {
         let progress = Progress {
             answered_at: Time::ZERO,
             asked_at: vec![Time::ZERO; nodes],
@@ -76,12 +79,13 @@ impl Availability {
             counted_from: Time::ZERO,
             asked_without_quorum_at: None,
         };
-        Self { patience: None, reads: progress.clone(), writes: progress }
-    }
-
-    /// Checks this property from now on.
-    pub(crate) fn enable(&mut self, patience: Patience) {
-        self.patience = Some(patience);
+        Self {
+            patience,
+            reads: progress.clone(),
+            writes: progress,
+            attempts: Attempts::default(),
+            next_attempt: Time::ZERO,
+        }
     }
 
     fn progress(&mut self, asks: RequestKind) -> Option<&mut Progress> {
@@ -97,9 +101,9 @@ impl Availability {
     pub(crate) fn on_election(&mut self, observed: &ObservedCluster, leader: NodeId) {
         let environment = &observed.environment;
         let leaderless =
-            environment.now - environment.led_at.max(environment.unchanged_since).min(environment.now);
+            environment.now - environment.led_at.max(environment.health.changed_at).min(environment.now);
         // An election that has itself taken too long is no excuse.
-        if self.patience.is_none_or(|patience| patience.election < leaderless) {
+        if self.patience.election < leaderless {
             return;
         }
         for progress in [&mut self.reads, &mut self.writes] {
@@ -124,10 +128,17 @@ impl Availability {
         node: NodeId,
         asks: RequestKind,
     ) -> Result<(), Violation> {
-        let now = observed.environment.now;
-        let Some(patience) = self.patience else { return Ok(()) };
+        let (now, patience) = (observed.environment.now, self.patience);
+        let unchanged_since =
+            observed.environment.health.changed_at.max(observed.environment.reconfigured_at);
+        if self.next_attempt <= now && self.attempts.are_needed() && self.progress(asks).is_some() {
+            self.next_attempt = now + Span(patience.answer.0 / 4);
+            let had_time = LastFault::change(unchanged_since)
+                .is_over_for(Span(patience.election.0 + patience.answer.0), now);
+            self.attempts
+                .count(had_time.and_then(|()| working_quorum(observed).map(drop).ok_or(Excuse::NoQuorum)));
+        }
         let Some(progress) = self.progress(asks) else { return Ok(()) };
-        let unchanged_since = observed.environment.unchanged_since.max(observed.environment.reconfigured_at);
         let led_from = unchanged_since.max(progress.answered_at) + patience.election;
         if now < led_from {
             return Ok(());
@@ -180,61 +191,51 @@ fn replaces_stalled_leader(observed: &ObservedCluster, patience: Patience) -> bo
 
 /// The nodes that respond and may be leader by the configuration that they use.
 fn responding_voters(observed: &ObservedCluster) -> impl Iterator<Item = &ObservedNode> {
-    let hosts = &observed.environment.latest.hosts;
-    observed
-        .nodes()
-        .zip(hosts)
-        .filter(|(node, host)| host.responds && !node.is_blank())
-        .filter_map(|(node, _)| node.membership.voters.contains(node.id).then_some(node))
+    observed.nodes().filter(|node| {
+        observed.environment.health.host(node.id) != HostGrade::Stopped
+            && !node.is_blank()
+            && node.membership.voters.contains(node.id)
+    })
 }
 
 /// Nodes that work, reach each other, and are a quorum of every configuration in use. `None` if there are none, or if
 /// a leader may stay that cannot commit in time.
 fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
-    let hosts = &observed.environment.latest.hosts;
+    let health = &observed.environment.health;
     let committed = observed.committed_log.end();
     let quorums = &observed.design.quorums;
     let suffices = |membership: &Membership, set| is_quorum(quorums, Quorum::Both, membership, set);
-    let members = |set: Nodes| (0..hosts.len()).filter(move |place| set >> place & 1 == 1);
-    let nodes_where = |which: &dyn Fn(usize) -> bool| -> Nodes {
-        (0..hosts.len()).filter(|place| which(*place)).map(|place| 1 << place).sum()
+    let connected_to = |one: NodeId, least: LinkGrade| {
+        those_of(health.responding, |other| one == other || least <= health.between(one, other))
     };
-    let responding = nodes_where(&|place| hosts[place].responds);
-    let connected_to = |one: usize, hears: fn(&HostFacts) -> Nodes| {
-        let both_ways = |other: usize| hears(&hosts[one]) >> other & hears(&hosts[other]) >> one & 1 == 1;
-        responding & nodes_where(&|other| one == other || both_ways(other))
-    };
-    let connected: Vec<Nodes> = (0..hosts.len()).map(|one| connected_to(one, |host| host.hears)).collect();
-    let nodes: Vec<&ObservedNode> = observed.nodes().collect();
-    let persists = nodes_where(&|place| hosts[place].disk_works && !nodes[place].lost_disk_as_voter);
+    let connected: Vec<Nodes> =
+        observed.nodes().map(|node| connected_to(node.id, LinkGrade::Lossy)).collect();
+    let persists = those_of(health.responding, |node| {
+        observed.environment.has_working_disk(node) && !observed.node(node).lost_disk_as_voter
+    });
     for leader in responding_voters(observed) {
         let reached = connected[position(leader.id)];
-        let heard = if leader.leads() {
-            connected_to(position(leader.id), |host| host.hears_eventually)
-        } else {
-            reached
-        };
+        let heard = if leader.leads() { connected_to(leader.id, LinkGrade::Leaky) } else { reached };
         if is_quorum(quorums, Quorum::Either, &leader.membership, heard)
             && !suffices(&leader.membership, reached & persists)
         {
             return None;
         }
     }
-    let works = responding & persists;
-    let catches_up_soon = |one: usize, set: Nodes| {
-        members(set).all(|other| catches_up_soon(nodes[one], nodes[other], committed))
+    let catches_up_soon = |one: NodeId, set: Nodes| {
+        members(set).all(|other| catches_up_soon(observed.node(one), observed.node(other), committed))
     };
     let in_use = responding_voters(observed).map(|node| &*node.membership);
     // No voter may respond at all, and a blank node has no configuration.
     let configurations: Vec<&Membership> =
         in_use.chain([observed.committed_log.configurations.latest().1]).collect();
-    let quorum = (1..=works).filter(|set| set & !works == 0).find(|set| {
-        members(*set).all(|member| set & !connected[member] == 0 && catches_up_soon(member, *set))
+    let quorum = (1..=persists).filter(|set| set & !persists == 0).find(|set| {
+        members(*set).all(|member| set & !connected[position(member)] == 0 && catches_up_soon(member, *set))
             && configurations.iter().all(|membership| suffices(membership, *set))
             // A leader that has appended its own removal is no voter by it, but its log may be the newest.
-            && members(*set).all(|member| suffices(&nodes[member].membership, *set))
+            && members(*set).all(|member| suffices(&observed.node(member).membership, *set))
     })?;
-    Some(members(quorum).map(|place| nodes[place].id).collect())
+    Some(members(quorum).collect())
 }
 
 /// Whether a leader with the log of `leader` can soon bring `node` up to the index `committed`: few entries are

@@ -1,18 +1,23 @@
 //! Catch-up (thesis §4.2.1, §5.1): a member gets the leader's log while clients keep writing. One that catches up only when
 //! the writes end never counts for a quorum, and never becomes a voter.
 //!
-//! A member is **watched** while one leader commits entries, both hosts and the links between them are reliable, and the
+//! A member is **watched** while one leader commits entries, no fault or mishap touches their two hosts and links, and the
 //! member has never lost its disk. It may lag for any time, because its window may be too narrow for the load. It is
-//! accused in two cases:
+//! accused in three cases:
 //!
 //! - **It stands still**: it lacks a committed entry, and its log does not change. That is no evidence while the leader
-//!   searches for the place where the logs agree, or may be sending a snapshot in many chunks. After a fault the leader may
-//!   wait for twice as long as the fault has lasted, as with an exponential backoff.
+//!   may be sending a snapshot in many chunks. After a fault the leader may wait for twice as long as the fault has lasted,
+//!   as with an exponential backoff.
+//! - **The search for the place where the logs agree** gives the leader time again with each step back. It begins where
+//!   the leader's log ended when it first addressed the member, and only an acceptance moves it forward (Raft Figure 2).
+//!   Steps back through later entries give no time.
 //! - **It needs one snapshot after another**, with no entry in between, and each takes longer than an election timeout. The
 //!   leader must keep the entries behind a snapshot that takes so long. With faster snapshots the member counts as caught
 //!   up, by the rule of the thesis.
 
-use super::{ProgressSettings, Reliability};
+use super::ProgressSettings;
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::LastFault;
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
 use crate::base::time::Time;
@@ -28,12 +33,16 @@ const TIMEOUTS: u64 = 10;
 /// need, and once more for a snapshot that it had begun by then.
 const SNAPSHOTS: u32 = 4;
 
+/// The number of steps back through later entries from which on they give no time.
+const SEARCH_STEPS: u64 = 8;
+
 /// The progress of all members.
 #[derive(Clone, Debug)]
-pub(super) struct CatchUp {
+pub(crate) struct CatchUp {
     settings: ProgressSettings,
     /// Node n is at position n - 1.
     nodes: Vec<Member>,
+    pub(super) attempts: Attempts,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -41,10 +50,13 @@ struct Member {
     /// When its log last changed while it was watched.
     moved_at: Time,
     watch: Option<Watch>,
+    /// The term of its leader, and the last index of that leader when it first addressed the member.
+    search_start: Option<(Term, LogIndex)>,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Watch {
+    since: Time,
     leader: NodeId,
     term: Term,
     standstill: Option<Standstill>,
@@ -61,6 +73,8 @@ struct Standstill {
     deadline: Option<Time>,
     /// The lowest index after which the leader has offered entries since.
     offered_after: LogIndex,
+    /// How often it has gone back through entries that its search need not visit.
+    needless_steps: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -72,23 +86,32 @@ struct Snapshots {
 
 impl CatchUp {
     pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
-        Self { settings, nodes: vec![Member::default(); nodes] }
-    }
-
-    pub(super) fn on_reliability(&mut self, reliability: &Reliability) {
-        for (number, member) in (1..).zip(&mut self.nodes) {
-            member.watch.take_if(|watch| !reliability.connects(watch.leader, NodeId::new(number)));
-        }
+        Self { settings, nodes: vec![Member::default(); nodes], attempts: Attempts::default() }
     }
 
     /// A leader sends a message about the entries after `previous`, which is 0 if the message names no place in the log.
-    pub(super) fn on_leader_message(&mut self, from: NodeId, to: NodeId, previous: LogIndex) {
-        if let Some(Watch { leader, standstill: Some(standstill), .. }) = &mut self.nodes[position(to)].watch
-            && *leader == from
+    #[inline]
+    pub(crate) fn on_leader_message(&mut self, leader: &ObservedNode, to: NodeId, previous: LogIndex) {
+        if !leader.leads() {
+            return;
+        }
+        let Member { watch, search_start, .. } = &mut self.nodes[position(to)];
+        let (term, last) = (leader.last_view.term, leader.last_view.last);
+        search_start.take_if(|(known, _)| *known < term);
+        let (_, start) = *search_start.get_or_insert((term, last.index));
+        if let Some(Watch { leader: watched, standstill: Some(standstill), .. }) = watch
+            && *watched == leader.id
             && LogIndex::ZERO < previous
             && previous < standstill.offered_after
         {
-            (standstill.offered_after, standstill.deadline) = (previous, None);
+            let is_first = std::mem::replace(&mut standstill.offered_after, previous) == LogIndex(u64::MAX);
+            if is_first || previous <= start {
+                (standstill.deadline, standstill.needless_steps) = (None, 0);
+            } else {
+                standstill.needless_steps += 1;
+                // A few steps back are a leader that gives up the entries that it had sent ahead.
+                standstill.deadline.take_if(|_| standstill.needless_steps < SEARCH_STEPS);
+            }
         }
     }
 
@@ -96,42 +119,44 @@ impl CatchUp {
     pub(super) fn on_step(
         &mut self,
         observed: &ObservedCluster,
-        reliability: &Reliability,
         view: &View,
         at: Time,
     ) -> Result<(), Violation> {
         let node = observed.node(view.node);
         if view.role != Role::Leader {
             let moves = view.last != node.last_view.last || node.last_view.commit < view.commit;
-            return if moves { self.on_progress(node, view, at) } else { Ok(()) };
+            return if moves { self.on_progress(observed, view, at) } else { Ok(()) };
         }
         if view.commit <= observed.committed_log.end() {
             return Ok(());
         }
-        for member in observed.nodes() {
-            let is_watched = member.id != view.node
-                && !member.has_ever_lost_disk
-                && reliability.connects(view.node, member.id)
-                && view.membership.contains(member.id);
-            let watch = &mut self.nodes[position(member.id)].watch;
-            watch.take_if(|watch| !is_watched || watch.term != view.term);
-            if is_watched {
-                watch.get_or_insert(Watch {
-                    leader: view.node,
-                    term: view.term,
-                    standstill: None,
-                    snapshots: None,
-                });
-                self.on_commit(node, view, member, at)?;
+        for member in observed.nodes().filter(|member| member.id != view.node) {
+            let Member { watch, search_start, .. } = &mut self.nodes[position(member.id)];
+            if member.has_ever_lost_disk || !view.membership.contains(member.id) {
+                (*watch, *search_start) = (None, None);
+                continue;
             }
+            let fault = observed.environment.health.last_fault_of_pair(view.node, member.id);
+            watch.take_if(|watch| watch.since < fault.until || watch.term != view.term);
+            if fault.until <= at {
+                let (leader, term) = (view.node, view.term);
+                watch.get_or_insert(Watch { since: at, leader, term, standstill: None, snapshots: None });
+            }
+            if self.attempts.are_needed() {
+                let patience = self.settings.timeouts(TIMEOUTS);
+                let watched = LastFault::at(watch.map_or(at, |watch| watch.since), Excuse::LeaderChanges);
+                self.attempts.count(fault.is_over_for(patience, at).and(watched.is_over_for(patience, at)));
+            }
+            self.on_commit(node, view, member, at)?;
         }
         Ok(())
     }
 
     /// The log or the commit index of a member has changed in the step that led to `view`.
-    fn on_progress(&mut self, node: &ObservedNode, view: &View, at: Time) -> Result<(), Violation> {
-        let member = &mut self.nodes[position(node.id)];
-        member.watch.take_if(|watch| watch.term != view.term);
+    fn on_progress(&mut self, observed: &ObservedCluster, view: &View, at: Time) -> Result<(), Violation> {
+        let (node, member) = (observed.node(view.node), &mut self.nodes[position(view.node)]);
+        let fault = |watch: &Watch| observed.environment.health.last_fault_of_pair(watch.leader, view.node);
+        member.watch.take_if(|watch| watch.term != view.term || watch.since < fault(watch).until);
         let Some(watch) = &mut member.watch else { return Ok(()) };
         (member.moved_at, watch.standstill) = (at, None);
         if node.appended_from.is_some() {
@@ -163,19 +188,36 @@ impl CatchUp {
         node: &ObservedNode,
         at: Time,
     ) -> Result<(), Violation> {
-        let Member { moved_at, watch: Some(watch) } = &mut self.nodes[position(node.id)] else {
+        let Member { moved_at, watch: Some(watch), .. } = &mut self.nodes[position(node.id)] else {
             return Ok(());
         };
         if watch.standstill.is_none() && node.log.id(view.commit) == leader.log.id(view.commit) {
             return Ok(());
         }
-        let new =
-            Standstill { since: at, lacks: view.commit, deadline: None, offered_after: LogIndex(u64::MAX) };
-        let Standstill { since, lacks, deadline, .. } = watch.standstill.get_or_insert(new);
+        let new = Standstill {
+            since: at,
+            lacks: view.commit,
+            deadline: None,
+            offered_after: LogIndex(u64::MAX),
+            needless_steps: 0,
+        };
+        let Standstill { since, lacks, deadline, offered_after, needless_steps } =
+            watch.standstill.get_or_insert(new);
         let backoff = *since - *moved_at;
         let deadline = *deadline.get_or_insert(at + self.settings.timeouts(TIMEOUTS) + backoff + backoff);
         if at <= deadline || !self.settings.snapshots_are_quick() && node.may_need_snapshot(leader.snapshot) {
             return Ok(());
+        }
+        if SEARCH_STEPS <= *needless_steps {
+            let detail = format!(
+                "{} does not catch up: its log has ended at {} for {}; {} has gone back {needless_steps} times through \
+                 entries that it appended after it first addressed the member, and is only at index {offered_after}",
+                node.id,
+                node.last_view.last,
+                at - *since,
+                NodeAtTerm(view.node, view.term),
+            );
+            return Err(rule::SEARCH_ENDS.violation(node.id, detail));
         }
         let detail = format!(
             "{} does not catch up: it has lacked the committed index {lacks} for {}, and its log still ends at {}; but \

@@ -5,7 +5,9 @@
 //! links are fast and lose some messages, but at most one in five. It is accused if its log does not change for a time in which
 //! each message that it needs could be lost and sent again.
 
-use super::{ProgressSettings, Reliability};
+use super::ProgressSettings;
+use crate::base::excuse::Attempts;
+use crate::base::health::{HostGrade, LinkGrade};
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
 use crate::base::time::Time;
@@ -19,13 +21,15 @@ const TIMEOUTS: u64 = 30;
 
 /// The progress of all members.
 #[derive(Clone, Debug)]
-pub(super) struct CatchUpUnderLoss {
+pub(crate) struct CatchUpUnderLoss {
     settings: ProgressSettings,
     /// The size of the largest snapshot so far; 0 if the system does not tell it.
     snapshot_bytes: u64,
     /// Node n is at position n - 1.
     nodes: Vec<Member>,
     next_check: Time,
+    /// The term of the latest leader, and since when it has been seen to lead.
+    led_since: (Term, Time),
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -48,10 +52,16 @@ struct Standstill {
 
 impl CatchUpUnderLoss {
     pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
-        Self { settings, snapshot_bytes: 0, nodes: vec![Member::default(); nodes], next_check: Time::ZERO }
+        Self {
+            settings,
+            snapshot_bytes: 0,
+            nodes: vec![Member::default(); nodes],
+            next_check: Time::ZERO,
+            led_since: (Term::ZERO, Time::ZERO),
+        }
     }
 
-    pub(super) fn on_snapshot(&mut self, bytes: u64) {
+    pub(crate) fn on_snapshot(&mut self, bytes: u64) {
         self.snapshot_bytes = self.snapshot_bytes.max(bytes);
     }
 
@@ -59,32 +69,40 @@ impl CatchUpUnderLoss {
     pub(super) fn on_step(
         &mut self,
         observed: &ObservedCluster,
-        reliability: &Reliability,
         view: &View,
         at: Time,
+        attempts: &mut Attempts,
     ) -> Result<(), Violation> {
         if at < self.next_check || view.role != Role::Leader {
             return Ok(());
         }
         self.next_check = at + self.settings.timeout;
-        let leader = observed.node(view.node);
-        for node in observed.nodes() {
+        if self.led_since.0 < view.term {
+            self.led_since = (view.term, at);
+        }
+        let (leader, health) = (observed.node(view.node), &observed.environment.health);
+        for node in observed.nodes().filter(|node| node.id != view.node) {
             let member = &mut self.nodes[position(node.id)];
             let position = (node.last_view.last, node.last_view.commit);
             let lacks = position.1 < view.commit && node.log.id(view.commit) != leader.log.id(view.commit);
             if position != member.position || !lacks {
                 *member = Member { position, moved_at: at, standstill: None };
             }
-            let is_watched = lacks
-                && reliability.connects_with_loss(view.node, node.id)
+            let is_eligible = health.between(view.node, node.id) == LinkGrade::Lossy
+                && health.host(view.node).min(health.host(node.id)) == HostGrade::Reliable
                 && view.membership.contains(node.id)
                 && node.last_view.term == view.term
                 && !node.has_ever_lost_disk;
+            let (is_watched, changed_at) =
+                (is_eligible && lacks, health.last_change_of_pair(view.node, node.id));
             member.standstill.take_if(|standstill| {
                 !is_watched
                     || standstill.leader != (view.term, leader.snapshot)
-                    || standstill.since <= observed.environment.unchanged_since
+                    || standstill.since <= changed_at
             });
+            if is_eligible && changed_at.max(self.led_since.1) + self.settings.timeouts(TIMEOUTS) <= at {
+                attempts.count(Ok(()));
+            }
             if is_watched {
                 self.check(view, leader.snapshot, node, at)?;
             }

@@ -4,21 +4,23 @@
 //! A **group** is a set of nodes that respond, and exchange no message with any other. It is accused if all of this is
 //! true:
 //!
-//! - For many election timeouts no fault has begun or ended, no node of the group has led, and none of their logs has
-//!   changed.
-//! - Its hosts and links are reliable, and so fast that an election usually ends before another one begins (Raft §5.6).
+//! - For many election timeouts no fault or mishap has touched the group, none of its nodes has led, and none of their
+//!   logs has changed.
+//! - Its hosts and links are so fast that an election usually ends before another one begins (Raft §5.6).
 //! - One of its nodes **can win**: it may campaign, and the members of the group whose logs are not newer are a quorum of
 //!   its own configuration and of the committed one. Nodes that are blank or have lost their disks do not count.
 //! - Without PreVote, all nodes of the group know that node as a voter. One that does not raises its term without telling
 //!   it, so that most of its requests come in a term that is over.
 
-use super::{ProgressSettings, Reliability};
+use super::ProgressSettings;
 use crate::base::capabilities::Activation;
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::{Health, LastFault, LinkGrade};
 use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
 use crate::base::quorums::Quorum;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::{Voters, list_nodes};
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
 use seaworthy_core::role::Role;
@@ -27,29 +29,27 @@ use seaworthy_core::types::NodeId;
 /// For how many election timeouts a group may be without a leader.
 const TIMEOUTS: u64 = 20;
 
-/// The same once a host has been slow: a node may stretch its timeouts to suit the disk that it has measured.
+/// The same once one of its hosts has been slow: a node may stretch its timeouts to suit the disk that it has measured.
 const TIMEOUTS_AFTER_SLOW_HOST: u64 = 30;
 
 /// Since when nodes have been without a leader.
 #[derive(Clone, Debug)]
 pub(super) struct ElectionProgress {
     settings: ProgressSettings,
-    /// For how many election timeouts a group may be without a leader in this run.
-    timeouts: u64,
     /// For each node, when it last led, or its log or its applied index changed.
     active_at: Vec<Time>,
     /// When to look at the groups again.
     next_check: Time,
+    pub(super) attempts: Attempts,
 }
 
 impl ElectionProgress {
     pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
-        Self { settings, timeouts: TIMEOUTS, active_at: vec![Time::ZERO; nodes], next_check: Time::ZERO }
-    }
-
-    pub(super) fn on_reliability(&mut self, reliability: &Reliability) {
-        if reliability.hosts != reliability.responding {
-            self.timeouts = TIMEOUTS_AFTER_SLOW_HOST;
+        Self {
+            settings,
+            active_at: vec![Time::ZERO; nodes],
+            next_check: Time::ZERO,
+            attempts: Attempts::default(),
         }
     }
 
@@ -57,7 +57,6 @@ impl ElectionProgress {
     pub(super) fn on_step(
         &mut self,
         observed: &ObservedCluster,
-        reliability: &Reliability,
         view: &View,
         at: Time,
         activation: Activation,
@@ -73,39 +72,42 @@ impl ElectionProgress {
             return Ok(());
         }
         self.next_check = at + self.settings.timeout;
-        members(reliability.hosts)
-            .try_for_each(|node| self.check(observed, reliability, node, at, activation))
+        let mut candidates = members(observed.environment.health.responding);
+        candidates.try_for_each(|node| self.check(observed, node, at, activation))
     }
 
     /// Checks that `candidate` cannot win, or that its group has had a leader lately.
     fn check(
-        &self,
+        &mut self,
         observed: &ObservedCluster,
-        reliability: &Reliability,
         candidate: NodeId,
         at: Time,
         activation: Activation,
     ) -> Result<(), Violation> {
-        let patience = self.settings.timeouts(self.timeouts);
-        let unchanged_since = observed.environment.unchanged_since;
-        if at < unchanged_since.max(self.active_at[position(candidate)]) + patience {
+        let least = self.settings.timeouts(TIMEOUTS);
+        if at < Time::ZERO + least {
+            self.attempts.count(Err(Excuse::ShortRun));
             return Ok(());
         }
-        let group = group_of(observed, reliability, candidate);
-        let since =
-            members(group).map(|node| self.active_at[position(node)]).fold(unchanged_since, Time::max);
-        let rivals = those_of(group, |node| node != candidate && !observed.node(node).is_blank());
-        let tells_its_term = |rival| observed.node(rival).membership.voters.contains(candidate);
-        if at < since + patience
-            || !self.settings.pre_vote && !members(rivals).all(tells_its_term)
-            || members(group).any(|node| observed.node(node).leads())
-            || !reliability.covers(group)
-            || !self.is_fast_enough(reliability, rivals.count_ones())
-        {
+        if at < self.active_at[position(candidate)] + least && !self.attempts.are_needed() {
             return Ok(());
         }
-        let node = observed.node(candidate);
-        let Some(voters) = voters_for(observed, node, group, activation) else { return Ok(()) };
+        let (health, node) = (&observed.environment.health, observed.node(candidate));
+        let group = group_of(health, candidate);
+        let patience = if health.were_slow & group == 0 {
+            least
+        } else {
+            self.settings.timeouts(TIMEOUTS_AFTER_SLOW_HOST)
+        };
+        let fault = health.last_event(group).max(LastFault::change(health.last_change_around(group)));
+        let voters = fault
+            .is_over_for(patience, at)
+            .and_then(|()| self.allows_election(observed, group, candidate))
+            .and_then(|()| voters_for(observed, node, group, activation).ok_or(Excuse::NoQuorum));
+        self.attempts.count(voters.map(drop));
+        let since = members(group).map(|node| self.active_at[position(node)]).fold(fault.until, Time::max);
+        let is_led = at < since + patience || members(group).any(|node| observed.node(node).leads());
+        let Some(voters) = voters.ok().filter(|_| !is_led) else { return Ok(()) };
         let removal =
             if node.membership.voters.contains(candidate) { "" } else { ", whose removal is not committed," };
         let committed = &observed.committed_log.configurations.latest().1.voters;
@@ -120,25 +122,35 @@ impl ElectionProgress {
         Err(Violation::new(Property::ELECTION_PROGRESS, detail))
     }
 
-    /// Whether a campaign usually ends before one of so many other nodes begins its own.
-    fn is_fast_enough(&self, reliability: &Reliability, rivals: u32) -> bool {
-        let campaign = 2 * (reliability.latency.0 + reliability.sync.0);
-        campaign * u64::from(rivals) <= self.settings.shortest_timeout.min(self.settings.timeout_spread).0
+    /// Whether the rivals of `candidate` tell it their terms, and a campaign usually ends before one of them begins its own.
+    fn allows_election(
+        &self,
+        observed: &ObservedCluster,
+        group: Nodes,
+        candidate: NodeId,
+    ) -> Result<(), Excuse> {
+        let rivals = those_of(group, |node| node != candidate && !observed.node(node).is_blank());
+        let tells_its_term = |rival| observed.node(rival).membership.voters.contains(candidate);
+        if !self.settings.pre_vote && !members(rivals).all(tells_its_term) {
+            return Err(Excuse::NoQuorum);
+        }
+        let campaigns = observed.environment.health.round_trip(group).0 * u64::from(rivals.count_ones());
+        let is_fast = Span(campaigns) <= self.settings.shortest_timeout.min(self.settings.timeout_spread);
+        if is_fast { Ok(()) } else { Err(Excuse::Settings) }
     }
 }
 
 /// The nodes that respond, and from which or to which a message can get from `first`, directly or through others.
-fn group_of(observed: &ObservedCluster, reliability: &Reliability, first: NodeId) -> Nodes {
-    let hears = |node: NodeId| observed.environment.latest.hosts[position(node)].hears_eventually;
+fn group_of(health: &Health, first: NodeId) -> Nodes {
+    let is_linked = |one, other| health.link(one, other).max(health.link(other, one)) != LinkGrade::Blocked;
     let mut group = only(first);
     loop {
-        let heard = members(group).fold(group, |heard, node| heard | hears(node));
-        let larger =
-            those_of(reliability.responding, |node| heard & only(node) != 0 || hears(node) & group != 0);
-        if larger == group {
+        let more =
+            those_of(health.responding & !group, |node| members(group).any(|known| is_linked(node, known)));
+        if more == 0 {
             return group;
         }
-        group = larger;
+        group |= more;
     }
 }
 

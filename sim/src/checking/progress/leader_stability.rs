@@ -2,10 +2,12 @@
 //! all clients, and a cluster that changes leaders again and again under load is as good as down.
 //!
 //! Slow disks and many requests are no reason for a change: neither a leader nor its followers need a disk to hear each
-//! other. [`Environment::undisturbed_since`](crate::observation::Environment::undisturbed_since) says what is one. A
-//! change of the membership is another: the leader may remove itself, and a server that does not know of its removal may
+//! other. A fault, an operator, and a lost or late message are. A
+//! change of the membership is one too: the leader may remove itself, and a server that does not know of its removal may
 //! campaign endlessly (thesis §4.2.3).
 
+use crate::base::excuse::Attempts;
+use crate::base::health::LastFault;
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
@@ -13,13 +15,44 @@ use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
 
-/// A node has taken a step. `settling` is how long a cluster may still change its leader after a disturbance.
-pub(crate) fn on_step(
-    observed: &ObservedCluster,
-    view: &View,
-    at: Time,
+/// The checker.
+#[derive(Clone, Debug)]
+pub(crate) struct LeaderStability {
+    /// How long a cluster may still change its leader after a disturbance.
     settling: Span,
-) -> Result<(), Violation> {
+    pub(super) attempts: Attempts,
+    next_attempt: Time,
+}
+
+impl LeaderStability {
+    pub(crate) fn new(settling: Span) -> Self {
+        Self { settling, attempts: Attempts::default(), next_attempt: Time::ZERO }
+    }
+
+    /// A node has taken a step.
+    #[inline]
+    pub(crate) fn on_step(
+        &mut self,
+        observed: &ObservedCluster,
+        view: &View,
+        at: Time,
+    ) -> Result<(), Violation> {
+        if self.next_attempt <= at && view.role == Role::Leader && self.attempts.are_needed() {
+            self.next_attempt = at + Span(self.settling.0 / 10);
+            self.attempts.count(last_disturbance(observed).is_over_for(self.settling, at));
+        }
+        check(observed, view, at, self.settling)
+    }
+}
+
+fn last_disturbance(observed: &ObservedCluster) -> LastFault {
+    let environment = &observed.environment;
+    let of_members = LastFault::change(environment.reconfigured_at.max(environment.removed_campaigned_at));
+    environment.health.last_disturbance().max(of_members)
+}
+
+#[inline]
+fn check(observed: &ObservedCluster, view: &View, at: Time, settling: Span) -> Result<(), Violation> {
     let before = &observed.node(view.node).last_view;
     let stepped_down = before.role == Role::Leader && (view.role, view.term) != (Role::Leader, before.term);
     if !stepped_down && !observed.becomes_leader(view) {
@@ -31,9 +64,7 @@ pub(crate) fn on_step(
     if !former.leads() || former.last_view.term != term || stepped_down && leader != view.node {
         return Ok(());
     }
-    let Some(since) = observed.environment.latest.undisturbed_since else { return Ok(()) };
-    let calm_for =
-        at - since.max(observed.environment.reconfigured_at).max(observed.environment.removed_campaigned_at);
+    let calm_for = at - last_disturbance(observed).until;
     // It steps down when its removal is committed, which slow disks can delay for any time.
     let leader_is_removed = !former.membership.voters.contains(leader);
     if calm_for <= settling || leader_is_removed {

@@ -1,13 +1,14 @@
-//! Progress of single nodes and of elections, while faults last. `availability` is content if any node answers, and
-//! `liveness` looks only at a cluster whose faults and writes have ended. These checkers see what both miss.
+//! The checkers of progress. `liveness` judges a cluster whose faults and writes have ended, and `availability` is content if
+//! any node answers. The others see what both miss.
 //!
-//! They accuse only hosts and links that are reliable: nothing is lost there, and nothing is late. So chance is no
-//! excuse, and a few attempts that fail are evidence. Only `catch_up_under_loss` judges lossy links, and waits much longer.
+//! Each asks [`Health`](crate::base::health::Health) about the hosts and links that it relies on. Most accuse only after a time
+//! in which nothing was lost or late there. So chance is no excuse, and a few attempts that fail are evidence. Each also counts
+//! its [`Attempts`], so that a run can say what was not judged, and why.
 
 mod settings;
 pub(super) mod liveness;
-pub(super) mod availability;
-pub(super) mod leader_stability;
+mod availability;
+mod leader_stability;
 mod node_availability;
 mod catch_up;
 mod catch_up_under_loss;
@@ -16,36 +17,75 @@ mod client_request;
 mod requests_answered;
 mod repeated_refusals;
 
+pub(super) use availability::Availability;
+pub use availability::Patience;
 pub(crate) use client_request::ClientRequest;
+pub(super) use leader_stability::LeaderStability;
 pub(crate) use requests_answered::RequestsAnswered;
-pub(crate) use settings::{ProgressSettings, Reliability};
+pub(crate) use settings::ProgressSettings;
 
 use crate::base::capabilities::Activation;
-use crate::base::observation::{Fact, View};
-use crate::base::property::Violation;
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::observation::View;
+use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use catch_up::CatchUp;
 use catch_up_under_loss::CatchUpUnderLoss;
 use election_progress::ElectionProgress;
 use node_availability::NodeAvailability;
-use seaworthy_core::types::{LogIndex, NodeId};
 
-/// The checkers that end with the last fault, and the environment that they share.
-#[derive(Clone, Debug)]
+/// The checkers of progress but `liveness`. One that is `None` is ruled out by the scenario or the system.
+#[derive(Clone, Debug, Default)]
 pub(super) struct ProgressCheckers {
-    reliability: Reliability,
-    /// `None` if followers need not answer reads.
-    node_availability: Option<NodeAvailability>,
-    catch_up: CatchUp,
-    catch_up_under_loss: CatchUpUnderLoss,
+    pub(super) availability: Option<Availability>,
+    pub(super) leader_stability: Option<LeaderStability>,
+    pub(super) requests_answered: Option<RequestsAnswered>,
+    pub(super) while_faults_last: Option<WhileFaultsLast>,
+    /// Whether all faults have ended. Then `liveness` sets the deadline.
+    pub(super) is_healed: bool,
+}
+
+/// The checkers that end with the last fault.
+#[derive(Clone, Debug)]
+pub(super) struct WhileFaultsLast {
+    pub(super) node_availability: Option<NodeAvailability>,
+    pub(super) catch_up: CatchUp,
+    pub(super) catch_up_under_loss: CatchUpUnderLoss,
     election_progress: ElectionProgress,
 }
 
 impl ProgressCheckers {
+    /// `None` after the last fault.
+    #[inline(always)]
+    pub(super) fn while_faults_last(&mut self) -> Option<&mut WhileFaultsLast> {
+        self.while_faults_last.as_mut().filter(|_| !self.is_healed)
+    }
+
+    /// Whether a property was judged in this run; `None` if it is none of these.
+    pub(super) fn was_judged(&self, property: Property) -> Option<Result<(), Excuse>> {
+        let lasting = self.while_faults_last.as_ref();
+        let attempts: Option<&Attempts> = match property {
+            Property::Availability => self.availability.as_ref().map(|it| &it.attempts),
+            Property::LeaderStability => self.leader_stability.as_ref().map(|it| &it.attempts),
+            Property::REQUESTS_ANSWERED => {
+                let checker = self.requests_answered.as_ref();
+                return Some(checker.map_or(Err(Excuse::SwitchedOff), |it| it.was_judged(self.is_healed)));
+            }
+            Property::NODE_AVAILABILITY => {
+                lasting.and_then(|it| Some(&it.node_availability.as_ref()?.attempts))
+            }
+            Property::CATCH_UP => lasting.map(|it| &it.catch_up.attempts),
+            Property::ELECTION_PROGRESS => lasting.map(|it| &it.election_progress.attempts),
+            _ => return None,
+        };
+        Some(attempts.map_or(Err(Excuse::Settings), Attempts::result))
+    }
+}
+
+impl WhileFaultsLast {
     pub(super) fn new(nodes: usize, settings: ProgressSettings) -> Self {
         Self {
-            reliability: Reliability::default(),
             node_availability: settings
                 .followers_read
                 .then(|| NodeAvailability::new(nodes, settings.timeout, settings.quorums)),
@@ -53,29 +93,6 @@ impl ProgressCheckers {
             catch_up_under_loss: CatchUpUnderLoss::new(nodes, settings),
             election_progress: ElectionProgress::new(nodes, settings),
         }
-    }
-
-    pub(super) fn on_reliability(&mut self, reliability: Reliability) {
-        self.catch_up.on_reliability(&reliability);
-        self.election_progress.on_reliability(&reliability);
-        self.reliability = reliability;
-    }
-
-    /// Checks a fact of any system that shows the entries that it applies.
-    #[inline(always)]
-    pub(super) fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        let Some(checker) = &mut self.node_availability else { return Ok(()) };
-        checker.observe(fact, &self.reliability)
-    }
-
-    /// A node has stored a snapshot of this size.
-    pub(super) fn on_snapshot(&mut self, bytes: u64) {
-        self.catch_up_under_loss.on_snapshot(bytes);
-    }
-
-    /// A leader sends a message about the entries after `previous`.
-    pub(super) fn on_leader_message(&mut self, from: NodeId, to: NodeId, previous: LogIndex) {
-        self.catch_up.on_leader_message(from, to, previous);
     }
 
     /// A node that shows Raft's state has taken a step, which `observed` does not contain yet.
@@ -86,14 +103,9 @@ impl ProgressCheckers {
         at: Time,
         activation: Activation,
     ) -> Result<(), Violation> {
-        observed.unchecked.filter(self.catch_up.on_step(observed, &self.reliability, view, at))?;
-        observed.unchecked.filter(self.catch_up_under_loss.on_step(observed, &self.reliability, view, at))?;
-        observed.unchecked.filter(self.election_progress.on_step(
-            observed,
-            &self.reliability,
-            view,
-            at,
-            activation,
-        ))
+        observed.unchecked.filter(self.catch_up.on_step(observed, view, at))?;
+        let attempts = &mut self.catch_up.attempts;
+        observed.unchecked.filter(self.catch_up_under_loss.on_step(observed, view, at, attempts))?;
+        observed.unchecked.filter(self.election_progress.on_step(observed, view, at, activation))
     }
 }

@@ -4,8 +4,9 @@
 //! A node is accused if it has answered no such read in several **trials**: reads that arrive at least an election timeout
 //! after each other. From the first trial to the last, all of this was true:
 //!
-//! - No fault began or ended, no operator sent an instruction, and the node's term, leader and configuration stayed.
-//! - All nodes that respond are reliable, and so are all links between them.
+//! - The node's term, leader and configuration stayed.
+//! - No fault, mishap or operator touched the node, its leader, a quorum of that leader, or their links to these two. Without
+//!   such a leader, that holds for all nodes.
 //! - The node is a member in the configurations of all other members, and has never lost its disk.
 //! - The node keeps up: at each trial it has applied all that the cluster had at the one before.
 //! - The cluster works: since the trial before, another node has answered a request that needs a quorum, or the node
@@ -13,7 +14,8 @@
 //!
 //! This needs the applied entries, but no state of Raft.
 
-use super::Reliability;
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::{Health, LastFault};
 use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
 use crate::base::observation::{Fact, RequestKind, View};
 use crate::base::property::{Property, Violation};
@@ -32,20 +34,22 @@ const TRIALS: u32 = 5;
 
 /// What each node was asked, and has answered.
 #[derive(Clone, Debug)]
-pub(super) struct NodeAvailability {
+pub(crate) struct NodeAvailability {
     /// The least time between two trials.
     interval: Span,
     quorums: Quorums,
     /// Node n is at position n - 1.
-    nodes: Vec<ServingNode>,
+    nodes: Vec<Reader>,
     /// The nodes that have lost their disk at any time.
     lost_disks: Nodes,
     /// The number of answers so far that needed a quorum.
     answers: u64,
+    pub(super) attempts: Attempts,
+    next_attempt: Time,
 }
 
 #[derive(Clone, Debug, Default)]
-struct ServingNode {
+struct Reader {
     term: Term,
     leader: Option<NodeId>,
     leads: bool,
@@ -54,6 +58,8 @@ struct ServingNode {
     membership: Arc<Membership>,
     /// Whether a read that any node may answer has arrived in the current step.
     is_asked: bool,
+    /// Whether it has answered one in that step.
+    has_answered: bool,
     /// The latest stale read. Every node answers it at once, so that its answer shows nothing.
     stale_read: Option<Token>,
     trials: Option<Trials>,
@@ -73,13 +79,21 @@ struct Trials {
 
 impl NodeAvailability {
     pub(super) fn new(nodes: usize, interval: Span, quorums: Quorums) -> Self {
-        Self { interval, quorums, nodes: vec![ServingNode::default(); nodes], lost_disks: 0, answers: 0 }
+        Self {
+            interval,
+            quorums,
+            nodes: vec![Reader::default(); nodes],
+            lost_disks: 0,
+            answers: 0,
+            attempts: Attempts::default(),
+            next_attempt: Time::ZERO,
+        }
     }
 
     #[inline(always)]
-    pub(super) fn observe(&mut self, fact: &Fact<'_>, reliability: &Reliability) -> Result<(), Violation> {
+    pub(crate) fn observe(&mut self, fact: &Fact<'_>, health: &Health) -> Result<(), Violation> {
         match *fact {
-            Fact::Stepped { at, view } => return self.on_step(view, at, reliability),
+            Fact::Stepped { at, view } => return self.on_step(view, at, health),
             Fact::Requested { node, token, asks: RequestKind::Read(mode) } => {
                 let node = &mut self.nodes[position(node)];
                 node.is_asked = mode == ReadMode::Follower;
@@ -88,18 +102,17 @@ impl NodeAvailability {
             Fact::Replied { node, token, granted: true } => {
                 let node = &mut self.nodes[position(node)];
                 if node.stale_read != Some(token) {
-                    (node.trials, node.is_asked) = (None, false);
+                    (node.trials, node.has_answered) = (None, node.is_asked);
                     self.answers += 1;
                 }
             }
             Fact::Wiped { node } | Fact::BackupRestored { node } => self.lost_disks |= only(node),
-            Fact::EnvironmentChanged { .. } => self.nodes.iter_mut().for_each(|node| node.trials = None),
             _ => {}
         }
         Ok(())
     }
 
-    fn on_step(&mut self, view: &View, at: Time, reliability: &Reliability) -> Result<(), Violation> {
+    fn on_step(&mut self, view: &View, at: Time, health: &Health) -> Result<(), Violation> {
         let node = &mut self.nodes[position(view.node)];
         if !Arc::ptr_eq(&node.membership, &view.membership) {
             node.trials = node.trials.filter(|_| node.membership == view.membership);
@@ -109,22 +122,36 @@ impl NodeAvailability {
             (node.term, node.leader, node.trials) = (view.term, view.leader, None);
         }
         (node.leads, node.applied, node.last) = (view.role == Role::Leader, view.applied, view.last.index);
-        let is_trial = std::mem::take(&mut node.is_asked)
+        if !std::mem::take(&mut node.is_asked) {
+            return Ok(());
+        }
+        let is_trial = !std::mem::take(&mut node.has_answered)
             && node.trials.is_none_or(|trials| trials.latest_at + self.interval <= at);
-        if is_trial { self.on_trial(view.node, at, reliability) } else { Ok(()) }
+        if self.next_attempt <= at && self.attempts.are_needed() {
+            self.next_attempt = at + self.interval;
+            self.attempts.count(self.could_serve(
+                view.node,
+                Span(self.interval.0 * u64::from(TRIALS)),
+                at,
+                health,
+            ));
+        }
+        if is_trial { self.on_trial(view.node, at, health) } else { Ok(()) }
     }
 
-    fn on_trial(&mut self, id: NodeId, at: Time, reliability: &Reliability) -> Result<(), Violation> {
+    fn on_trial(&mut self, id: NodeId, at: Time, health: &Health) -> Result<(), Violation> {
         let node = &self.nodes[position(id)];
-        let leader = self.leader_with_quorum(node, reliability);
+        let leader = self.leader_with_quorum(node, health);
         let applied = || self.nodes.iter().map(|node| node.applied).max().unwrap_or_default();
         let last = leader.map_or_else(applied, |leader| self.nodes[position(leader)].last);
         let earlier = node.trials.filter(|trials| {
-            trials.last <= node.applied && (leader.is_some() || trials.answers < self.answers)
+            trials.last <= node.applied
+                && (leader.is_some() || trials.answers < self.answers)
+                && self.could_serve(id, at - trials.first_at, at, health).is_ok()
         });
         let (count, first_at) = earlier.map_or((0, at), |trials| (trials.count, trials.first_at));
         let trials = Trials { count: count + 1, first_at, latest_at: at, last, answers: self.answers };
-        let is_healthy = self.is_healthy_member(id, reliability);
+        let is_healthy = earlier.is_some() || self.could_serve(id, Span::ZERO, at, health).is_ok();
         self.nodes[position(id)].trials = is_healthy.then_some(trials);
         if !is_healthy || count < TRIALS {
             return Ok(());
@@ -139,24 +166,45 @@ impl NodeAvailability {
     }
 
     /// The leader that `node` follows, if that leads in the same term, and a quorum follows it.
-    fn leader_with_quorum(&self, node: &ServingNode, reliability: &Reliability) -> Option<NodeId> {
-        let id = node.leader.filter(|id| reliability.responding & only(*id) != 0)?;
+    fn leader_with_quorum(&self, node: &Reader, health: &Health) -> Option<NodeId> {
+        let id = node.leader.filter(|id| health.responding & only(*id) != 0)?;
         let leader = &self.nodes[position(id)];
-        let followers = those_of(reliability.responding & !self.lost_disks, |other| {
-            let other = &self.nodes[position(other)];
-            (other.term, other.leader) == (leader.term, Some(id))
-        });
+        let followers = self.followers_of(id, health);
         (leader.leads
             && leader.term == node.term
             && is_quorum(&self.quorums, Quorum::Both, &leader.membership, followers))
         .then_some(id)
     }
 
-    fn is_healthy_member(&self, id: NodeId, reliability: &Reliability) -> bool {
+    /// Whether nothing has kept a node from answering reads for so long.
+    fn could_serve(&self, id: NodeId, span: Span, at: Time, health: &Health) -> Result<(), Excuse> {
+        if !self.is_member(id, health) {
+            return Err(Excuse::NoOccasion);
+        }
+        let everywhere = health.last_event(health.responding).max(LastFault::change(health.changed_at));
+        let Some(leader) = self.leader_with_quorum(&self.nodes[position(id)], health) else {
+            return everywhere.is_over_for(span, at);
+        };
+        let is_steady =
+            |other| health.last_event(only(id) | only(leader) | only(other)).is_over_for(span, at);
+        is_steady(leader)?;
+        let steady = those_of(self.followers_of(leader, health), |other| is_steady(other).is_ok());
+        let has_quorum =
+            is_quorum(&self.quorums, Quorum::Both, &self.nodes[position(leader)].membership, steady);
+        if has_quorum { Ok(()) } else { everywhere.is_over_for(span, at) }
+    }
+
+    fn followers_of(&self, leader: NodeId, health: &Health) -> Nodes {
+        those_of(health.responding & !self.lost_disks, |other| {
+            let other = &self.nodes[position(other)];
+            (other.term, other.leader) == (self.nodes[position(leader)].term, Some(leader))
+        })
+    }
+
+    fn is_member(&self, id: NodeId, health: &Health) -> bool {
         let own = &self.nodes[position(id)].membership;
-        let mut peers = members(reliability.responding).filter(|other| own.contains(*other));
-        reliability.covers(reliability.responding)
-            && self.lost_disks & only(id) == 0
+        let mut peers = members(health.responding).filter(|other| own.contains(*other));
+        self.lost_disks & only(id) == 0
             && own.contains(id)
             && self.nodes[position(id)].leader.is_none_or(|leader| own.contains(leader))
             && peers.all(|peer| self.nodes[position(peer)].membership.contains(id))

@@ -1,7 +1,7 @@
 //! Requests are answered or refused. A client that gets no reply tries again after its timeout, and one that is refused tries
 //! another node. Both hide a node that loses requests from all other checkers.
 //!
-//! A node is accused only while all nodes that respond are reliable, and so are all links between them, and only once the
+//! A node is accused only while no fault or mishap touches the nodes that respond and the links between them, and only once the
 //! cluster is known to **work**: it has carried out a write that arrived after the last change of the environment, or the
 //! node leads and all nodes have applied its log.
 //!
@@ -10,8 +10,10 @@
 //! A node that shows no role counts as that if it has carried out a write in a cluster that has long been calm. With the
 //! declaration `answers_every_request`, each node owes a reply to each request until it crashes.
 
+use super::ClientRequest;
 use super::repeated_refusals::Refusals;
-use super::{ClientRequest, Reliability};
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::{Health, LastFault, Mishap};
 use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{Fact, View};
 use crate::base::property::{Violation, rule};
@@ -40,8 +42,13 @@ pub(crate) struct RequestsAnswered {
     refusals: Refusals,
     /// The nodes that respond, if they and their links are all reliable. Otherwise none.
     healthy: Nodes,
-    /// When the environment or a configuration last changed.
+    /// When the health or a configuration last changed, or the last mishap ends.
     changed_at: Time,
+    /// That change, or the fault that lasts.
+    fault: LastFault,
+    /// When the first reply since then was given that a node owed.
+    replied_at: Option<Time>,
+    attempts: Attempts,
     /// The longest time that a request has taken after `changed_at`. A system may have slower timers than the scenario says.
     slowest: Span,
     next_check: Time,
@@ -74,7 +81,8 @@ enum Awaited {
         cluster: LogIndex,
         own: LogIndex,
     },
-    Nothing {
+    /// Its node has had all that it needs for the reply `since` then.
+    Reply {
         since: Time,
     },
 }
@@ -90,25 +98,47 @@ impl RequestsAnswered {
             refusals: Refusals::default(),
             healthy: 0,
             changed_at: Time::ZERO,
+            fault: LastFault::default(),
+            replied_at: None,
+            attempts: Attempts::default(),
             slowest: Span::ZERO,
             next_check: Time::ZERO,
         }
     }
 
-    pub(crate) fn on_reliability(&mut self, at: Time, reliability: &Reliability) {
-        let healthy = if reliability.covers(reliability.responding) { reliability.responding } else { 0 };
-        let is_worse = self.healthy & !healthy != 0;
+    /// A fault has begun or ended.
+    pub(crate) fn on_change(&mut self, at: Time, health: &Health) {
+        let fault = health.last_event(health.responding);
+        let healthy = if fault.lasts() { 0 } else { health.responding };
+        self.cancel_debts(self.healthy & !healthy != 0);
+        (self.healthy, self.fault) = (healthy, fault.max(LastFault::change(at)));
+        self.begin_again(if fault.lasts() { at } else { self.fault.until });
+    }
+
+    pub(crate) fn on_mishap(&mut self, mishap: Mishap, until: Time) {
+        if mishap.hosts().is_some_and(|hosts| hosts & !self.healthy == 0) {
+            self.cancel_debts(true);
+            self.fault = self.fault.max(LastFault::at(until, mishap.excuse()));
+            self.begin_again(until);
+        }
+    }
+
+    /// Only a leader goes on owing its replies after a change, and only if nothing `is_worse`.
+    fn cancel_debts(&mut self, is_worse: bool) {
         for open in &mut self.open {
             let leads = self.nodes[position(open.request.node)].leads.is_some();
             open.is_owed &= self.answers_every_request || leads && !is_worse;
         }
-        self.healthy = healthy;
-        self.begin_again(at);
+    }
+
+    /// Whether a node has owed a reply, and would have been accused without it. A run that `is_healed` waits for that.
+    pub(crate) fn was_judged(&self, is_healed: bool) -> Result<(), Excuse> {
+        if is_healed && self.replied_at.is_some() { Ok(()) } else { self.attempts.result() }
     }
 
     /// The cluster may have lost its quorum.
     fn begin_again(&mut self, at: Time) {
-        (self.changed_at, self.slowest) = (at, Span::ZERO);
+        (self.changed_at, self.slowest, self.replied_at) = (self.changed_at.max(at), Span::ZERO, None);
         self.nodes.iter_mut().for_each(|node| node.writes = 0);
         self.open.iter_mut().for_each(|open| open.wait = Awaited::Cluster);
         self.refusals.clear();
@@ -131,7 +161,9 @@ impl RequestsAnswered {
         // In some protocols another node answers the reads, such as the tail of a chain.
         let serves =
             || request.is_write && 0 < node.writes && self.changed_at + self.patience() <= request.at;
-        self.healthy & only(request.node) != 0 && (node.leads.is_some() || serves())
+        self.healthy & only(request.node) != 0
+            && self.changed_at <= request.at
+            && (node.leads.is_some() || serves())
     }
 
     pub(crate) fn on_reply(
@@ -143,7 +175,10 @@ impl RequestsAnswered {
     ) -> Result<(), Violation> {
         let is_answered = |open: &OpenRequest| (open.request.token, open.request.node) == (token, from);
         let Some(place) = self.open.iter().position(is_answered) else { return Ok(()) };
-        let request = self.open.swap_remove(place).request;
+        let open @ OpenRequest { request, .. } = self.open.swap_remove(place);
+        if self.replied_at.is_none() && self.is_judged(&open) {
+            self.replied_at = Some(at);
+        }
         let Some(refusal) = refusal else {
             self.refusals.forget(request.client);
             if self.changed_at < request.at {
@@ -219,6 +254,11 @@ impl RequestsAnswered {
             return Ok(());
         }
         self.next_check = at + self.timeout;
+        if self.attempts.are_needed() {
+            let has_waited = self.replied_at.is_some_and(|replied_at| replied_at + self.patience() <= at);
+            let owed = if has_waited { Ok(()) } else { Err(Excuse::NoOccasion) };
+            self.attempts.count(self.fault.is_over_for(self.patience(), at).and(owed));
+        }
         (0..self.open.len()).try_for_each(|place| self.check(place, at))
     }
 
@@ -227,12 +267,14 @@ impl RequestsAnswered {
         let node = &self.nodes[position(request.node)];
         self.open[place].wait = match wait {
             // A read learns its index only a round trip after its arrival.
-            _ if !self.is_judged(&open) || at < request.at + self.timeout => Awaited::Cluster,
+            _ if !self.is_judged(&open) || at < self.changed_at.max(request.at + self.timeout) => {
+                Awaited::Cluster
+            }
             Awaited::Cluster => Awaited::Entries { cluster: self.applied_by_cluster(), own: node.last },
             Awaited::Entries { cluster, own } if cluster.max(own.min(node.last)) <= node.applied => {
-                Awaited::Nothing { since: at }
+                Awaited::Reply { since: at }
             }
-            Awaited::Nothing { since } if since + self.patience() <= at => {
+            Awaited::Reply { since } if since + self.patience() <= at => {
                 // If the rule is switched off, the run goes on, and must not wait for this request.
                 self.open[place].is_owed = false;
                 let detail = format!(

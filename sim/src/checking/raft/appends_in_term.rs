@@ -7,13 +7,11 @@
 //! From then on a message of the old term is wrong if it has entries beyond those of that term, or if it is later than a
 //! queue of outgoing messages explains.
 
-use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{CarriedEntries, View};
 use crate::base::property::{Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode, position};
-use crate::checking::progress::Reliability;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
@@ -24,8 +22,6 @@ pub(crate) struct AppendsInTerm {
     nodes: Vec<TermsLed>,
     /// How long a message may wait in a queue of its sender; `None` for any time.
     queue_time: Option<Span>,
-    /// The nodes whose hosts are reliable.
-    reliable: Nodes,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -47,27 +43,16 @@ struct LeftTerm {
     leadership: Leadership,
     /// When all writes of the node were durable, in a later term.
     at: Time,
-    /// Since when after that its host has been reliable, if it is now.
-    reliable_since: Time,
 }
 
 impl AppendsInTerm {
     pub(crate) fn new(nodes: usize) -> Self {
-        Self { nodes: vec![TermsLed::default(); nodes], queue_time: None, reliable: 0 }
+        Self { nodes: vec![TermsLed::default(); nodes], queue_time: None }
     }
 
     /// Also accuses messages that are later than this, whatever their entries.
     pub(crate) fn allow_send_queues_of(&mut self, time: Span) {
         self.queue_time = Some(time);
-    }
-
-    pub(crate) fn on_reliability(&mut self, at: Time, reliability: &Reliability) {
-        for (place, node) in self.nodes.iter_mut().enumerate() {
-            if let Some(left) = node.left.as_mut().filter(|_| self.reliable >> place & 1 == 0) {
-                left.reliable_since = at;
-            }
-        }
-        self.reliable = reliability.hosts;
     }
 
     /// A node has taken a step.
@@ -84,7 +69,7 @@ impl AppendsInTerm {
         if let Some(leadership) = led.latest.filter(|latest| latest.term < view.term)
             && is_durable(observed.node(view.node), view)
         {
-            *led = TermsLed { latest: None, left: Some(LeftTerm { leadership, at, reliable_since: at }) };
+            *led = TermsLed { latest: None, left: Some(LeftTerm { leadership, at }) };
         }
         if view.role == Role::Leader && led.latest.is_none_or(|latest| latest.term < view.term) {
             led.latest = Some(Leadership { term: view.term, end: view.last.index });
@@ -106,8 +91,8 @@ impl AppendsInTerm {
             return Ok(());
         };
         let (last, end) = (LogIndex(previous.0 + u64::from(count)), left.leadership.end);
-        let is_late = self.reliable & only(from) != 0
-            && self.queue_time.is_some_and(|time| left.reliable_since + time < now);
+        let reliable_since = left.at.max(observed.environment.health.last_fault_of_host(from).until);
+        let is_late = self.queue_time.is_some_and(|time| reliable_since + time < now);
         let failure = |rule, what: String| {
             let me = NodeAtTerm(from, observed.node(from).last_view.term);
             let detail =

@@ -1,10 +1,10 @@
 //! A former leader sends nothing in the term that it has left.
 
 use super::scripted_cluster::ScriptedCluster;
+use crate::base::health::{Grades, HostGrade};
 use crate::base::observation::{CarriedEntries, Fact, Promise};
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
-use crate::checking::Reliability;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
 /// n1 has led term 1 with one entry. At 100 ns it has voted for n2 in term 2, and has got its entry, which is not durable.
@@ -13,7 +13,7 @@ fn replaced() -> ScriptedCluster {
         checkers.appends_in_term.allow_send_queues_of(Span(50));
         checkers
     });
-    cluster = with_reliable(cluster, 0b111);
+    cluster = with_host(cluster, HostGrade::Reliable);
     cluster.elect(1, &[2]);
     cluster.sync(1);
     cluster.catch_up(1, 2);
@@ -23,10 +23,10 @@ fn replaced() -> ScriptedCluster {
     cluster
 }
 
-fn with_reliable(cluster: ScriptedCluster, hosts: u32) -> ScriptedCluster {
+fn with_host(cluster: ScriptedCluster, grade: HostGrade) -> ScriptedCluster {
     let now = cluster.now;
     cluster.map_checkers(|mut checkers| {
-        checkers.on_reliability(now, Reliability { hosts, ..Reliability::default() });
+        checkers.on_grades(now, &Grades::healthy().with_host(1, grade));
         checkers
     })
 }
@@ -67,9 +67,9 @@ fn a_queue_stands_still_while_its_host_does() {
     let mut cluster = replaced();
     cluster.sync(1);
     send(&mut cluster, 100, 1);
-    cluster = with_reliable(cluster, 0b110);
+    cluster = with_host(cluster, HostGrade::Slow);
     send(&mut cluster, 1_000, 1);
-    cluster = with_reliable(cluster, 0b111);
+    cluster = with_host(cluster, HostGrade::Reliable);
     send(&mut cluster, 1_050, 1);
     cluster.assert_no_violation();
     send(&mut cluster, 1_051, 1);

@@ -1,14 +1,16 @@
 //! The checkers of progress accuse a node that stands still, and accept each of its excuses.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::capabilities::Capabilities;
+use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::declaration::Declaration;
-use crate::base::observation::{Environment, Fact, HostFacts, RequestKind};
+use crate::base::excuse::Excuse;
+use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
+use crate::base::observation::{CarriedEntries, Fact, Promise, RequestKind};
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
-use crate::checking::{Checkers, ProgressSettings, Reliability};
+use crate::checking::{Checkers, ProgressSettings};
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{LogIndex, NodeId};
 
 const SETTINGS: ProgressSettings = ProgressSettings {
     quorums: crate::base::quorums::Quorums::MAJORITIES,
@@ -17,44 +19,34 @@ const SETTINGS: ProgressSettings = ProgressSettings {
     timeout_spread: Span(50),
     pre_vote: true,
     followers_read: true,
-    chunk_bytes: ProgressSettings::LARGE_STATE,
+    chunk_bytes: Thresholds::LARGE_STATE,
+    clients: 2,
 };
 
-/// Three nodes on reliable hosts and links.
-pub(super) fn healthy() -> Reliability {
-    Reliability {
-        responding: 0b111,
-        hosts: 0b111,
-        hears: vec![0b111; 3],
-        lossy_links: Vec::new(),
-        latency: Span(1),
-        sync: Span(1),
-    }
+fn healthy() -> Grades {
+    Grades::healthy()
 }
 
-/// The same, but some messages from n1 to n3 are lost.
-pub(super) fn lossy() -> Reliability {
-    Reliability { hears: vec![0b111, 0b111, 0b110], ..healthy() }
+/// Many messages from n1 to n3 are lost.
+pub(super) fn lossy() -> Grades {
+    healthy().with_link(1, 3, LinkGrade::Leaky)
 }
 
-fn cluster(settings: ProgressSettings, reliability: Reliability) -> ScriptedCluster {
-    change(ScriptedCluster::new(3).map_checkers(|it| it.with_progress_checks(settings)), reliability)
+fn cluster(settings: ProgressSettings, grades: Grades) -> ScriptedCluster {
+    let declaration = Declaration::new(Capabilities { shows: Shows::RaftState, ..Capabilities::BASIC });
+    change(ScriptedCluster::new(3).map_checkers(|it| it.with_progress_checks(settings, &declaration)), grades)
 }
 
-fn change(cluster: ScriptedCluster, reliability: Reliability) -> ScriptedCluster {
-    let (at, responding) = (cluster.now, reliability.responding);
-    let mut cluster = cluster.map_checkers(|mut checkers| {
-        checkers.on_reliability(at, reliability);
-        checkers
-    });
-    let host = |place: u32| HostFacts {
-        responds: responding >> place & 1 == 1,
-        hears_eventually: 0b111,
-        ..HostFacts::default()
-    };
-    let environment = Environment { hosts: (0..3).map(host).collect(), undisturbed_since: None };
-    cluster.observe(&Fact::EnvironmentChanged { at, environment: &environment });
+fn change(mut cluster: ScriptedCluster, grades: Grades) -> ScriptedCluster {
+    cluster.checkers.on_grades(cluster.now, &grades);
     cluster
+}
+
+/// A message between these nodes is lost now.
+fn lose(cluster: &mut ScriptedCluster, from: u64, to: u64) {
+    cluster
+        .checkers
+        .on_mishap(Mishap::LostMessage { from: NodeId::new(from), to: NodeId::new(to) }, cluster.now);
 }
 
 /// n1 appends an entry, and commits it with n2. Returns its index.
@@ -100,7 +92,7 @@ fn is_accused(cluster: &ScriptedCluster, property: Property) -> bool {
 
 #[test]
 fn a_follower_must_answer_reads_if_it_is_healthy_and_keeps_up() {
-    let with = |settings, reliability| led(cluster(settings, reliability));
+    let with = |settings, grades| led(cluster(settings, grades));
     assert!(refuses(with(SETTINGS, healthy()), 6, |_, _| {}));
     assert!(!refuses(with(SETTINGS, healthy()), 5, |_, _| {}));
     assert!(!refuses(with(SETTINGS, lossy()), 9, |_, _| {}));
@@ -133,7 +125,7 @@ fn stands_still(mut cluster: ScriptedCluster, end: u64, also: impl Fn(&mut Scrip
 
 #[test]
 fn a_member_must_get_entries_unless_a_snapshot_or_a_fault_explains_the_wait() {
-    let with = |settings, reliability| led(cluster(settings, reliability));
+    let with = |settings, grades| led(cluster(settings, grades));
     assert!(stands_still(with(SETTINGS, healthy()), 1_100, |_, _| {}));
     assert!(!stands_still(with(SETTINGS, healthy()), 1_000, |_, _| {}));
     assert!(!stands_still(with(SETTINGS, lossy()), 3_000, |_, _| {}));
@@ -155,8 +147,8 @@ fn a_member_must_get_entries_unless_a_snapshot_or_a_fault_explains_the_wait() {
 #[test]
 fn a_member_has_more_time_over_a_lossy_link_and_still_more_for_each_chunk() {
     let is_accused_at = |end: u64, snapshot_bytes: Option<u64>| {
-        let reliability = Reliability { lossy_links: vec![(NodeId::new(1), NodeId::new(3))], ..lossy() };
-        let mut cluster = led(cluster(ProgressSettings { chunk_bytes: 10, ..SETTINGS }, reliability));
+        let grades = healthy().with_link(1, 3, LinkGrade::Lossy);
+        let mut cluster = led(cluster(ProgressSettings { chunk_bytes: 10, ..SETTINGS }, grades));
         write(&mut cluster, 1);
         if let Some(bytes) = snapshot_bytes {
             cluster.take_snapshot(1);
@@ -201,15 +193,19 @@ fn has_no_leader(mut cluster: ScriptedCluster, at: u64) -> bool {
 
 #[test]
 fn a_majority_must_elect_a_leader_if_it_is_healthy_and_fast() {
-    let with = |reliability| cluster(SETTINGS, reliability);
+    let with = |grades| cluster(SETTINGS, grades);
+    let without_first = || healthy().with_host(1, HostGrade::Stopped);
     assert!(has_no_leader(with(healthy()), 2_000));
     assert!(!has_no_leader(with(healthy()), 1_999));
     assert!(!has_no_leader(led(with(healthy())), 9_000));
     assert!(!has_no_leader(with(lossy()), 9_000));
-    assert!(!has_no_leader(with(Reliability { latency: Span(12), ..healthy() }), 9_000));
-    assert!(has_no_leader(with(Reliability { responding: 0b110, hosts: 0b110, ..healthy() }), 2_000));
-    assert!(!has_no_leader(with(Reliability { responding: 0b010, hosts: 0b010, ..healthy() }), 9_000));
-    let was_slow = || change(with(Reliability { hosts: 0b011, ..healthy() }), healthy());
+    assert!(!has_no_leader(
+        with(Grades { links: vec![(LinkGrade::Reliable, Span(12)); 9], ..healthy() }),
+        9_000
+    ));
+    assert!(has_no_leader(with(without_first()), 2_000));
+    assert!(!has_no_leader(with(without_first().with_host(3, HostGrade::Stopped)), 9_000));
+    let was_slow = || change(with(healthy().with_host(3, HostGrade::Slow)), healthy());
     assert!(!has_no_leader(was_slow(), 2_999));
     assert!(has_no_leader(was_slow(), 3_000));
 }
@@ -219,4 +215,58 @@ fn after_the_last_fault_liveness_sets_the_deadline() {
     let mut cluster = cluster(SETTINGS, healthy());
     cluster.observe(&Fact::Healed);
     assert!(!has_no_leader(cluster, 9_000));
+}
+
+#[test]
+fn a_lost_message_excuses_only_the_nodes_that_rely_on_its_link() {
+    let healthy_cluster = || led(cluster(SETTINGS, healthy()));
+    assert!(!stands_still(healthy_cluster(), 3_000, |cluster, _| lose(cluster, 3, 1)));
+    assert!(stands_still(healthy_cluster(), 1_100, |cluster, _| lose(cluster, 1, 2)));
+    assert!(!refuses(healthy_cluster(), 9, |cluster, _| lose(cluster, 3, 1)));
+    // n1 and n3 are a quorum.
+    assert!(refuses(healthy_cluster(), 6, |cluster, _| lose(cluster, 1, 2)));
+}
+
+#[test]
+fn a_property_counts_as_judged_once_a_standstill_would_have_been_reported() {
+    let catch_up = |end: u64, loses: bool| {
+        let mut cluster = led(cluster(SETTINGS, healthy()));
+        for at in (100..=end).step_by(100) {
+            write(&mut cluster, at);
+            cluster.catch_up(1, 3);
+            [2, 3].into_iter().filter(|_| loses).for_each(|to| lose(&mut cluster, 1, to));
+        }
+        cluster.assert_no_violation();
+        cluster.checkers.was_judged(Property::CATCH_UP).unwrap()
+    };
+    assert_eq!(catch_up(900, false), Err(Excuse::ShortRun));
+    assert_eq!(catch_up(1_000, false), Ok(()));
+    assert_eq!(catch_up(3_000, true), Err(Excuse::LostMessages));
+}
+
+/// n3 has the log up to index 2 of n1, which has so many `entries` and goes back by one in each timeout.
+fn searches(entries: u64, is_elected_again: bool) -> Option<String> {
+    let mut cluster = led(cluster(SETTINGS, healthy()));
+    let offer = |cluster: &mut ScriptedCluster, previous| {
+        let (from, to, term) = (NodeId::new(1), NodeId::new(3), cluster.last(1).term);
+        let entries = CarriedEntries { previous: LogIndex(previous), count: 0 };
+        cluster.observe(&Fact::Released { from, to, term, promise: Promise::Lead, entries });
+    };
+    offer(&mut cluster, 2);
+    (0..entries).for_each(|_| _ = write(&mut cluster, 0));
+    if is_elected_again {
+        cluster.elect(1, &[2]);
+    }
+    for step in 0..entries {
+        write(&mut cluster, 100 * step);
+        offer(&mut cluster, 2 + entries - step);
+    }
+    cluster.found().map(|found| found.detail.clone())
+}
+
+#[test]
+fn a_search_may_go_back_one_by_one_only_through_the_entries_that_the_leader_began_with() {
+    assert_eq!(searches(40, true), None);
+    assert_eq!(searches(15, false), None);
+    assert!(searches(40, false).unwrap().ends_with("[catch_up.search]"));
 }

@@ -1,6 +1,7 @@
 //! A node is accused of a missing reply or of endless refusals only if it has no excuse.
 
-use super::progress::{healthy, lossy};
+use super::progress::lossy;
+use crate::base::health::{Grades, Health, Mishap};
 use crate::base::history::ClientId;
 use crate::base::observation::{Fact, View};
 use crate::base::time::{Span, Time};
@@ -12,6 +13,7 @@ use seaworthy_core::types::{NodeId, SessionId, Token};
 /// Three healthy nodes with a timeout of 100. Only n1 gets requests.
 struct Cluster {
     checker: RequestsAnswered,
+    health: Health,
     view: View,
     now: u64,
     is_accused: bool,
@@ -19,12 +21,17 @@ struct Cluster {
 
 impl Cluster {
     fn new(role: Role, answers_every_request: bool) -> Self {
-        let mut checker = RequestsAnswered::new(3, Span(100), answers_every_request);
-        checker.on_reliability(Time::ZERO, &healthy());
+        let checker = RequestsAnswered::new(3, Span(100), answers_every_request);
         let view = View { role, ..View::new(NodeId::new(1), Default::default()) };
-        let mut cluster = Self { checker, view, now: 0, is_accused: false };
+        let mut cluster = Self { checker, health: Health::new(3), view, now: 0, is_accused: false };
+        cluster.change(&Grades::healthy());
         cluster.wait(1, true);
         cluster
+    }
+
+    fn change(&mut self, grades: &Grades) {
+        self.health.regrade(Time(self.now), grades);
+        self.checker.on_change(Time(self.now), &self.health);
     }
 
     fn ask(&mut self, client: u32, sequence: u64) {
@@ -90,13 +97,15 @@ fn a_node_without_a_role_owes_a_reply_in_a_calm_cluster_in_which_it_takes_writes
 
 #[test]
 fn a_fault_a_lag_and_a_cluster_that_stands_still_are_excuses() {
-    assert_eq!(ignores(Role::Leader, |it| it.checker.on_reliability(Time(it.now), &lossy())), [false, false]);
+    assert_eq!(ignores(Role::Leader, |it| it.change(&lossy())), [false, false]);
+    let loss = Mishap::LostMessage { from: NodeId::new(1), to: NodeId::new(2) };
+    assert_eq!(ignores(Role::Leader, |it| it.checker.on_mishap(loss, Time(it.now))), [false, true]);
     assert_eq!(ignores(Role::Leader, |it| it.view.last.index.0 += 1), [false, false]);
     let crashes = |it: &mut Cluster| it.checker.observe(&Fact::Crashed { node: it.view.node }).unwrap();
     assert_eq!(ignores(Role::Leader, crashes), [false, false]);
     let mut cluster = Cluster::new(Role::Leader, true);
     cluster.ask(1, 1);
-    cluster.checker.on_reliability(Time(cluster.now), &healthy());
+    cluster.change(&Grades::healthy());
     assert!(!cluster.wait(30, false) && !cluster.checker.awaits_reply());
     assert!(!cluster.wait(1, true) && cluster.checker.awaits_reply());
     assert!(cluster.wait(15, false) && !cluster.checker.awaits_reply());

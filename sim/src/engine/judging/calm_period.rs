@@ -24,7 +24,7 @@ impl<R: Replica> Judge<R> {
             // The members have converged now. At any later moment, one may be a message behind.
             self.check_final_state(run)?;
         }
-        let calm_since = *self.calm_since.get_or_insert(self.disturbed_at);
+        let calm_since = *self.calm_since.get_or_insert(self.grading.touched_at);
         self.check_lasting_properties(run)?;
         let hold_since = self.custom.as_ref().and_then(|custom| custom.hold_since);
         let within = run.scenario.liveness.within;

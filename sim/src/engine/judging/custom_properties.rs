@@ -16,8 +16,6 @@ pub(super) struct CustomProperties<A: Application> {
     /// For each node, the incarnation and the applied index that they have seen last.
     checked_states: Vec<(u32, LogIndex)>,
     pub(super) faults: Faults,
-    /// The next time at which a rule of the network begins or ends.
-    pub(super) next_rule_change: Option<Time>,
     /// Since when all properties hold that must stay true; `None` while one does not.
     pub(super) hold_since: Option<Time>,
 }
@@ -33,7 +31,6 @@ impl<A: Application> CustomProperties<A> {
             was_checked: false,
             checked_states: vec![(0, LogIndex::ZERO); nodes],
             faults: Faults::default(),
-            next_rule_change: None,
             hold_since: None,
         })
     }
@@ -64,7 +61,7 @@ impl<R: Replica> Judge<R> {
     }
 
     pub(super) fn check_custom(&mut self, run: &Situation<'_, R>, when: When) -> Result<(), Violation> {
-        if self.environment_changed {
+        if self.grading.due_at == Time::ZERO {
             self.find_faults(run, run.now);
         }
         let Some(custom) = self.custom.as_deref_mut().filter(|custom| custom.has(when)) else {

@@ -1,7 +1,7 @@
 //! Follows the faults of a run for the properties of a user. Without such properties, nothing is followed.
 
 use super::{Judge, Situation};
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::host::base_sync;
 use crate::engine::network::{LossCause, Route};
@@ -25,14 +25,13 @@ impl<R: Replica> Judge<R> {
 
     /// Notes a fault if something that begins now takes too long.
     pub(crate) fn note_if_slow(&mut self, run: &Situation<'_, R>, fault: ActiveFault, end: Time) {
-        if run.now + run.longest_healthy_delay() < end {
+        if run.now + self.grading.thresholds.custom_delay < end {
             self.note_fault(fault, end);
         }
     }
 
     /// Notes what happens to a single message. A late one is still under way when its cause is repaired.
-    #[inline(never)]
-    pub(crate) fn note_route(&mut self, run: &Situation<'_, R>, from: NodeId, to: NodeId, route: Route) {
+    pub(super) fn note_route(&mut self, run: &Situation<'_, R>, from: NodeId, to: NodeId, route: Route) {
         if route.arrival == Err(LossCause::Rule) {
             self.note_fault(ActiveFault::LossyLink(from, to), run.now);
         }
@@ -41,21 +40,11 @@ impl<R: Replica> Judge<R> {
         }
     }
 
-    /// Notes the rules that have begun or ended since the last event. They have no events of their own.
-    #[inline(never)]
-    pub(super) fn follow_rules(&mut self, run: &Situation<'_, R>) {
-        while let Some(at) = self.custom.as_ref().and_then(|custom| custom.next_rule_change)
-            && at <= run.now
-        {
-            self.find_faults(run, at);
-        }
-    }
-
     /// Looks at all hosts and links.
     #[inline(never)]
     pub(super) fn find_faults(&mut self, run: &Situation<'_, R>, at: Time) {
         let Some(custom) = &mut self.custom else { return };
-        let (limit, mut found) = (run.longest_healthy_delay(), Vec::new());
+        let (limit, mut found) = (self.grading.thresholds.custom_delay, Vec::new());
         let usual_latency = Sampler::from(&run.scenario.network.latency).longest();
         for host in run.hosts {
             let (id, usual_sync) = (host.id, base_sync(run.scenario, host.id).longest());
@@ -64,7 +53,7 @@ impl<R: Replica> Judge<R> {
             let of_host = [
                 host.replica.is_none().then_some(ActiveFault::Down(id)),
                 host.paused.then_some(ActiveFault::Paused(id)),
-                (!run.is_fast(host)).then_some(ActiveFault::SlowHost(id)),
+                (!run.is_fast(host, &self.grading.thresholds)).then_some(ActiveFault::SlowHost(id)),
                 (usual_sync.min(limit) < host.disk.sync.longest()).then_some(ActiveFault::SlowDisk(id)),
                 host.disk.is_full().then_some(ActiveFault::FullDisk(id)),
                 drifts.then_some(ActiveFault::ClockDrift(id)),
@@ -85,14 +74,5 @@ impl<R: Replica> Judge<R> {
         if run.is_healed {
             custom.faults.repaired_at.get_or_insert(at);
         }
-        let changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
-        custom.next_rule_change = changes.map(|span| Time::ZERO + span).filter(|change| at < *change).min();
-    }
-}
-
-impl<R: Replica> Situation<'_, R> {
-    /// With this limit, a round trip with a sync at each end fits into the shortest election timeout.
-    fn longest_healthy_delay(&self) -> Span {
-        Span(self.scenario.cluster.election_timeout_min.0 / 4)
     }
 }

@@ -1,172 +1,248 @@
-//! Tells the checkers what faults have left of the environment.
+//! Grades the hosts and links for the checkers of progress, and tells them of mishaps.
 
 use super::{Judge, Situation, Stop};
-use crate::base::capabilities::Feature;
-use crate::base::declaration::Declaration;
-use crate::base::observation::{Environment, Fact, HostFacts};
+use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
+use crate::base::node_sets::Nodes;
 use crate::base::time::{Span, Time};
-use crate::checking::{Observation, Patience, ProgressSettings, Reliability};
-use crate::engine::host::Host;
+use crate::checking::Observation;
+use crate::engine::host::{Host, position};
+use crate::engine::network::{LossCause, Route};
 use crate::interface::replica::{Replica, Work};
 use crate::scenario::Scenario;
-use crate::scenario::model::Clock;
 use crate::scenario::scalar::Ppm;
 use seaworthy_core::types::NodeId;
 
-/// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
-/// longest election timeouts. Nodes measure them by their own clocks.
-pub(crate) fn patience(scenario: &Scenario) -> Patience {
-    let slowest = scenario.clocks.iter().map(|clock| clock.drift_ppm).min().unwrap_or(0).min(0);
-    let rate = 1_000_000_u64.saturating_add_signed(slowest);
-    let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
-    Patience { election: timeouts(10), answer: timeouts(4) }
+/// What the next grades depend on, besides the situation.
+pub(super) struct Grading {
+    pub(super) thresholds: Thresholds,
+    /// The latest ones. Their `touched` collects the hosts for the next.
+    grades: Grades,
+    /// For each link, what rules and its capacity have done to it lately. Empty until they have done anything.
+    interferences: Vec<Option<Interference>>,
+    /// When a grade may change without an event. [`Time::ZERO`] if it may have changed in the current one.
+    pub(super) due_at: Time,
+    /// The time of the latest fault that has touched a host.
+    pub(super) touched_at: Time,
 }
 
-/// What the checkers of progress may expect of a system in a scenario.
-pub(super) fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> ProgressSettings {
-    let (cluster, system) = (&scenario.cluster, &declaration.capabilities);
-    let fastest = scenario.clocks.iter().map(|clock| clock.drift_ppm).max().unwrap_or(0).max(0);
-    let by_fastest_clock =
-        |span: Span| Span(span.0 / 1_000_000_u64.saturating_add_signed(fastest) * 1_000_000);
-    // A client has one operation at a time, but may send it twice, and repeat it.
-    let reads = 4 * scenario.workload.as_ref().map_or(0, |workload| workload.clients).max(4);
-    ProgressSettings {
-        timeout: Span(patience(scenario).answer.0 / 4),
-        shortest_timeout: by_fastest_clock(cluster.election_timeout_min),
-        timeout_spread: by_fastest_clock(Span(
-            cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
-        )),
-        pre_vote: cluster.pre_vote && system.has(Feature::PreVote),
-        followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
-        chunk_bytes: cluster.max_chunk_bytes.into(),
-        quorums: declaration.design.quorums,
+/// A series of messages on one link that were not lost or delayed by chance. A rule may pick just those that matter.
+#[derive(Clone, Copy)]
+struct Interference {
+    since: Time,
+    /// When its last message was lost, or arrives.
+    last: Time,
+    /// Until when the next one is expected. A sender may wait twice as long as it has tried so far.
+    until: Time,
+    delay: Span,
+    drops: bool,
+}
+
+pub(super) const NEVER: Time = Time(u64::MAX);
+
+impl Grading {
+    pub(super) fn new(scenario: &Scenario) -> Self {
+        let cluster = &scenario.cluster;
+        Self {
+            thresholds: Thresholds::new(cluster.election_timeout_min, cluster.heartbeat_interval),
+            grades: Grades::default(),
+            interferences: Vec::new(),
+            due_at: NEVER,
+            touched_at: Time::ZERO,
+        }
+    }
+
+    /// Grades all hosts and links as they are at `at`.
+    fn grade<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
+        let (limits, count) = (self.thresholds, run.hosts.len());
+        let rule_changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
+        let point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
+        let changes = rule_changes.map(|span| Time::ZERO + span).chain(point_ends);
+        self.due_at = changes.filter(|change| at < *change).min().unwrap_or(NEVER);
+        self.grades.is_calm = run.operators_are_idle
+            && run.scenario.clocks.iter().all(|clock| clock.drift_ppm.abs() <= Thresholds::DRIFT_PPM);
+        self.grades.hosts.clear();
+        self.grades.links.resize(count * count, (LinkGrade::Reliable, Span::ZERO));
+        for host in run.hosts {
+            let grade = run.grade_of(host, &limits);
+            self.grades.hosts.push((grade, host.disk.sync.usual_longest()));
+            self.grades.is_calm &=
+                grade != HostGrade::Stopped && !host.is_unusable() && run.is_fast(host, &limits);
+            let is_held_up = run.is_held_up_by_disk(host, &limits);
+            for from in run.hosts.iter().map(|from| from.id).filter(|from| *from != host.id) {
+                let place = position(from) * count + position(host.id);
+                let (grade, latency) = self.grade_link(run, at, (from, host.id), place);
+                self.grades.links[place] =
+                    (if is_held_up { grade.min(LinkGrade::Slow) } else { grade }, latency);
+                self.grades.is_calm &= grade != LinkGrade::Blocked && latency <= limits.heartbeat_delay;
+            }
+        }
+    }
+
+    fn grade_link<R: Replica>(
+        &mut self,
+        run: &Situation<'_, R>,
+        at: Time,
+        (from, to): (NodeId, NodeId),
+        place: usize,
+    ) -> (LinkGrade, Span) {
+        let (link, limit) = (run.network.link_state(from, to), self.thresholds.usual_latency);
+        let (mut latency, mut drops) = (link.usual_latency, Thresholds::LOSS_PPM < link.loss.get());
+        let mut is_blocked = link.is_cut || link.loss == Ppm::ONE;
+        if let Some(Some(interference)) = self.interferences.get(place) {
+            let end =
+                if run.network.may_interfere(at, from, to) { interference.until } else { interference.last };
+            is_blocked |= run.network.is_blocked(at, from, to);
+            if at <= end {
+                (latency, drops) = (latency.max(interference.delay), drops || interference.drops);
+                self.due_at = self.due_at.min(end + Span(1));
+            }
+        }
+        // An ordered link stays slow until the messages that were sent during its fault have arrived.
+        let is_behind = at + limit < link.ordered_until && !self.grades.links[place].0.is_usable();
+        if is_behind && latency <= limit {
+            self.due_at = self.due_at.min(Time(link.ordered_until.0 - limit.0));
+        }
+        let grade = match () {
+            () if is_blocked => LinkGrade::Blocked,
+            () if drops => LinkGrade::Leaky,
+            () if is_behind || limit < latency => LinkGrade::Slow,
+            () if link.loss == Ppm::ZERO => LinkGrade::Reliable,
+            () => LinkGrade::Lossy,
+        };
+        (grade, latency)
+    }
+
+    /// A rule or the capacity of a link has dropped a message, or has delayed it until `arrival`.
+    fn interfere(&mut self, place: usize, sent: Time, arrival: Option<Time>, timeout: Span) {
+        self.interferences.resize(self.grades.links.len().max(place + 1).max(self.interferences.len()), None);
+        let old = self.interferences[place].filter(|old| sent <= old.until);
+        let since = old.map_or(sent, |old| old.since);
+        let last = arrival.unwrap_or(sent).max(old.map_or(sent, |old| old.last));
+        let delay = (arrival.unwrap_or(sent) - sent).max(old.map_or(Span::ZERO, |old| old.delay));
+        let drops = arrival.is_none() || old.is_some_and(|old| old.drops);
+        let until = last + timeout + (sent - since) + (sent - since);
+        self.interferences[place] = Some(Interference { since, last, until, delay, drops });
+        if old.is_none_or(|old| (old.drops, old.delay) != (drops, delay)) {
+            self.due_at = Time::ZERO;
+        }
     }
 }
 
 impl<R: Replica> Judge<R> {
-    /// Notes a fault, a repair or an instruction of an operator that may be the reason for a change of leader.
-    pub(crate) fn disturb(&mut self, now: Time) {
-        (self.environment_changed, self.disturbed_at) = (true, now);
+    /// Notes something that may have changed a grade.
+    pub(crate) fn note_change(&mut self) {
+        self.grading.due_at = Time::ZERO;
     }
 
-    /// Notes a fault or a repair that is no such reason.
-    pub(crate) fn note_change(&mut self) {
-        self.environment_changed = true;
+    /// Notes something that has happened to these hosts whatever their grades: a crash, a start, a jump of the clock, a
+    /// fault point, or an instruction of an operator.
+    pub(crate) fn touch(&mut self, hosts: Nodes, now: Time) {
+        self.grading.grades.touched |= hosts;
+        (self.grading.due_at, self.grading.touched_at) = (Time::ZERO, now);
     }
 
     #[inline(never)]
-    pub(super) fn report_environment(&mut self, run: &Situation<'_, R>) -> Result<(), Stop> {
-        self.find_faults(run, run.now);
-        if self.checkers.is_none() {
+    pub(super) fn regrade(&mut self, run: &Situation<'_, R>, at: Time) -> Result<(), Stop> {
+        self.find_faults(run, at);
+        self.grading.grade(run, at);
+        let observation = Observation::Graded { at, grades: &self.grading.grades };
+        let verdict = self.checkers.as_mut().map_or(Ok(()), |checkers| checkers.check(observation));
+        self.grading.grades.touched = 0;
+        Ok(verdict?)
+    }
+
+    /// Whether [`Judge::on_route`] has nothing to do for a message that was sent at this time.
+    #[inline(always)]
+    pub(crate) fn ignores(&self, sent: Time, route: &Route) -> bool {
+        route.arrival.is_ok_and(|arrival| arrival.0 - sent.0 <= self.grading.thresholds.heartbeat_delay.0)
+            && !route.decided_by_rule
+            && self.custom.is_none()
+    }
+
+    /// Notes what the network does to a message.
+    #[inline(never)]
+    pub(crate) fn on_route(
+        &mut self,
+        run: &Situation<'_, R>,
+        (from, to): (NodeId, NodeId),
+        sent: Time,
+        route: Route,
+    ) -> Result<(), Stop> {
+        self.note_route(run, from, to, route);
+        let (place, limits) = (position(from) * run.hosts.len() + position(to), self.grading.thresholds);
+        let timeout = run.scenario.cluster.election_timeout_max;
+        let arrival = match route.arrival {
+            Ok(arrival) => arrival,
+            Err(LossCause::Cut | LossCause::Down) => return Ok(()),
+            Err(cause) => {
+                if cause != LossCause::Random {
+                    self.grading.interfere(place, sent, None, timeout);
+                }
+                return self.on_mishap(Mishap::LostMessage { from, to }, sent);
+            }
+        };
+        if let Some(again) = route.second_arrival.filter(|_| route.decided_by_rule) {
+            self.on_mishap(Mishap::SlowHeartbeat, again)?;
+        }
+        let delay = arrival - sent;
+        if delay <= run.network.link_state(from, to).usual_latency {
             return Ok(());
         }
-        let (environment, reliability) = run.environment(self.disturbed_at);
-        self.observe(Observation::Reliability { at: run.now, reliability: &reliability })?;
-        self.observe(Observation::Fact(&Fact::EnvironmentChanged { at: run.now, environment: &environment }))
+        if route.decided_by_rule && run.network.delays_by_rule(sent, from, to) {
+            self.grading.interfere(place, sent, Some(arrival), timeout);
+        }
+        match () {
+            () if limits.delay < delay => self.on_mishap(Mishap::LateMessage { from, to }, arrival),
+            () if limits.heartbeat_delay < delay => self.on_mishap(Mishap::SlowHeartbeat, arrival),
+            () => Ok(()),
+        }
+    }
+
+    /// A host has begun a sync that `takes` so long.
+    #[inline(always)]
+    pub(crate) fn on_sync(&mut self, host: &Host<R>, takes: Span) -> Result<(), Stop> {
+        let limits = &self.grading.thresholds;
+        // The grade of a slow disk is its excuse, and its repair also ends the sync.
+        if takes <= limits.delay || limits.usual_sync < host.disk.sync.usual_longest() {
+            return Ok(());
+        }
+        self.on_mishap(Mishap::LateSync(host.id), host.sync_due)
+    }
+
+    fn on_mishap(&mut self, mishap: Mishap, until: Time) -> Result<(), Stop> {
+        self.observe(Observation::Mishap { mishap, until })
     }
 }
 
 impl<R: Replica> Situation<'_, R> {
-    fn environment(&self, disturbed_at: Time) -> (Environment, Reliability) {
-        let timeout = self.scenario.cluster.election_timeout_min;
-        // An election takes four messages and two syncs, which must end well before the next election timeout.
-        let (latency, sync) = (Span(timeout.0 / 8), Span(timeout.0 / 5));
-        let now = self.now;
-        let senders = |which: &dyn Fn(NodeId) -> bool| {
-            self.hosts.iter().map(|from| from.id).filter(|from| which(*from)).map(bit).sum()
-        };
-        let has_usable_links = !self.network.has_rule_that_stops_messages(now);
-        let host = |host: &Host<R>| HostFacts {
-            responds: host.replica.is_some() && !host.paused,
-            disk_works: host.disk.sync.usual_longest() <= sync && !self.is_held_up_by_disk(host),
-            hears: senders(&|from| {
-                has_usable_links
-                    && !self.is_held_up_by_disk(host)
-                    && self.network.is_usable_without_rules(now, from, host.id, latency)
-            }),
-            hears_eventually: senders(&|from| !self.network.is_blocked(now, from, host.id)),
-        };
-        let environment = Environment {
-            hosts: self.hosts.iter().map(host).collect(),
-            undisturbed_since: self.is_undisturbed().then_some(disturbed_at),
-        };
-        let reliability = self.reliability(&environment, latency);
-        (environment, reliability)
-    }
-
-    /// The hosts and links that never fail in this environment. Messages usually take at most `latency` on such a link.
-    fn reliability(&self, environment: &Environment, latency: Span) -> Reliability {
-        let timeout = self.scenario.cluster.election_timeout_min;
-        let mut reliability = Reliability::default();
-        for (host, facts) in self.hosts.iter().zip(&environment.hosts) {
-            let is_reliable = facts.disk_works
-                && host.disk.sync.longest().0 <= timeout.0 / 2
-                && self.is_fast(host)
-                && !self.effects.fault_points.can_fire_again(host.id, self.now)
-                && host.cpu.state_duration(ProgressSettings::LARGE_STATE) <= timeout;
-            let mut hears = bit(host.id);
-            if facts.responds {
-                reliability.responding |= bit(host.id);
-            }
-            if facts.responds && is_reliable {
-                reliability.hosts |= bit(host.id);
-                reliability.sync = reliability.sync.max(host.disk.sync.usual_longest());
-                for from in self
-                    .hosts
-                    .iter()
-                    .map(|from| from.id)
-                    .filter(|from| *from != host.id && facts.hears & bit(*from) != 0)
-                {
-                    match self.network.latency_and_loss(from, host.id, latency) {
-                        Some((usual, Ppm::ZERO)) => {
-                            hears |= bit(from);
-                            reliability.latency = reliability.latency.max(usual);
-                        }
-                        Some(_) => reliability.lossy_links.push((from, host.id)),
-                        None => {}
-                    }
-                }
-            }
-            reliability.hears.push(hears);
+    fn grade_of(&self, host: &Host<R>, limits: &Thresholds) -> HostGrade {
+        if host.replica.is_none() || host.paused {
+            HostGrade::Stopped
+        } else if limits.usual_sync < host.disk.sync.usual_longest() || self.is_held_up_by_disk(host, limits)
+        {
+            HostGrade::SlowDisk
+        } else if !self.is_fast(host, limits)
+            || self.effects.fault_points.can_fire_again(host.id, self.now)
+            || limits.large_state < host.cpu.state_duration(Thresholds::LARGE_STATE)
+        {
+            HostGrade::Slow
+        } else {
+            HostGrade::Reliable
         }
-        reliability
     }
 
-    /// A host that takes longer for a hundred steps than a heartbeat interval is too slow for this cluster.
-    pub(super) fn is_fast(&self, host: &Host<R>) -> bool {
-        100 * host.cpu.duration(Work::default()).0 <= self.scenario.cluster.heartbeat_interval.0
-            && !self.is_held_up_by_disk(host)
+    /// Whether a host handles a message soon after its arrival.
+    pub(super) fn is_fast(&self, host: &Host<R>, limits: &Thresholds) -> bool {
+        host.cpu.duration(Work::default()) <= limits.step && !self.is_held_up_by_disk(host, limits)
     }
 
     /// Whether a message may wait too long behind the blocking syncs of a node: one for each client, and a few more.
-    fn is_held_up_by_disk(&self, host: &Host<R>) -> bool {
+    fn is_held_up_by_disk(&self, host: &Host<R>, limits: &Thresholds) -> bool {
         if !self.declaration.design.blocking_sync {
             return false;
         }
         let syncs = 4 + u64::from(self.scenario.workload.as_ref().map_or(0, |workload| workload.clients));
-        let (sync, timeout) = (&host.disk.sync, self.scenario.cluster.election_timeout_min.0);
-        timeout / 5 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))
+        let sync = &host.disk.sync;
+        limits.usual_sync.0 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))
     }
-
-    /// Whether no leader has a reason to lose its leadership. Slow disks are none: neither a leader nor its followers
-    /// need a disk to hear each other, unless their syncs block.
-    fn is_undisturbed(&self) -> bool {
-        let cluster = &self.scenario.cluster;
-        // A heartbeat arrives before the shortest election timeout has passed, also if the clock of the follower runs 10 %
-        // fast and that of the leader 10 % slow.
-        let time = cluster.election_timeout_min.0 * 9 / 11;
-        let limit = Span(time.saturating_sub(cluster.heartbeat_interval.0) / 2);
-        let works = |host: &Host<R>| {
-            host.replica.is_some() && !host.paused && !host.is_unusable() && self.is_fast(host)
-        };
-        let drifts_little = |clock: &Clock| clock.drift_ppm.abs() <= 100_000;
-        self.operators_are_idle
-            && self.hosts.iter().all(works)
-            && self.scenario.clocks.iter().all(drifts_little)
-            && self.network.is_undisturbed(self.now, limit)
-    }
-}
-
-fn bit(node: NodeId) -> u32 {
-    1 << (node.get() - 1)
 }

@@ -18,7 +18,7 @@ mod recovery;
 mod calm_period;
 mod verdict;
 
-pub(crate) use grading::patience;
+pub(crate) use setup::patience;
 pub(crate) use situation::Situation;
 pub use verdict::Stop;
 pub(crate) use verdict::until_panic;
@@ -37,6 +37,7 @@ use client_operations::ClientOperations;
 use convergence::Convergence;
 use custom_properties::CustomProperties;
 use expectations::Expectations;
+use grading::Grading;
 use scenario_use::ScenarioUse;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
@@ -62,10 +63,7 @@ pub(crate) struct Judge<R: Replica> {
     text: TextForm<R::Application>,
     /// By node.
     timeouts: Vec<RepeatedTimeouts>,
-    /// Whether a fault began or ended in the current event, or an operator sent an instruction.
-    environment_changed: bool,
-    /// The time of the latest event that may be the reason for a change of leader.
-    disturbed_at: Time,
+    grading: Grading,
     /// The time of the last disturbance, once a run goes on although its cluster has recovered.
     calm_since: Option<Time>,
 }
@@ -93,8 +91,7 @@ impl<R: Replica> Judge<R> {
             last_completions: SortedMap::new(),
             text: specification.text.clone(),
             timeouts: vec![RepeatedTimeouts::default(); nodes],
-            environment_changed: false,
-            disturbed_at: Time::ZERO,
+            grading: Grading::new(scenario),
             calm_since: None,
         }
     }
@@ -114,8 +111,8 @@ impl<R: Replica> Judge<R> {
 
     /// Whether [`Judge::before_event`] has anything to do.
     #[inline(always)]
-    pub(crate) fn watches_time(&self) -> bool {
-        self.expectations.waits.is_some() || self.custom.is_some()
+    pub(crate) fn watches_time(&self, now: Time) -> bool {
+        self.expectations.waits.is_some() || self.grading.due_at <= now
     }
 
     /// Time has passed without an event `since` then.
@@ -124,14 +121,16 @@ impl<R: Replica> Judge<R> {
     /// With the time at which a limit was exceeded.
     pub(crate) fn before_event(&mut self, run: &Situation<'_, R>, since: Time) -> Result<(), (Time, Stop)> {
         self.check_time_limits(run, since)?;
-        self.follow_rules(run);
+        while self.grading.due_at <= run.now {
+            self.regrade(run, self.grading.due_at.max(since)).map_err(|stop| (run.now, stop))?;
+        }
         Ok(())
     }
 
     /// Whether [`Judge::after_event`] has anything to do.
     #[inline(always)]
     pub(crate) fn must_look(&self) -> bool {
-        self.environment_changed || self.custom.is_some()
+        self.grading.due_at == Time::ZERO || self.custom.is_some()
     }
 
     /// Looks at what an event has changed. `has_stepped` says whether the event counts as a step.
@@ -139,7 +138,7 @@ impl<R: Replica> Judge<R> {
         if has_stepped {
             self.check_custom_properties(run)?;
         }
-        if std::mem::take(&mut self.environment_changed) { self.report_environment(run) } else { Ok(()) }
+        if self.grading.due_at == Time::ZERO { self.regrade(run, run.now) } else { Ok(()) }
     }
 
     /// A client has begun or ended an operation.

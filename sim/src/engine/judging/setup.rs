@@ -1,11 +1,11 @@
 //! Builds the checkers that a scenario and a system need.
 
 use super::client_operations::ClientOperations;
-use super::grading;
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::property::Property;
-use crate::checking::{Checkers, Limits};
+use crate::base::time::Span;
+use crate::checking::{Checkers, Limits, Patience, ProgressSettings};
 use crate::engine::specification::Specification;
 use crate::scenario::model::Scenario;
 use seaworthy_core::Application;
@@ -39,7 +39,7 @@ pub(super) fn checkers(
 ) -> Checkers {
     let nodes: Vec<NodeId> = (1..=scenario.cluster.servers()).map(NodeId::new).collect();
     let checkers = Checkers::new(&nodes, founders, Limits::of(config));
-    let patience = grading::patience(scenario);
+    let patience = patience(scenario);
     let checkers = checkers.with_session_checks(scenario.cluster.session_limits());
     let mut checkers = checkers.with_leader_stability_checks(patience.election);
     if scenario.cluster.check_quorum && declaration.capabilities.has(Feature::CheckQuorum)
@@ -47,9 +47,39 @@ pub(super) fn checkers(
     {
         checkers = checkers.with_availability_checks(patience);
     }
-    let settings = grading::progress_settings(scenario, declaration);
     checkers
-        .with_progress_checks(settings)
-        .with_request_checks(declaration, settings.timeout)
+        .with_progress_checks(progress_settings(scenario, declaration), declaration)
         .for_system(declaration)
+}
+
+/// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the
+/// longest election timeouts. Nodes measure them by their own clocks.
+pub(crate) fn patience(scenario: &Scenario) -> Patience {
+    let slowest = scenario.clocks.iter().map(|clock| clock.drift_ppm).min().unwrap_or(0).min(0);
+    let rate = 1_000_000_u64.saturating_add_signed(slowest);
+    let timeouts = |count| Span(count * scenario.cluster.election_timeout_max.0 / rate * 1_000_000);
+    Patience { election: timeouts(10), answer: timeouts(4) }
+}
+
+/// What the checkers of progress may expect of a system in a scenario.
+fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> ProgressSettings {
+    let (cluster, system) = (&scenario.cluster, &declaration.capabilities);
+    let fastest = scenario.clocks.iter().map(|clock| clock.drift_ppm).max().unwrap_or(0).max(0);
+    let by_fastest_clock =
+        |span: Span| Span(span.0 / 1_000_000_u64.saturating_add_signed(fastest) * 1_000_000);
+    let clients = scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+    // A client has one operation at a time, but may send it twice, and repeat it.
+    let reads = 4 * clients.max(4);
+    ProgressSettings {
+        timeout: Span(patience(scenario).answer.0 / 4),
+        shortest_timeout: by_fastest_clock(cluster.election_timeout_min),
+        timeout_spread: by_fastest_clock(Span(
+            cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
+        )),
+        pre_vote: cluster.pre_vote && system.has(Feature::PreVote),
+        followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
+        chunk_bytes: cluster.max_chunk_bytes.into(),
+        quorums: declaration.design.quorums,
+        clients,
+    }
 }

@@ -1,6 +1,7 @@
 //! The simulated network. It decides for each message when it arrives, or that it is lost.
 
 pub mod rule;
+mod forecast;
 
 #[cfg(test)]
 mod tests;
@@ -86,6 +87,17 @@ pub struct Route {
     pub second_arrival: Option<Time>,
     /// Whether a rule applied to it.
     pub decided_by_rule: bool,
+}
+
+/// What the settings and faults of the network mean for one direction of a link.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LinkState {
+    /// Whether it is cut, or holds its messages back.
+    pub(crate) is_cut: bool,
+    pub(crate) usual_latency: Span,
+    pub(crate) loss: Ppm,
+    /// The time before which no further message can arrive, because the link keeps their order.
+    pub(crate) ordered_until: Time,
 }
 
 impl Network {
@@ -254,49 +266,26 @@ impl Network {
             || self.rules.verdicts_on_link(now, from, to).any(delays)
     }
 
-    /// Whether messages of this link usually arrive within `limit`: few are lost or late, and none is held back.
-    pub fn is_usable(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
-        self.is_usable_without_rules(now, from, to, limit) && !self.has_rule_that_stops_messages(now)
-    }
-
-    /// Whether a rule may still drop or delay a message. Then no link counts as usable.
-    pub(crate) fn has_rule_that_stops_messages(&self, now: Time) -> bool {
-        self.rules.verdicts_in_effect(now).any(|verdict| matches!(verdict, Verdict::Drop | Verdict::Delay(_)))
-    }
-
-    pub(crate) fn is_usable_without_rules(&self, now: Time, from: NodeId, to: NodeId, limit: Span) -> bool {
-        /// The greatest probability of loss at which a message arrives after a few attempts.
-        const LOSS: Ppm = Ppm::new(200_000);
+    /// The settings of a link, without its rules.
+    pub(crate) fn link_state(&self, from: NodeId, to: NodeId) -> LinkState {
         let link = &self.links[position(from) * self.nodes + position(to)];
-        link.cuts.is_empty()
-            && !self.is_clogged(from, to)
-            && link.loss.unwrap_or(self.loss) <= LOSS
-            && link.latency.unwrap_or(self.latency).usual_longest() <= limit
-            // On an ordered link, one late message delays all others.
-            && (!self.fifo || link.busy_until <= now + limit)
-            && self.capacity == u32::MAX
+        LinkState {
+            is_cut: !link.cuts.is_empty() || self.is_clogged(from, to),
+            usual_latency: link.latency.unwrap_or(self.latency).usual_longest(),
+            loss: link.loss.unwrap_or(self.loss),
+            ordered_until: if self.fifo { link.busy_until } else { Time::ZERO },
+        }
     }
 
-    /// The usual longest latency and the loss of a usable link. `None` if it may delay a message beyond four times `limit`.
-    pub(crate) fn latency_and_loss(&self, from: NodeId, to: NodeId, limit: Span) -> Option<(Span, Ppm)> {
-        let link = &self.links[position(from) * self.nodes + position(to)];
-        let latency = link.latency.unwrap_or(self.latency);
-        let is_prompt = latency.longest().0 / 4 <= limit.0;
-        is_prompt.then(|| (latency.usual_longest(), link.loss.unwrap_or(self.loss)))
+    /// Whether a rule or the capacity may still drop or delay a message of this link.
+    pub(crate) fn may_interfere(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let stops = |verdict: &Verdict| matches!(verdict, Verdict::Drop | Verdict::Delay(_));
+        self.capacity < u32::MAX || self.rules.possible_verdicts(now, from, to).any(stops)
     }
 
-    /// Whether every message between nodes arrives within `limit`.
-    pub fn is_undisturbed(&self, now: Time, limit: Span) -> bool {
-        let on_time = |link: &Link| {
-            link.cuts.is_empty()
-                && link.loss.unwrap_or(self.loss) == Ppm::ZERO
-                && link.latency.unwrap_or(self.latency).longest() <= limit
-                && (!self.fifo || link.busy_until <= now + limit)
-        };
-        self.links.iter().all(on_time)
-            && self.clogs.iter().all(Vec::is_empty)
-            && self.capacity == u32::MAX
-            && self.rules.verdicts().next().is_none()
+    /// Whether a rule for this link and time delays messages, or has delayed one.
+    pub(crate) fn delays_by_rule(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        self.rules.has_delay(now, from, to)
     }
 
     /// Cuts one direction of a link, for `owner`. Returns false if `owner` has cut it already, or if `from` is `to`.

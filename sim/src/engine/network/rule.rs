@@ -41,7 +41,7 @@ impl Rules {
     }
 
     /// Of those, the verdicts of the rules that can still match a message, or whose delayed messages can be under way.
-    pub(crate) fn verdicts_in_effect(&self, now: Time) -> impl Iterator<Item = &Verdict> {
+    pub(super) fn verdicts_in_effect(&self, now: Time) -> impl Iterator<Item = &Verdict> {
         let is_over = move |rule: &Rule| {
             let delay = if let Verdict::Delay(delay) = rule.verdict { delay } else { Span::ZERO };
             rule.before.is_some_and(|before| before.0 + delay.0 <= now.0)
@@ -58,6 +58,23 @@ impl Rules {
     ) -> impl Iterator<Item = &Verdict> {
         let applies = move |rule: &&Rule| rule.nth.is_none() && applies_to_link(rule, now, from, to);
         self.unspent().filter(applies).map(|rule| &rule.verdict)
+    }
+
+    /// The same, with those for one message that was not sent yet.
+    pub(super) fn possible_verdicts(
+        &self,
+        now: Time,
+        from: NodeId,
+        to: NodeId,
+    ) -> impl Iterator<Item = &Verdict> {
+        self.unspent().filter(move |rule| applies_to_link(rule, now, from, to)).map(|rule| &rule.verdict)
+    }
+
+    /// Whether a rule for this link and time has a delay as its verdict, even a spent one.
+    pub(super) fn has_delay(&self, now: Time, from: NodeId, to: NodeId) -> bool {
+        let delays =
+            |rule: &Rule| matches!(rule.verdict, Verdict::Delay(_)) && applies_to_link(rule, now, from, to);
+        self.rules.iter().any(|(rule, _)| delays(rule))
     }
 
     fn unspent(&self) -> impl Iterator<Item = &Rule> {

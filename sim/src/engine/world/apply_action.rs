@@ -5,6 +5,7 @@ use super::{Phase, Stop, World};
 use crate::base::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
+use crate::base::node_sets::Nodes;
 use crate::base::observation::{Fact, LogFacts};
 use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
@@ -133,11 +134,8 @@ impl<R: Replica> World<'_, R> {
                 _ => action,
             };
             self.observers.record_action(owner, action);
-            match action {
-                Action::Invoke { .. } => {}
-                // No leader needs its disk to keep its leadership.
-                Action::SlowDisk { .. } => self.observers.judge.note_change(),
-                _ => self.observers.disturb(),
+            if !matches!(action, Action::Invoke { .. }) {
+                self.observers.judge.note_change();
             }
             self.apply_resolved_action(owner, action)
         })
@@ -273,12 +271,14 @@ impl<R: Replica> World<'_, R> {
             Action::Resume(_) => self.resume(node),
             Action::Campaign(_) if up => {
                 self.queue.schedule(now, Event::Campaign { node });
+                self.observers.touch(node);
                 // For other systems it is counted when it has had an effect.
                 self.count_fault_if(FaultKind::Campaign, R::CAPABILITIES.shows_raft_state());
             }
             Action::JumpClock { by, .. } => {
                 host.clock.jump(*by);
                 self.note(Record::ClockJumped { node, by: *by });
+                self.observers.touch(node);
                 self.observers.note_fault(ActiveFault::ClockJump(node));
                 // A deadline may have passed by the new time.
                 self.arm_timer(position(node));
@@ -323,7 +323,7 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn heal_everything(&mut self) -> Result<(), Stop> {
         self.phase = Phase::Healed;
         self.effects.fault_points.ended = true;
-        self.observers.disturb();
+        self.observers.judge.touch(Nodes::MAX, self.observers.now);
         let (judge, run) = self.judge();
         judge.scenario_use.note_unmatched_rules(&run);
         self.network.end_faults(self.scenario);

@@ -32,7 +32,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Marks a node as down. `pending` writes were not yet reported durable.
     pub(super) fn go_down(&mut self, node: usize, pending: usize) -> Result<(), Stop> {
-        self.observers.disturb();
+        self.observers.touch(self.hosts[node].id);
         let host = &mut self.hosts[node];
         let id = host.id;
         self.observers.judge.keep_crashed_replica(id, self.observers.now, host.replica.take());
@@ -48,7 +48,7 @@ impl<R: Replica> World<'_, R> {
     /// Starts a node from its disk. If recovery refuses the disk, the node stays down.
     pub(super) fn boot(&mut self, node: usize, initial: bool) -> Result<(), Stop> {
         self.observers.steps += 1;
-        self.observers.disturb();
+        self.observers.touch(self.hosts[node].id);
         if !initial {
             match self.hosts[node].disk.recover() {
                 Ok(()) => {

@@ -13,14 +13,16 @@ use crate::engine::trace::Record;
 use crate::interface::replica::{Input, Replica, WriteFacts};
 
 impl<R: Replica> World<'_, R> {
-    pub(super) fn begin_sync(&mut self, node: usize) {
+    pub(super) fn begin_sync(&mut self, node: usize) -> Result<(), Stop> {
         let host = &mut self.hosts[node];
         if host.disk.begin_sync() {
             let takes = host.disk.sync.draw(self.random, Stream::Disk(host.id));
             host.sync_due = self.observers.now.max(host.busy_until) + takes;
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(host.sync_due, event);
+            self.observers.judge.on_sync(host, takes)?;
         }
+        Ok(())
     }
 
     /// Changes how long the syncs of a node take. A sync in progress does not take longer than the next one may.

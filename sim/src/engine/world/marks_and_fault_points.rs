@@ -63,7 +63,7 @@ impl<R: Replica> World<'_, R> {
         }
         // As after any fault, the cluster gets time before it must answer again or keep its leader.
         if fired {
-            self.observers.disturb();
+            self.observers.touch(self.effects.fault_points.node);
             self.observers.note_fault(ActiveFault::FaultPoint(self.effects.fault_points.node));
         }
     }

@@ -160,6 +160,7 @@ impl<R: Replica> World<'_, R> {
             let sensible = self.is_sensible(&view.membership, &changes);
             if changes.is_empty() && settled {
                 let mut goal = self.operators.goals.swap_remove(place);
+                self.observers.judge.note_change();
                 // Another request may have added a server again, by an entry that has not taken effect yet.
                 if let Some(written) = self.last_written_membership(leader) {
                     goal.remove.retain(|node| !written.contains(*node));
@@ -227,7 +228,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Sends an instruction to a node, which receives it at once.
     fn instruct(&mut self, node: NodeId, instruction: Instruction) {
-        self.observers.disturb();
+        self.observers.touch(node);
         if let Instruction::ChangeMembership(changes) = &instruction
             && self.declaration.design.removal_is_final
         {

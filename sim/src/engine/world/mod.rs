@@ -285,7 +285,7 @@ impl<'a, R: Replica> World<'a, R> {
         let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
         assert!(self.observers.now <= now, "virtual time never goes back");
         let before = std::mem::replace(&mut self.observers.now, now);
-        if self.observers.judge.watches_time() {
+        if self.observers.judge.watches_time(now) {
             let (judge, run) = self.judge();
             judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
         }

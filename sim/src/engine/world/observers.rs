@@ -2,6 +2,7 @@
 
 use super::{Options, Stop};
 use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
+use crate::base::node_sets::only;
 use crate::base::observation::Fact;
 use crate::base::time::Time;
 use crate::checking::Observation;
@@ -13,6 +14,7 @@ use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Firing, Replica};
 use crate::scenario::model::Action;
 use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
 
 type Command<R> = <<R as Replica>::Application as Application>::Command;
 
@@ -67,9 +69,9 @@ impl<R: Replica> Observers<R> {
         self.judge.observe(Observation::Fact(fact))
     }
 
-    /// Notes a fault, a repair or an instruction of an operator that may be the reason for a change of leader.
-    pub(super) fn disturb(&mut self) {
-        self.judge.disturb(self.now);
+    /// See [`Judge::touch`].
+    pub(super) fn touch(&mut self, node: NodeId) {
+        self.judge.touch(only(node), self.now);
     }
 
     /// Notes a fault that may be over before the event is.

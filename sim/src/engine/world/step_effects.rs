@@ -64,7 +64,7 @@ impl<R: Replica> World<'_, R> {
         if syncs_at_once {
             return self.sync_at_once(node);
         }
-        self.begin_sync(node);
+        self.begin_sync(node)?;
         self.arm_timer(node);
         Ok(())
     }
@@ -131,9 +131,9 @@ impl<R: Replica> World<'_, R> {
             self.observers.judge.scenario_use.note_sent(facts.kind);
         }
         let route = self.network.route(now, &facts, self.random);
-        if self.observers.judge.follows_faults() {
+        if !self.observers.judge.ignores(now, &route) {
             let (judge, run) = self.judge();
-            judge.note_route(&run, from, to, route);
+            judge.on_route(&run, (from, to), now, route)?;
         }
         if route.decided_by_rule {
             self.counts.fault(FaultKind::Rule);

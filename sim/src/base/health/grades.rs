@@ -1,0 +1,133 @@
+//! The grades of hosts and links, and the mishaps of single messages and syncs.
+
+use crate::base::excuse::Excuse;
+use crate::base::node_sets::{Nodes, only};
+use crate::base::observation::Environment;
+use crate::base::time::Span;
+use seaworthy_core::types::NodeId;
+
+/// The state of a host, the worst first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum HostGrade {
+    /// Its node is down or paused.
+    #[default]
+    Stopped,
+    /// Its syncs are usually late.
+    SlowDisk,
+    /// Its processor is slow, or a fault point keeps firing.
+    Slow,
+    Reliable,
+}
+
+/// The state of one direction of a link, the worst first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LinkGrade {
+    /// No message passes.
+    #[default]
+    Blocked,
+    /// Many messages are lost, or a rule picks some to drop.
+    Leaky,
+    /// Messages are usually late.
+    Slow,
+    /// A few messages may be lost by chance. Until one is, this is as good as the next grade.
+    Lossy,
+    Reliable,
+}
+
+/// The grades of a whole cluster, until a fault begins or ends.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Grades {
+    /// Each with the usual longest time of a sync. Node n is at position n - 1.
+    pub(crate) hosts: Vec<(HostGrade, Span)>,
+    /// Each with the usual longest time of a message; by sender, then receiver.
+    pub(crate) links: Vec<(LinkGrade, Span)>,
+    /// The hosts at which something has just happened that no grade shows, such as a jump of the clock.
+    pub(crate) touched: Nodes,
+    /// Whether a leader has no lasting reason to lose its leadership.
+    pub(crate) is_calm: bool,
+}
+
+/// Something that has gone wrong once, which the grade of its host or link does not promise.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Mishap {
+    LostMessage {
+        from: NodeId,
+        to: NodeId,
+    },
+    LateMessage {
+        from: NodeId,
+        to: NodeId,
+    },
+    /// A message is not late, but too slow for a heartbeat; or a late copy of it is under way.
+    SlowHeartbeat,
+    LateSync(NodeId),
+}
+
+impl Mishap {
+    /// Its host, or the two ends of its link; `None` if it matters only to the stability of a leader.
+    pub(crate) fn hosts(self) -> Option<Nodes> {
+        match self {
+            Self::LostMessage { from, to } | Self::LateMessage { from, to } => Some(only(from) | only(to)),
+            Self::SlowHeartbeat => None,
+            Self::LateSync(node) => Some(only(node)),
+        }
+    }
+
+    pub(crate) fn excuse(self) -> Excuse {
+        match self {
+            Self::LostMessage { .. } => Excuse::LostMessages,
+            Self::LateMessage { .. } | Self::SlowHeartbeat => Excuse::SlowLink,
+            Self::LateSync(_) => Excuse::SlowHost,
+        }
+    }
+}
+
+impl HostGrade {
+    pub(super) fn excuse(self) -> Option<Excuse> {
+        match self {
+            Self::Stopped => Some(Excuse::HostDown),
+            Self::SlowDisk | Self::Slow => Some(Excuse::SlowHost),
+            Self::Reliable => None,
+        }
+    }
+}
+
+impl LinkGrade {
+    /// Whether a message usually arrives in time.
+    pub(crate) fn is_usable(self) -> bool {
+        self.excuse().is_none()
+    }
+
+    pub(super) fn excuse(self) -> Option<Excuse> {
+        match self {
+            Self::Blocked => Some(Excuse::CutLink),
+            Self::Leaky => Some(Excuse::LostMessages),
+            Self::Slow => Some(Excuse::SlowLink),
+            Self::Lossy | Self::Reliable => None,
+        }
+    }
+}
+
+impl Grades {
+    /// The released description of so many nodes. It never promises that a host is fast, or that a link loses nothing.
+    pub(super) fn of(environment: &Environment, nodes: usize) -> Self {
+        let facts = |place: usize| environment.hosts.get(place).copied().unwrap_or_default();
+        let host = |place| match (facts(place).responds, facts(place).disk_works) {
+            (false, _) => HostGrade::Stopped,
+            (true, false) => HostGrade::SlowDisk,
+            (true, true) => HostGrade::Slow,
+        };
+        let link =
+            |from: usize, to| match (facts(to).hears >> from & 1, facts(to).hears_eventually >> from & 1) {
+                (1, _) => LinkGrade::Lossy,
+                (_, 1) => LinkGrade::Slow,
+                _ => LinkGrade::Blocked,
+            };
+        Self {
+            hosts: (0..nodes).map(|place| (host(place), Span::ZERO)).collect(),
+            links: (0..nodes * nodes).map(|place| (link(place / nodes, place % nodes), Span::ZERO)).collect(),
+            touched: Nodes::MAX,
+            is_calm: environment.undisturbed_since.is_some(),
+        }
+    }
+}

@@ -1,0 +1,274 @@
+//! The health of the hosts and links of a run: one grade for each, and the last fault that has touched it.
+//!
+//! A checker of progress asks about just the hosts and links that it relies on. So a fault excuses nothing elsewhere, and
+//! a setting or a rule that has touched no message excuses nothing at all.
+
+mod thresholds;
+mod grades;
+
+#[cfg(test)]
+pub(crate) mod tests;
+
+pub(crate) use grades::{Grades, HostGrade, LinkGrade, Mishap};
+pub(crate) use thresholds::Thresholds;
+
+use crate::base::excuse::Excuse;
+use crate::base::node_sets::{Nodes, members, only};
+use crate::base::observation::Environment;
+use crate::base::time::{Span, Time};
+use seaworthy_core::types::NodeId;
+
+/// What faults have done to a cluster so far.
+#[derive(Clone, Debug)]
+pub(crate) struct Health {
+    /// Node n is at position n - 1.
+    hosts: Vec<Part<HostGrade>>,
+    /// By sender, then receiver.
+    links: Vec<Part<LinkGrade>>,
+    /// The nodes that run and are not paused.
+    pub(crate) responding: Nodes,
+    /// The nodes whose hosts have been slow at any time.
+    pub(crate) were_slow: Nodes,
+    /// When a fault last began or ended anywhere, or an operator acted. Mishaps do not count.
+    pub(crate) changed_at: Time,
+    /// See [`Grades::is_calm`].
+    is_calm: bool,
+    /// The last thing that may have made a leader lose its leadership.
+    disturbance: LastFault,
+}
+
+/// A host, or one direction of a link.
+#[derive(Clone, Copy, Debug, Default)]
+struct Part<G> {
+    grade: G,
+    /// The usual longest time of a sync or a message.
+    duration: Span,
+    fault: LastFault,
+    /// When anything but a lost message last happened to it.
+    changed_at: Time,
+}
+
+/// The last fault of some hosts and links. A later one is greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct LastFault {
+    /// Its end, which may lie in the future.
+    pub(crate) until: Time,
+    excuse: Excuse,
+}
+
+impl Default for LastFault {
+    /// The start of the run.
+    fn default() -> Self {
+        Self { until: Time::ZERO, excuse: Excuse::ShortRun }
+    }
+}
+
+impl LastFault {
+    const LASTS: Time = Time(u64::MAX);
+
+    /// Something that has happened at this time, and is over.
+    pub(crate) fn at(until: Time, excuse: Excuse) -> Self {
+        if until == Time::ZERO { Self::default() } else { Self { until, excuse } }
+    }
+
+    /// A fault or a repair that has changed something at this time.
+    pub(crate) fn change(at: Time) -> Self {
+        Self::at(at, Excuse::FrequentFaults)
+    }
+
+    /// Whether its end is not known yet.
+    pub(crate) fn lasts(self) -> bool {
+        self.until == Self::LASTS
+    }
+
+    /// Whether it has been over for so long by `now`.
+    pub(crate) fn is_over_for(self, span: Span, now: Time) -> Result<(), Excuse> {
+        if self.until + span <= now { Ok(()) } else { Err(self.excuse) }
+    }
+}
+
+impl<G> Part<G> {
+    fn regrade(&mut self, at: Time, (grade, duration): (G, Span), excuse: Option<Excuse>, has_changed: bool) {
+        (self.grade, self.duration) = (grade, duration);
+        match excuse {
+            Some(excuse) => self.fault = LastFault { until: LastFault::LASTS, excuse },
+            None if self.fault.lasts() => self.fault = LastFault::at(at, self.fault.excuse),
+            None => {}
+        }
+        if has_changed {
+            self.changed_at = self.changed_at.max(at);
+        }
+    }
+
+    fn delay(&mut self, fault: LastFault) {
+        (self.fault, self.changed_at) = (self.fault.max(fault), self.changed_at.max(fault.until));
+    }
+
+    fn last_event(&self) -> LastFault {
+        self.fault.max(LastFault::change(self.changed_at))
+    }
+}
+
+impl Health {
+    /// So many nodes, of which none has started.
+    pub(crate) fn new(nodes: usize) -> Self {
+        Self {
+            hosts: vec![Part::default(); nodes],
+            links: vec![Part::default(); nodes * nodes],
+            responding: 0,
+            were_slow: 0,
+            changed_at: Time::ZERO,
+            is_calm: false,
+            disturbance: LastFault::default(),
+        }
+    }
+
+    /// Takes the grades from `at` on. Returns whether that has changed anything.
+    pub(crate) fn regrade(&mut self, at: Time, grades: &Grades) -> bool {
+        let mut any = false;
+        self.responding = 0;
+        for (place, (host, &(grade, sync))) in self.hosts.iter_mut().zip(&grades.hosts).enumerate() {
+            let has_changed =
+                (host.grade, host.duration) != (grade, sync) || grades.touched >> place & 1 == 1;
+            host.regrade(at, (grade, sync), grade.excuse(), has_changed);
+            self.responding |= Nodes::from(grade != HostGrade::Stopped) << place;
+            self.were_slow |= Nodes::from(grade.excuse() == Some(Excuse::SlowHost)) << place;
+            any |= has_changed;
+        }
+        for (link, &(grade, latency)) in self.links.iter_mut().zip(&grades.links) {
+            let has_changed = (link.grade.excuse(), link.duration) != (grade.excuse(), latency);
+            link.regrade(at, (grade, latency), grade.excuse(), has_changed);
+            any |= has_changed;
+        }
+        if grades.touched != 0 || !self.is_calm {
+            self.disturbance = self.disturbance.max(LastFault::change(at));
+        }
+        self.is_calm = grades.is_calm;
+        if any {
+            self.changed_at = at;
+        }
+        any
+    }
+
+    /// The same for the released description.
+    pub(crate) fn adopt(&mut self, at: Time, environment: &Environment) {
+        self.regrade(at, &Grades::of(environment, self.hosts.len()));
+        self.disturbance = LastFault::change(environment.undisturbed_since.unwrap_or(at));
+    }
+
+    /// Notes a mishap that ends at `until`.
+    pub(crate) fn note(&mut self, mishap: Mishap, until: Time) {
+        let fault = LastFault::at(until, mishap.excuse());
+        match mishap {
+            Mishap::LostMessage { from, to } => {
+                let place = self.place(from, to);
+                self.links[place].fault = self.links[place].fault.max(fault);
+            }
+            Mishap::LateMessage { from, to } => {
+                let place = self.place(from, to);
+                self.links[place].delay(fault);
+            }
+            Mishap::SlowHeartbeat => {}
+            // It is no disturbance: neither a leader nor its followers need a disk to hear each other.
+            Mishap::LateSync(node) => {
+                self.were_slow |= only(node);
+                return self.hosts[position(node)].delay(fault);
+            }
+        }
+        self.disturbance = self.disturbance.max(fault);
+    }
+
+    /// All nodes.
+    pub(crate) fn nodes(&self) -> Nodes {
+        Nodes::MAX.unbounded_shr(Nodes::BITS - self.hosts.len() as u32)
+    }
+
+    pub(crate) fn host(&self, node: NodeId) -> HostGrade {
+        self.hosts[position(node)].grade
+    }
+
+    pub(crate) fn link(&self, from: NodeId, to: NodeId) -> LinkGrade {
+        self.links[self.place(from, to)].grade
+    }
+
+    /// The worse direction between two nodes.
+    pub(crate) fn between(&self, one: NodeId, other: NodeId) -> LinkGrade {
+        self.link(one, other).min(self.link(other, one))
+    }
+
+    /// The last fault or mishap of one host.
+    pub(crate) fn last_fault_of_host(&self, node: NodeId) -> LastFault {
+        self.hosts[position(node)].fault
+    }
+
+    /// The same for two hosts and the links between them.
+    #[inline]
+    pub(crate) fn last_fault_of_pair(&self, one: NodeId, other: NodeId) -> LastFault {
+        let link = |from, to| self.links[self.place(from, to)].fault;
+        self.last_fault_of_host(one)
+            .max(self.last_fault_of_host(other))
+            .max(link(one, other))
+            .max(link(other, one))
+    }
+
+    /// When anything but a lost message last happened to two hosts or the links between them.
+    pub(crate) fn last_change_of_pair(&self, one: NodeId, other: NodeId) -> Time {
+        let of_end =
+            |from, to| self.hosts[position(from)].changed_at.max(self.links[self.place(from, to)].changed_at);
+        of_end(one, other).max(of_end(other, one))
+    }
+
+    /// The last fault, mishap or change of these hosts and the links between them.
+    pub(crate) fn last_event(&self, set: Nodes) -> LastFault {
+        let of_hosts = members(set).map(|node| self.hosts[position(node)].last_event());
+        of_hosts.chain(self.links_within(set).map(Part::last_event)).max().unwrap_or_default()
+    }
+
+    /// When another node last began or ceased to reach one of these. Only for a set that no other node reaches.
+    pub(crate) fn last_change_around(&self, set: Nodes) -> Time {
+        let change = |inside, outside| {
+            let [one, other] =
+                [(inside, outside), (outside, inside)].map(|(from, to)| &self.links[self.place(from, to)]);
+            let cut_at = one.changed_at.max(other.changed_at);
+            let is_cut = one.grade.max(other.grade) == LinkGrade::Blocked;
+            let host = &self.hosts[position(outside)];
+            match (is_cut, host.grade == HostGrade::Stopped) {
+                (true, true) => cut_at.min(host.changed_at),
+                (true, false) => cut_at,
+                (false, _) => host.changed_at,
+            }
+        };
+        let pairs = members(set)
+            .flat_map(|inside| members(self.nodes() & !set).map(move |outside| (inside, outside)));
+        pairs.map(|(inside, outside)| change(inside, outside)).max().unwrap_or_default()
+    }
+
+    /// The last thing that may have made a leader lose its leadership.
+    pub(crate) fn last_disturbance(&self) -> LastFault {
+        if self.is_calm {
+            return self.disturbance;
+        }
+        let fault = self.last_event(self.nodes());
+        if fault.lasts() { fault } else { LastFault::change(LastFault::LASTS) }
+    }
+
+    /// How long a message and a sync usually take at most among these nodes, twice each.
+    pub(crate) fn round_trip(&self, set: Nodes) -> Span {
+        let sync = members(set).map(|node| self.hosts[position(node)].duration).max().unwrap_or_default();
+        let latency = self.links_within(set).map(|link| link.duration).max().unwrap_or_default();
+        Span(latency.0.saturating_add(sync.0).saturating_mul(2))
+    }
+
+    fn links_within(&self, set: Nodes) -> impl Iterator<Item = &Part<LinkGrade>> {
+        members(set)
+            .flat_map(move |from| members(set & !only(from)).map(move |to| &self.links[self.place(from, to)]))
+    }
+
+    fn place(&self, from: NodeId, to: NodeId) -> usize {
+        position(from) * self.hosts.len() + position(to)
+    }
+}
+
+fn position(node: NodeId) -> usize {
+    node.get() as usize - 1
+}
