@@ -39,6 +39,7 @@ type System struct {
 
 	// For other systems.
 	AnswersEveryRequest bool `json:"answers_every_request,omitempty"`
+	RecoversAnswerRate  bool `json:"recovers_answer_rate,omitempty"`
 
 	Guarantee         Guarantee `json:"guarantee,omitempty"`
 	NoClients         bool      `json:"-"`

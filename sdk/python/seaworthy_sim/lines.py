@@ -35,6 +35,7 @@ class Hello(TypedDict, total=False):
     removal_is_final: bool
     learners_campaign: bool
     answers_every_request: bool
+    recovers_answer_rate: bool
     initial_logs: bool
 
     # For other systems.

@@ -28,6 +28,7 @@ export interface Hello {
   removal_is_final?: boolean;
   learners_campaign?: boolean;
   answers_every_request?: boolean;
+  recovers_answer_rate?: boolean;
   initial_logs?: boolean;
 
   // For other systems.

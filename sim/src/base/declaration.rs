@@ -113,7 +113,12 @@ impl Declaration {
 
     /// Whether a property applies to the system, and is not switched off.
     pub(crate) fn checks(&self, property: Property) -> bool {
-        let has = |need: &Need| match need {
+        property.definition().is_none_or(|row| self.has_all(row.needs)) && !self.unchecked.contains(property)
+    }
+
+    /// Whether the system shows, supports and promises all of this.
+    pub(crate) fn has_all(&self, needs: &[Need]) -> bool {
+        needs.iter().all(|need| match need {
             Need::AppliedEntries => self.capabilities.shows != Shows::Answers,
             Need::RaftState => self.capabilities.shows_raft_state(),
             Need::FollowerReads => self.capabilities.has(Feature::FollowerReads),
@@ -123,9 +128,8 @@ impl Declaration {
             Need::Convergence => self.converges,
             Need::ReadYourWrites => self.read_your_writes,
             Need::MonotonicReads => self.monotonic_reads,
-        };
-        property.definition().is_none_or(|row| row.needs.iter().all(has))
-            && !self.unchecked.contains(property)
+            Need::SteadyRate => self.design.recovers_answer_rate,
+        })
     }
 
     pub(crate) fn has_sessions(&self) -> bool {

@@ -29,6 +29,7 @@ pub struct Design {
     pub(crate) removal_is_final: bool,
     pub(crate) learners_campaign: bool,
     pub(crate) answers_every_request: bool,
+    pub(crate) recovers_answer_rate: bool,
     pub(crate) timeouts: Option<Timeouts>,
     /// Numbers of voters; empty for any.
     pub(crate) cluster_sizes: Vec<u64>,
@@ -100,6 +101,11 @@ impl Design {
     /// declaration, only a steady leader must reply.
     pub fn answers_every_request(self) -> Self {
         Self { answers_every_request: true, ..self }
+    }
+
+    /// Ten election timeouts after its faults have ended, a cluster answers writes at least half as often as before them.
+    pub fn recovers_answer_rate(self) -> Self {
+        Self { recovers_answer_rate: true, ..self }
     }
 
     /// The system has these timeouts, whatever a scenario sets. Random and bundled scenarios are scaled to them.

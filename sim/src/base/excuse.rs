@@ -28,7 +28,7 @@ impl Excuse {
     pub(crate) fn words(self) -> &'static str {
         match self {
             Self::ShortRun => "too short a run",
-            Self::NoOccasion => "no request or event of its kind",
+            Self::NoOccasion => "nothing to judge",
             Self::Settings => "ruled out by the scenario's settings",
             Self::FrequentFaults => "too little time between faults",
             Self::LeaderChanges => "no steady leader",
@@ -38,7 +38,7 @@ impl Excuse {
             Self::CutLink => "a cut link",
             Self::SlowLink => "late messages",
             Self::LostMessages => "lost messages",
-            Self::NoAnswer => "no answer",
+            Self::NoAnswer => "no client got an answer",
             Self::NoFollowers => "the leader shows no `followers`",
             Self::BrokenRule => "needs a rule that is broken and switched off",
             Self::SwitchedOff => "switched off",

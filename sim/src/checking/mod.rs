@@ -152,7 +152,7 @@ impl Checkers {
             self.observed.unchecked.by_user.push(property);
         }
         if visibility == Visibility::Clients && self.without_raft_state.is_none() {
-            self.progress.requests_answered = None;
+            (self.progress.requests_answered, self.progress.answer_rate) = (None, None);
         }
         // A system without Raft's state shows less already.
         Self { visibility: self.visibility.max(visibility), ..self }
@@ -183,6 +183,11 @@ impl Checkers {
             Observation::Request(request) => self.on_client_request(request),
             Observation::Reply { at, node, token, refusal } => {
                 self.on_client_reply(at, node, token, refusal)?
+            }
+            Observation::SessionRefusal { node, request, has_ended } => {
+                let is_followed = self.visibility != Visibility::Clients;
+                let verdict = self.session_lifetime.on_refusal(node, request, has_ended);
+                return if is_followed { self.if_checked(verdict) } else { Ok(()) };
             }
             Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
             Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),

@@ -5,7 +5,7 @@ use crate::base::health::{Grades, Mishap};
 use crate::base::observation::Fact;
 use crate::base::time::Time;
 use seaworthy_core::raft::Refusal;
-use seaworthy_core::types::{EntryId, NodeId, Token};
+use seaworthy_core::types::{EntryId, NodeId, SessionId, Token};
 
 /// Something that has happened in a run. [`Fact`] is frozen, so every further kind is a variant here.
 #[derive(Clone, Copy, Debug)]
@@ -19,6 +19,13 @@ pub(crate) enum Observation<'a> {
         node: NodeId,
         token: Token,
         refusal: Option<&'a Refusal>,
+    },
+    /// A node has replied to `request`, a session and a number in it, that this session has ended; or else that a later
+    /// request of it has run.
+    SessionRefusal {
+        node: NodeId,
+        request: (SessionId, u64),
+        has_ended: bool,
     },
     /// The next step of `voter` handles a request for its vote, from a candidate whose log ends with `last`.
     VoteRequest {

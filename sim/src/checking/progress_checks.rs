@@ -2,7 +2,7 @@
 
 use super::Checkers;
 use super::progress::{
-    Availability, ClientRequest, LeaderStability, Patience, ProgressSettings, RequestsAnswered,
+    AnswerRate, Availability, ClientRequest, LeaderStability, Patience, ProgressSettings, RequestsAnswered,
     WhileFaultsLast,
 };
 use crate::base::capabilities::Shows;
@@ -41,6 +41,8 @@ impl Checkers {
         // A node that shows only answers may be catching up for any time.
         self.progress.while_faults_last =
             (declaration.capabilities.shows != Shows::Answers).then(|| WhileFaultsLast::new(nodes, settings));
+        self.progress.answer_rate =
+            declaration.checks(Property::ANSWER_RATE).then(|| AnswerRate::new(settings));
         let owes_replies = declaration.checks(Property::REQUESTS_ANSWERED)
             && declaration.checks(Property::Liveness)
             && !declaration.unchecked.names(rule::OPERATIONS_END);
@@ -64,6 +66,9 @@ impl Checkers {
         let environment = &mut self.observed.environment;
         if environment.health.regrade(at, grades) {
             environment.on_change();
+            if let Some(checker) = self.progress.answer_rate() {
+                checker.on_change(at);
+            }
             if let Some(checker) = &mut self.progress.requests_answered {
                 checker.on_change(at, &environment.health);
             }
@@ -72,6 +77,9 @@ impl Checkers {
 
     pub(super) fn on_mishap(&mut self, mishap: Mishap, until: Time) {
         self.observed.environment.health.note(mishap, until);
+        if let Some(checker) = self.progress.answer_rate().filter(|_| mishap.hosts().is_some()) {
+            checker.on_change(until);
+        }
         if let Some(checker) = &mut self.progress.requests_answered {
             checker.on_mishap(mishap, until);
         }
@@ -84,6 +92,9 @@ impl Checkers {
     }
 
     pub(super) fn on_client_request(&mut self, request: ClientRequest) {
+        if let Some(checker) = self.progress.answer_rate() {
+            checker.on_request(request);
+        }
         if let Some(checker) = &mut self.progress.requests_answered {
             checker.on_request(request);
         }
@@ -96,6 +107,9 @@ impl Checkers {
         token: Token,
         refusal: Option<&Refusal>,
     ) -> Result<(), Violation> {
+        if let Some(checker) = self.progress.answer_rate().filter(|_| refusal.is_none()) {
+            checker.on_answer(at, token, &self.observed.environment.health)?;
+        }
         let Some(checker) = &mut self.progress.requests_answered else { return Ok(()) };
         self.observed.unchecked.filter(checker.on_reply(at, node, token, refusal))
     }

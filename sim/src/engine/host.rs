@@ -65,8 +65,9 @@ pub(crate) struct Host<R: Replica> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PendingRequest {
     pub(crate) client: ClientId,
-    /// The session and the sequence number of the request; `None` for a read.
-    pub(crate) writes: Option<(SessionId, u64)>,
+    /// The session and the sequence number of the request.
+    pub(crate) id: (SessionId, u64),
+    pub(crate) is_write: bool,
 }
 
 /// The timer of a node. When the deadline moves to a later time the timer is left as it is: it fires too early once,

@@ -1,4 +1,4 @@
-//! The grades of hosts and links, and the mishaps of single messages and syncs.
+//! The grades of hosts and links, and the mishaps of single messages, syncs and pieces of work.
 
 use crate::base::excuse::Excuse;
 use crate::base::node_sets::{Nodes, only};
@@ -60,7 +60,8 @@ pub(crate) enum Mishap {
     },
     /// A message is not late, but too slow for a heartbeat; or a late copy of it is under way.
     SlowHeartbeat,
-    LateSync(NodeId),
+    /// A sync, a start or the work on a snapshot takes too long.
+    LateHost(NodeId),
 }
 
 impl Mishap {
@@ -69,7 +70,7 @@ impl Mishap {
         match self {
             Self::LostMessage { from, to } | Self::LateMessage { from, to } => Some(only(from) | only(to)),
             Self::SlowHeartbeat => None,
-            Self::LateSync(node) => Some(only(node)),
+            Self::LateHost(node) => Some(only(node)),
         }
     }
 
@@ -77,7 +78,7 @@ impl Mishap {
         match self {
             Self::LostMessage { .. } => Excuse::LostMessages,
             Self::LateMessage { .. } | Self::SlowHeartbeat => Excuse::SlowLink,
-            Self::LateSync(_) => Excuse::SlowHost,
+            Self::LateHost(_) => Excuse::SlowHost,
         }
     }
 }

@@ -170,7 +170,7 @@ impl Health {
             }
             Mishap::SlowHeartbeat => {}
             // It is no disturbance: neither a leader nor its followers need a disk to hear each other.
-            Mishap::LateSync(node) => {
+            Mishap::LateHost(node) => {
                 self.were_slow |= only(node);
                 return self.hosts[position(node)].delay(fault);
             }

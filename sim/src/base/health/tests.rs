@@ -59,7 +59,7 @@ fn a_chance_of_loss_is_no_fault_until_a_message_is_lost() {
 #[test]
 fn a_late_sync_excuses_its_host_and_disturbs_no_leader() {
     let mut health = healthy();
-    health.note(Mishap::LateSync(N2), Time(70));
+    health.note(Mishap::LateHost(N2), Time(70));
     assert_eq!([N1, N2].map(|node| health.last_fault_of_host(node).until), [Time::ZERO, Time(70)]);
     assert_eq!((health.last_disturbance().until, health.were_slow), (Time::ZERO, 0b010));
 }

@@ -20,8 +20,8 @@ pub(crate) struct Thresholds {
     pub(crate) custom_delay: Span,
     /// For a step without work: a hundred of them fit into a heartbeat interval.
     pub(crate) step: Span,
-    /// For encoding or decoding a state of [`Thresholds::LARGE_STATE`] bytes.
-    pub(crate) large_state: Span,
+    /// For encoding or decoding a state.
+    pub(crate) work: Span,
 }
 
 impl Thresholds {
@@ -29,8 +29,6 @@ impl Thresholds {
     pub(crate) const LOSS_PPM: u32 = 200_000;
     /// The greatest drift of a clock that disturbs no leader.
     pub(crate) const DRIFT_PPM: i64 = 100_000;
-    /// The size of a state that few runs exceed.
-    pub(crate) const LARGE_STATE: u64 = 64 << 10;
 
     pub(crate) fn new(Span(election_timeout): Span, Span(heartbeat_interval): Span) -> Self {
         Self {
@@ -40,7 +38,7 @@ impl Thresholds {
             heartbeat_delay: Span((election_timeout * 9 / 11).saturating_sub(heartbeat_interval) / 2),
             custom_delay: Span(election_timeout / 4),
             step: Span(heartbeat_interval / 100),
-            large_state: Span(election_timeout),
+            work: Span(election_timeout),
         }
     }
 }

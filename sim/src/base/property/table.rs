@@ -17,6 +17,8 @@ pub(crate) struct Definition {
     pub(crate) is_essential: bool,
     /// Whether it is shrunk like a property of [`System::eventually`](crate::System::eventually).
     pub(crate) is_eventual: bool,
+    /// Whether it judges nothing but what clients are answered.
+    pub(crate) judges_answers: bool,
     /// The statement for a system that is no Raft, if leaving out the source is not enough.
     without_raft: Option<&'static str>,
 }
@@ -33,11 +35,21 @@ pub(crate) enum Need {
     Convergence,
     ReadYourWrites,
     MonotonicReads,
+    SteadyRate,
 }
 
 impl Definition {
     const fn new(property: Property, name: &'static str, text: &'static str, needs: &'static [Need]) -> Self {
-        Self { property, name, text, needs, is_essential: false, is_eventual: false, without_raft: None }
+        Self {
+            property,
+            name,
+            text,
+            needs,
+            is_essential: false,
+            is_eventual: false,
+            judges_answers: false,
+            without_raft: None,
+        }
     }
 
     /// What must hold, with its source.
@@ -149,7 +161,7 @@ properties! {
         BoundedResources = "bounded_resources", needs [],
             without_raft: Some("The figures that a node reports stay within the configured limits.");
         /// All answers are consistent with one order of the operations that respects real time (Herlihy & Wing 1990).
-        Linearizability = "linearizability", needs [Linearizability];
+        Linearizability = "linearizability", needs [Linearizability], judges_answers: true;
         /// A stale read may return an old value, but never one that the key has not had.
         StaleReads = "stale_reads", needs [Linearizability];
         /// After the last fault there is soon a leader, every operation ends, and all members catch up.
@@ -189,16 +201,21 @@ properties! {
         /// (Shapiro et al. 2011).
         CONVERGENCE = "convergence", needs [Convergence], is_eventual: true;
         /// A convergent system keeps each update that it has acknowledged, unless a later update overrides it.
-        NO_LOST_UPDATES = "no_lost_updates", needs [Convergence, Clients], is_eventual: true;
+        NO_LOST_UPDATES = "no_lost_updates", needs [Convergence, Clients], is_eventual: true, judges_answers: true;
         /// A read reflects the earlier updates of its client (Terry et al. 1994). Only for a system that promises it.
-        READ_YOUR_WRITES = "read_your_writes", needs [ReadYourWrites];
+        READ_YOUR_WRITES = "read_your_writes", needs [ReadYourWrites], judges_answers: true;
         /// A read reflects the updates that earlier reads of its client have reflected (Terry et al. 1994). Only for a
         /// system that promises it.
-        MONOTONIC_READS = "monotonic_reads", needs [MonotonicReads];
+        MONOTONIC_READS = "monotonic_reads", needs [MonotonicReads], judges_answers: true;
         /// All nodes state the same value for each key of a fact, for the whole run. Only for a system that states facts.
         FACTS_AGREE = "facts_agree", needs [];
         /// A healthy node answers or refuses each request, and a steady leader does not refuse one request forever.
         REQUESTS_ANSWERED = "requests_answered", needs [Clients];
+        /// A client is told that its session has ended, or that its request is superseded, only if that is true (thesis §6.3).
+        SESSION_REFUSALS = "session_refusals", needs [RaftState, Clients];
+        /// Once the faults have ended, writes are answered at least half as often as before them. Only for a system that
+        /// declares `recovers_answer_rate`.
+        ANSWER_RATE = "answer_rate", needs [Clients, SteadyRate];
     }
 }
 

@@ -4,6 +4,9 @@
 //! The checker has a session table of its own. It decides about an entry when the first node applies it, and compares all
 //! nodes with that decision. Entries are decided in the order of the log: a node that skips some starts from the snapshot
 //! of another node, which has applied them.
+//!
+//! The same table judges what clients are told. A client knows its session only once that is open, and no session opens twice.
+//! So one that is open now has not ended before.
 
 use crate::base::property::{Property, Violation};
 use crate::base::sorted_map::{SortedMap, SortedSet};
@@ -93,6 +96,28 @@ impl SessionLifetime {
         Err(violation(Property::SessionLifetime, node, detail))
     }
 
+    /// A node has told a client that its session `has_ended`, or else that a later request of it has run.
+    pub(crate) fn on_refusal(
+        &self,
+        node: NodeId,
+        (id, sequence): (SessionId, u64),
+        has_ended: bool,
+    ) -> Result<(), Violation> {
+        let Some(Session { last_use, latest }) = self.open.get(&id) else { return Ok(()) };
+        let detail = if has_ended {
+            format!(
+                "{node} told a client that session {id} has ended, but it is open, and was last used at index {last_use}"
+            )
+        } else if *latest <= Some(sequence) {
+            format!(
+                "{node} told a client that request {sequence} of session {id} is superseded, but no later one has run"
+            )
+        } else {
+            return Ok(());
+        };
+        Err(violation(Property::SESSION_REFUSALS, node, detail))
+    }
+
     /// Decides about the request in the entry `now`, which is the next one that holds a request.
     fn decide(&mut self, limits: Limits, now: LogIndex, (id, sequence): (SessionId, u64)) -> Decision {
         let lifetime = limits.session_lifetime.get();
@@ -170,6 +195,19 @@ mod tests {
         use Decision::*;
         let requests = [(1, 0, 1), (2, 0, 2), (3, 1, 1), (4, 0, 3), (5, 1, 2), (6, 2, 1), (7, 4, 1)];
         assert_eq!(decisions(2, 99, &requests), [Opens, Opens, Runs, Opens, Runs, IsRefused, Runs]);
+    }
+
+    #[test]
+    fn a_refusal_must_be_true() {
+        let mut checker = SessionLifetime::new();
+        for (index, request) in (1..).zip([(0, 7), (1, 2)]) {
+            checker.decide(Limits::default(), LogIndex(index), (SessionId(request.0), request.1));
+        }
+        let is_true = |session, sequence, has_ended| {
+            checker.on_refusal(NodeId::new(1), (SessionId(session), sequence), has_ended).is_ok()
+        };
+        assert_eq!([is_true(1, 3, true), is_true(5, 3, true)], [false, true]);
+        assert_eq!([1, 2, 3].map(|sequence| is_true(1, sequence, false)), [true, false, false]);
     }
 
     #[test]

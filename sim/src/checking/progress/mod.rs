@@ -16,7 +16,9 @@ mod election_progress;
 mod client_request;
 mod requests_answered;
 mod repeated_refusals;
+mod answer_rate;
 
+pub(super) use answer_rate::AnswerRate;
 pub(super) use availability::Availability;
 pub use availability::Patience;
 pub(crate) use client_request::ClientRequest;
@@ -41,6 +43,7 @@ pub(super) struct ProgressCheckers {
     pub(super) availability: Option<Availability>,
     pub(super) leader_stability: Option<LeaderStability>,
     pub(super) requests_answered: Option<RequestsAnswered>,
+    pub(super) answer_rate: Option<AnswerRate>,
     pub(super) while_faults_last: Option<WhileFaultsLast>,
     /// Whether all faults have ended. Then `liveness` sets the deadline.
     pub(super) is_healed: bool,
@@ -62,6 +65,12 @@ impl ProgressCheckers {
         self.while_faults_last.as_mut().filter(|_| !self.is_healed)
     }
 
+    /// `None` after the last fault, which also ends the workload.
+    #[inline(always)]
+    pub(super) fn answer_rate(&mut self) -> Option<&mut AnswerRate> {
+        self.answer_rate.as_mut().filter(|_| !self.is_healed)
+    }
+
     /// Whether a property was judged in this run; `None` if it is none of these.
     pub(super) fn was_judged(&self, property: Property) -> Option<Result<(), Excuse>> {
         let lasting = self.while_faults_last.as_ref();
@@ -72,6 +81,7 @@ impl ProgressCheckers {
                 let checker = self.requests_answered.as_ref();
                 return Some(checker.map_or(Err(Excuse::SwitchedOff), |it| it.was_judged(self.is_healed)));
             }
+            Property::ANSWER_RATE => self.answer_rate.as_ref().map(|it| &it.attempts),
             Property::NODE_AVAILABILITY => {
                 lasting.and_then(|it| Some(&it.node_availability.as_ref()?.attempts))
             }

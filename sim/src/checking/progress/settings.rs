@@ -1,6 +1,5 @@
 //! What the checkers of progress know about the scenario.
 
-use crate::base::health::Thresholds;
 use crate::base::quorums::Quorums;
 use crate::base::time::Span;
 
@@ -25,9 +24,12 @@ pub(crate) struct ProgressSettings {
 }
 
 impl ProgressSettings {
+    /// The size of a state that few runs exceed.
+    pub(crate) const LARGE_STATE: u64 = 64 << 10;
+
     /// Whether a snapshot fits into a few messages.
     pub(super) fn snapshots_are_quick(&self) -> bool {
-        Thresholds::LARGE_STATE <= self.chunk_bytes
+        Self::LARGE_STATE <= self.chunk_bytes
     }
 
     pub(super) fn timeouts(&self, count: u64) -> Span {

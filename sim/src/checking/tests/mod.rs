@@ -9,7 +9,7 @@ mod designs;
 mod leases;
 mod leader_stability;
 mod availability;
-mod progress;
+pub(super) mod progress;
 mod requests_answered;
 mod appends_in_term;
 mod logs;

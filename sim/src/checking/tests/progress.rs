@@ -4,7 +4,7 @@ use super::scripted_cluster::ScriptedCluster;
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
+use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap};
 use crate::base::observation::{CarriedEntries, Fact, Promise, RequestKind};
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
@@ -12,14 +12,14 @@ use crate::checking::{Checkers, ProgressSettings};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{LogIndex, NodeId};
 
-const SETTINGS: ProgressSettings = ProgressSettings {
+pub(crate) const SETTINGS: ProgressSettings = ProgressSettings {
     quorums: crate::base::quorums::Quorums::MAJORITIES,
     timeout: Span(100),
     shortest_timeout: Span(50),
     timeout_spread: Span(50),
     pre_vote: true,
     followers_read: true,
-    chunk_bytes: Thresholds::LARGE_STATE,
+    chunk_bytes: ProgressSettings::LARGE_STATE,
     clients: 2,
 };
 

@@ -206,7 +206,16 @@ impl<R: Replica> Judge<R> {
         if takes <= limits.delay || limits.usual_sync < host.disk.sync.usual_longest() {
             return Ok(());
         }
-        self.on_mishap(Mishap::LateSync(host.id), host.sync_due)
+        self.on_mishap(Mishap::LateHost(host.id), host.sync_due)
+    }
+
+    /// A host has begun to encode or decode a state, which `takes` so long.
+    pub(crate) fn on_work(&mut self, node: NodeId, now: Time, takes: Span) -> Result<(), Stop> {
+        if takes <= self.grading.thresholds.work {
+            Ok(())
+        } else {
+            self.on_mishap(Mishap::LateHost(node), now + takes)
+        }
     }
 
     fn on_mishap(&mut self, mishap: Mishap, until: Time) -> Result<(), Stop> {
@@ -221,10 +230,7 @@ impl<R: Replica> Situation<'_, R> {
         } else if limits.usual_sync < host.disk.sync.usual_longest() || self.is_held_up_by_disk(host, limits)
         {
             HostGrade::SlowDisk
-        } else if !self.is_fast(host, limits)
-            || self.effects.fault_points.can_fire_again(host.id, self.now)
-            || limits.large_state < host.cpu.state_duration(Thresholds::LARGE_STATE)
-        {
+        } else if !self.is_fast(host, limits) || self.effects.fault_points.can_fire_again(host.id, self.now) {
             HostGrade::Slow
         } else {
             HostGrade::Reliable

@@ -16,6 +16,7 @@ mod time_limits;
 mod scenario_use;
 mod recovery;
 mod calm_period;
+mod excuses;
 mod verdict;
 
 pub(crate) use setup::patience;
@@ -60,6 +61,8 @@ pub(crate) struct Judge<R: Replica> {
     expectations: Expectations,
     pub(crate) scenario_use: ScenarioUse,
     last_completions: SortedMap<ClientId, Completion<Answer<R>>>,
+    /// Whether a client has begun an operation.
+    was_asked: bool,
     text: TextForm<R::Application>,
     /// By node.
     timeouts: Vec<RepeatedTimeouts>,
@@ -89,6 +92,7 @@ impl<R: Replica> Judge<R> {
             expectations: Expectations::new(scenario),
             scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             last_completions: SortedMap::new(),
+            was_asked: false,
             text: specification.text.clone(),
             timeouts: vec![RepeatedTimeouts::default(); nodes],
             grading: Grading::new(scenario),
@@ -147,6 +151,7 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'_, R>,
         event: &ClientEvent<R::Application>,
     ) -> Result<(), Stop> {
+        self.was_asked = true;
         if let HistoryEvent::Completed { client, completion, .. } = event {
             self.last_completions.insert(*client, completion.clone());
         }

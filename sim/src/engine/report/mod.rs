@@ -2,6 +2,7 @@
 
 mod json;
 mod reached;
+mod not_judged;
 mod text;
 
 #[cfg(test)]
@@ -13,6 +14,7 @@ use crate::base::property::{Property, PropertyRule, Violation};
 use crate::base::time::{Span, Time};
 pub(crate) use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
+pub(crate) use not_judged::NotJudged;
 pub use reached::Reached;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};

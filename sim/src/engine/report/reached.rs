@@ -1,5 +1,6 @@
-//! What a run has reached in the code of the system, and what it has not used of its scenario.
+//! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
+use super::NotJudged;
 use crate::base::shared_sort::tree_of;
 use crate::scenario::Unused;
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,8 @@ pub struct Reached {
     /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) cutoff_detail: Option<String>,
+    #[serde(flatten)]
+    pub(crate) not_judged: NotJudged,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub(crate) unused: Unused,
@@ -41,6 +44,7 @@ impl Reached {
     pub(crate) fn add(&mut self, other: &Self) {
         self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
         self.cutoff_detail = self.cutoff_detail.take().max(other.cutoff_detail.clone());
+        self.not_judged.add(&other.not_judged);
         for (sums, counts) in [
             (&mut self.marks, &other.marks),
             (&mut self.fault_points_asked, &other.fault_points_asked),

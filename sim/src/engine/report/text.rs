@@ -12,6 +12,9 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
         (Verdict::Ok, Some(found), _) => ("ok", format!("expected violation: {}", violation(found))),
         (Verdict::Ok, None, _) => match report.reached.why_unchecked() {
             Some(why) => ("UNCHECKED", why.to_owned()),
+            None if 0 < report.reached.not_judged.runs_without_answer => {
+                ("ok", "but no client got an answer".to_owned())
+            }
             None => ("ok", String::new()),
         },
         (Verdict::Violation, Some(found), _) => ("VIOLATION", violation(found)),

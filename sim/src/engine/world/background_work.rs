@@ -33,6 +33,7 @@ impl<R: Replica> World<'_, R> {
                 duration(work.bytes)
             };
             self.queue.schedule(self.observers.now + takes, event);
+            self.observers.judge.on_work(host.id, self.observers.now, takes)?;
             host.disk.begin_work(work.id, work.disk_operations);
         }
         self.observe_background_work(node)

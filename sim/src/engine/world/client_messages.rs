@@ -45,8 +45,11 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn send_reply(&mut self, node: usize, token: Token, result: ReplyOf<R>) {
         let host = &mut self.hosts[node];
         let from = host.id;
-        let Some(PendingRequest { client, writes }) = host.pending_requests.remove(&token) else { return };
-        if !R::CAPABILITIES.shows_raft_state() && writes.is_some() && result.is_ok() {
+        let Some(PendingRequest { client, id, is_write }) = host.pending_requests.remove(&token) else {
+            return;
+        };
+        let writes = is_write.then_some(id);
+        if !R::CAPABILITIES.shows_raft_state() && is_write && result.is_ok() {
             self.answered_last_write = Some(from);
         }
         let sent = self.observers.now.max(host.busy_until);

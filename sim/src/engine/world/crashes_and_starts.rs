@@ -95,8 +95,9 @@ impl<R: Replica> World<'_, R> {
         }
         host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
         if host.cpu.takes_time() {
-            host.busy_until =
-                self.observers.now + host.cpu.state_duration(R::state_size(host.disk.durable()));
+            let takes = host.cpu.state_duration(R::state_size(host.disk.durable()));
+            host.busy_until = self.observers.now + takes;
+            self.observers.judge.on_work(host.id, self.observers.now, takes)?;
         }
         host.incarnation += 1;
         // The state of the last incarnation must not count as the state before this step.

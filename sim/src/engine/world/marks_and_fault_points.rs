@@ -75,7 +75,6 @@ impl<R: Replica> World<'_, R> {
             (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
         let points = self.effects.fault_points.points.iter();
         Reached {
-            cutoff_detail: None,
             unused,
             nothing_checked,
             fault_points_asked: points
@@ -84,6 +83,7 @@ impl<R: Replica> World<'_, R> {
                 .collect(),
             fault_points_fired: points.map(|point| (point.name.clone(), point.fired)).collect(),
             marks: std::mem::take(&mut self.effects.marks).into_counts(),
+            ..Reached::default()
         }
     }
 }

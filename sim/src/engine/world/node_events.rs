@@ -80,20 +80,15 @@ impl<R: Replica> World<'_, R> {
             Event::Request { node: at, client, token, request, mode } => {
                 self.observers.note(Record::RequestDelivered { client, node: at });
                 let Request { session, sequence, operation } = &request;
-                let (asks, writes) = match operation {
-                    Operation::Command(command) if R::Application::is_read(command) => {
-                        (RequestKind::Read(mode), None)
-                    }
-                    Operation::Command(_) | Operation::Register => {
-                        let (session, sequence) = (*session, *sequence);
-                        (RequestKind::Write { session, sequence }, Some((session, sequence)))
-                    }
-                };
+                let is_write =
+                    !matches!(operation, Operation::Command(command) if R::Application::is_read(command));
+                let (now, id @ (session, sequence)) = (self.observers.now, (*session, *sequence));
+                let asks =
+                    if is_write { RequestKind::Write { session, sequence } } else { RequestKind::Read(mode) };
                 self.observers.observe(&Fact::Requested { node: at, token, asks })?;
-                let (now, id, is_write) = (self.observers.now, (*session, *sequence), writes.is_some());
                 let arrival = ClientRequest { at: now, node: at, token, client, id, is_write };
                 self.observers.judge.observe(Observation::Request(arrival))?;
-                self.hosts[node].pending_requests.insert(token, PendingRequest { client, writes });
+                self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
                 self.step_replica(node, Input::Request { token, request, mode })
             }
             // Such an instruction was sent before the other servers were shut down, and relies on them.

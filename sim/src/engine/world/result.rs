@@ -51,6 +51,8 @@ impl<R: Replica> World<'_, R> {
             other => other,
         });
         self.describe_end();
+        let (judge, run) = self.judge();
+        let not_judged = judge.not_judged(&run, &stop);
         let verdict = stop.verdict(self.scenario);
         let (violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),
@@ -78,6 +80,7 @@ impl<R: Replica> World<'_, R> {
             enabled_faults: self.scenario.enabled_faults(),
             reached: Reached {
                 cutoff_detail: cutoff.and_then(|cutoff| self.frequent_events(cutoff)),
+                not_judged,
                 ..self.take_reached()
             },
         };

@@ -8,6 +8,7 @@ use crate::engine::trace::{Detail, Record};
 use crate::interface::replica::{Replica, WriteFacts};
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::role::Role;
+use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Instant, LogIndex};
 
 impl<R: Replica> World<'_, R> {
@@ -49,7 +50,7 @@ impl<R: Replica> World<'_, R> {
     /// Reports a range of the writes, one of the applied entries, and one of the replies.
     #[inline(always)]
     fn observe_effects(&mut self, node: usize, start: [usize; 3], end: [usize; 3]) -> Result<(), Stop> {
-        let node = self.hosts[node].id;
+        let (node, requests) = (self.hosts[node].id, &self.hosts[node].pending_requests);
         for (_, write) in &self.effects.writes[start[0]..end[0]] {
             self.log.clear();
             self.observers.observe(&match R::describe_write(write, &mut self.log) {
@@ -86,6 +87,16 @@ impl<R: Replica> World<'_, R> {
             self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
             let (at, refusal) = (self.observers.now, result.as_ref().err());
             self.observers.judge.observe(Observation::Reply { at, node, token: *token, refusal })?;
+            if let Ok(outcome @ (Outcome::UnknownSession | Outcome::Superseded)) = result
+                && let Some(request) = requests.get(token)
+            {
+                let has_ended = matches!(outcome, Outcome::UnknownSession);
+                self.observers.judge.observe(Observation::SessionRefusal {
+                    node,
+                    request: request.id,
+                    has_ended,
+                })?;
+            }
         }
         Ok(())
     }

@@ -17,6 +17,7 @@ pub(super) struct DesignJson {
     removal_is_final: Option<bool>,
     learners_campaign: Option<bool>,
     answers_every_request: Option<bool>,
+    recovers_answer_rate: Option<bool>,
     timeouts: Option<TimeoutsJson>,
     cluster_sizes: Option<Vec<u64>>,
 }
@@ -48,6 +49,7 @@ impl From<DesignJson> for Design {
             removal_is_final: json.removal_is_final.unwrap_or(false),
             learners_campaign: json.learners_campaign.unwrap_or(false),
             answers_every_request: json.answers_every_request.unwrap_or(false),
+            recovers_answer_rate: json.recovers_answer_rate.unwrap_or(false),
             ..Self::new()
         };
         for QuorumsJson { voters, election, commit } in json.quorums.into_iter().flatten() {

@@ -169,6 +169,11 @@ public final class Hello {
         return set("answers_every_request", true);
     }
 
+    /** After its faults, a cluster soon answers writes at least half as often as before them. */
+    public Hello recoversAnswerRate() {
+        return set("recovers_answer_rate", true);
+    }
+
     /** For a Raft. With false, every run begins with empty disks. */
     public Hello initialLogs(boolean value) {
         return set("initial_logs", value);

@@ -1,0 +1,185 @@
+//! The rate of answers returns once the faults have ended. A cluster that stays slow for good answers every request in time
+//! for all other checkers.
+//!
+//! The checker compares two **periods** in which no fault or mishap touches any host or link. The first is the earliest with
+//! enough writes. The second begins a while after a fault has ended. The cluster is accused if it answers less than half as
+//! many writes per second in the second. Clients may just ask less often, and another leader may have slower links. So most of
+//! these writes must also wait much longer than those before, and longer than the latencies and syncs explain.
+
+use super::{ClientRequest, ProgressSettings};
+use crate::base::excuse::{Attempts, Excuse};
+use crate::base::health::Health;
+use crate::base::property::{Property, Violation};
+use crate::base::time::{Span, Time};
+use seaworthy_core::types::Token;
+
+/// The election timeouts that a cluster gets to recover, and the length of the second period.
+const TIMEOUTS: u64 = 10;
+
+/// The fewest writes in a period.
+const WRITES: u64 = 10;
+
+/// How many times as long a slow write waits as the mean one before.
+const SLOWDOWN: u64 = 4;
+
+/// The two periods.
+#[derive(Clone, Debug)]
+pub(crate) struct AnswerRate {
+    settings: ProgressSettings,
+    /// The writes without a reply, at most one per client.
+    open: Vec<ClientRequest>,
+    /// The first period, once a fault has ended it.
+    before: Option<Period>,
+    current: Option<Period>,
+    /// When a fault or mishap last began or ended anywhere.
+    changed_at: Time,
+    /// Until when no period can begin.
+    next_attempt: Time,
+    pub(super) attempts: Attempts,
+}
+
+/// The time from one answered write to another.
+#[derive(Clone, Copy, Debug)]
+struct Period {
+    began: Time,
+    ended: Time,
+    /// The writes after the first, and the sum of their waits.
+    writes: u64,
+    waits: u64,
+    /// The longest wait that is not slow, and the number of longer ones.
+    limit: Span,
+    slow_writes: u64,
+    round_trip: Span,
+}
+
+impl AnswerRate {
+    pub(crate) fn new(settings: ProgressSettings) -> Self {
+        Self {
+            settings,
+            open: Vec::new(),
+            before: None,
+            current: None,
+            changed_at: Time::ZERO,
+            next_attempt: Time::ZERO,
+            attempts: Attempts::default(),
+        }
+    }
+
+    /// A fault has begun or ended, or there was a mishap.
+    pub(crate) fn on_change(&mut self, at: Time) {
+        self.before = self.before.or(self.current.filter(|period| WRITES <= period.writes));
+        (self.current, self.changed_at) = (None, self.changed_at.max(at));
+    }
+
+    pub(crate) fn on_request(&mut self, request: ClientRequest) {
+        if request.is_write && self.next_attempt <= request.at {
+            self.open.retain(|open| open.client != request.client);
+            self.open.push(request);
+        }
+    }
+
+    /// A node has carried out a request.
+    pub(crate) fn on_answer(&mut self, at: Time, token: Token, health: &Health) -> Result<(), Violation> {
+        let Some(place) = self.open.iter().position(|open| open.token == token) else { return Ok(()) };
+        let wait = at - self.open.swap_remove(place).at;
+        let Some(period) = &mut self.current else {
+            if self.next_attempt <= at {
+                self.begin_period(at, health);
+            }
+            return Ok(());
+        };
+        (period.ended, period.writes, period.waits) = (at, period.writes + 1, period.waits + wait.0);
+        period.slow_writes += u64::from(period.limit < wait);
+        let is_complete = WRITES <= period.writes && period.began + self.settings.timeouts(TIMEOUTS) <= at;
+        let (Some(before), true) = (self.before, is_complete) else { return Ok(()) };
+        let after = self.current.take().expect("it is complete");
+        self.attempts.count(Ok(()));
+        let length = |period: Period| u128::from((period.ended - period.began).0);
+        let is_rare =
+            2 * u128::from(after.writes) * length(before) < u128::from(before.writes) * length(after);
+        if !is_rare || after.slow_writes <= after.writes / 2 {
+            return Ok(());
+        }
+        let [before, after] = [before, after].map(|period| {
+            let length = period.ended - period.began;
+            format!(
+                "{} writes in {length}, each after {} on average",
+                period.writes,
+                Span(period.waits / period.writes)
+            )
+        });
+        let detail = format!(
+            "no fault has touched a host or link for {}, but the cluster has answered only {after}; before the faults it \
+             answered {before}",
+            at - self.changed_at,
+        );
+        Err(Violation::new(Property::ANSWER_RATE, detail))
+    }
+
+    fn begin_period(&mut self, at: Time, health: &Health) {
+        let recovery = if self.before.is_some() { self.settings.timeouts(TIMEOUTS) } else { Span::ZERO };
+        let round_trip = health.round_trip(health.nodes());
+        let is_comparable = self.before.is_none_or(|before| round_trip <= before.round_trip);
+        let is_steady = health.last_event(health.nodes()).is_over_for(recovery, at);
+        if let Err(excuse) = is_steady.and(if is_comparable { Ok(()) } else { Err(Excuse::SlowLink) }) {
+            self.attempts.count(Err(excuse));
+            self.next_attempt = at + self.settings.timeout;
+            return;
+        }
+        // Each write may wait for a round trip of every other client.
+        let explained = round_trip.0.saturating_mul(u64::from(self.settings.clients) + 2);
+        let usual = self.before.map_or(0, |before| SLOWDOWN * (before.waits / before.writes));
+        let limit = Span(explained.max(usual).max(self.settings.shortest_timeout.0 / 8));
+        self.current =
+            Some(Period { began: at, ended: at, writes: 0, waits: 0, limit, slow_writes: 0, round_trip });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::health::{Grades, HostGrade};
+    use crate::base::history::ClientId;
+    use crate::checking::tests::progress::SETTINGS;
+    use seaworthy_core::types::{NodeId, SessionId};
+
+    /// Before a fault, a write comes every 10 ns and waits for 4. Afterwards it comes and waits as given. The result is whether
+    /// the cluster is accused, or why it is not judged.
+    fn is_accused(interval: u64, wait: u64, after: &Grades, end: u64) -> Result<bool, Excuse> {
+        let (mut checker, mut health) = (AnswerRate::new(SETTINGS), Health::new(3));
+        let down = Grades::healthy().with_host(2, HostGrade::Stopped);
+        let mut is_accused = false;
+        for (grades, times, interval, wait) in
+            [(&Grades::healthy(), 0..200, 10, 4), (&down, 200..300, 10, 4), (after, 300..end, interval, wait)]
+        {
+            health.regrade(Time(times.start), grades);
+            checker.on_change(Time(times.start));
+            for at in times.step_by(interval as usize) {
+                let (node, token, client) = (NodeId::new(1), Token(at), ClientId(1));
+                checker.on_request(ClientRequest {
+                    at: Time(at),
+                    node,
+                    token,
+                    client,
+                    id: (SessionId(1), at),
+                    is_write: true,
+                });
+                is_accused |= checker.on_answer(Time(at + wait), token, &health).is_err();
+            }
+        }
+        checker.attempts.result().map(|()| is_accused)
+    }
+
+    #[test]
+    fn a_cluster_is_accused_only_if_its_answers_are_both_rarer_and_slower() {
+        let healthy = &Grades::healthy();
+        assert_eq!(is_accused(30, 20, healthy, 3_000), Ok(true));
+        assert_eq!(is_accused(30, 4, healthy, 3_000), Ok(false), "the clients ask less often");
+        assert_eq!(is_accused(19, 18, healthy, 3_000), Ok(false), "it is more than half as fast");
+        assert_eq!(is_accused(30, 20, healthy, 2_200), Err(Excuse::HostDown));
+        assert_eq!(
+            is_accused(30, 20, &Grades::healthy().with_host(3, HostGrade::SlowDisk), 3_000),
+            Err(Excuse::SlowHost)
+        );
+    }
+}

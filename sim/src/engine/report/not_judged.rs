@@ -1,0 +1,99 @@
+//! The properties that a run or a sweep has not judged, and why.
+
+use crate::base::excuse::Excuse;
+use crate::base::property::Property;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most names that a line has for one excuse.
+const NAMES_MAX: usize = 8;
+
+/// The excuses of one run, or their sums. Properties that do not apply to the system are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct NotJudged {
+    /// For each property, the number of runs that have not judged it, by excuse.
+    #[serde(rename = "not_judged", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) excuses: BTreeMap<String, BTreeMap<Excuse, u64>>,
+    /// The properties that no run has judged; `None` without any run.
+    #[serde(rename = "never_judged", default, skip_serializing_if = "Option::is_none")]
+    never: Option<BTreeSet<String>>,
+    /// The runs in which clients have asked, and none got an answer.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(crate) runs_without_answer: u64,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+impl NotJudged {
+    /// Those of one run. Of several excuses for a property, the first counts.
+    pub(crate) fn of_run(excuses: impl Iterator<Item = (Property, Excuse)>, lacks_answer: bool) -> Self {
+        let (mut all, mut never) = (BTreeMap::new(), BTreeSet::new());
+        for (property, excuse) in excuses {
+            if never.insert(property.name().to_owned()) {
+                all.entry(property.name().to_owned()).or_insert_with(BTreeMap::new).insert(excuse, 1);
+            }
+        }
+        Self { excuses: all, never: Some(never), runs_without_answer: lacks_answer.into() }
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        for (name, counts) in &other.excuses {
+            match self.excuses.get_mut(name) {
+                Some(sums) => {
+                    counts.iter().for_each(|(excuse, count)| *sums.entry(*excuse).or_default() += count)
+                }
+                None => drop(self.excuses.insert(name.clone(), counts.clone())),
+            }
+        }
+        if let Some(others) = &other.never {
+            self.never.get_or_insert_with(|| others.clone()).retain(|name| others.contains(name));
+        }
+        self.runs_without_answer += other.runs_without_answer;
+    }
+
+    /// Each property that no run has judged, with its most frequent excuse.
+    pub(crate) fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
+        self.never.iter().flatten().filter_map(|name| {
+            let (excuse, _) = self.excuses.get(name)?.iter().max_by_key(|(_, count)| **count)?;
+            Some((name.as_str(), *excuse))
+        })
+    }
+
+    /// The same as text, such as `catch_up, answer_rate (lost messages); availability (no working quorum)`. `None` if every
+    /// property was judged.
+    pub(crate) fn text(&self) -> Option<String> {
+        let mut groups: BTreeMap<Excuse, Vec<&str>> = BTreeMap::new();
+        for (name, excuse) in self.never() {
+            groups.entry(excuse).or_default().push(name);
+        }
+        let group = |(excuse, names): (&Excuse, &Vec<&str>)| match names.len() {
+            ..=NAMES_MAX => format!("{} ({})", names.join(", "), excuse.words()),
+            count => format!("{count} properties ({})", excuse.words()),
+        };
+        (!groups.is_empty()).then(|| Vec::from_iter(groups.iter().rev().map(group)).join("; "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sweep_names_what_no_run_has_judged_and_counts_every_excuse() {
+        let run = |excuses: &[(Property, Excuse)]| NotJudged::of_run(excuses.iter().copied(), false);
+        let mut sweep = NotJudged::default();
+        sweep.add(&run(&[(Property::CATCH_UP, Excuse::CutLink), (Property::Availability, Excuse::NoQuorum)]));
+        assert_eq!(sweep.text().unwrap(), "catch_up (a cut link); availability (no working quorum)");
+        sweep.add(&NotJudged::default());
+        (0..2).for_each(|_| sweep.add(&run(&[(Property::CATCH_UP, Excuse::ShortRun)])));
+        assert_eq!(sweep.text().unwrap(), "catch_up (too short a run)");
+        assert_eq!(
+            serde_json::to_string(&sweep).unwrap(),
+            r#"{"not_judged":{"availability":{"no_quorum":1},"catch_up":{"short_run":2,"cut_link":1}},"never_judged":["catch_up"]}"#
+        );
+        sweep.add(&run(&[]));
+        assert_eq!(sweep.text(), None);
+    }
+}
