@@ -87,6 +87,10 @@ pub(super) fn check(
             print_now(&warnings.to_string());
         }
     }
+    if let Some(text) = summary.reached.not_judged.text().filter(|_| first.is_none()) {
+        // The test harness shows this only on request, because the test has passed.
+        eprintln!("never judged: {}", safe_text(&text));
+    }
     match first {
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
         None => match summary.reached.why_unchecked() {

@@ -1,9 +1,12 @@
 //! `--format junit`: one XML document, which CI systems can read.
 //!
 //! Each scenario is a test suite. Each failed seed is a test case; all passed seeds together are one test case, and so
-//! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds.
+//! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds. The suite
+//! `not judged` has a skipped test case for each property that no run has judged, and the count of each excuse.
 
 use super::human_output;
+use crate::base::serialized_name::serialized_name;
+use crate::engine::report::NotJudged;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
@@ -20,7 +23,7 @@ enum Case {
     Failure,
     /// The run could not be checked, or not to its end.
     Error,
-    /// The run was not started.
+    /// The run was not started, or the property not judged.
     Skipped,
 }
 
@@ -55,6 +58,9 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         let mut unchecked = Suite::default();
         unchecked.case("checks", "nothing was checked", &Case::Error, "unchecked", why);
         suites += &all.enclose("checks", unchecked);
+    }
+    if !summary.reached.not_judged.excuses.is_empty() {
+        suites += &all.enclose("not judged", of_excuses(&summary.reached.not_judged));
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(DECLARATION)?;
@@ -101,6 +107,25 @@ fn of_scenario<'a>(
     if tally.ok > 0 {
         let text = format!("{} of {} runs", tally.ok, tally.runs);
         suite.case(class, "passed seeds", &Case::Passed, "", &text);
+    }
+    suite
+}
+
+fn of_excuses(not_judged: &NotJudged) -> Suite {
+    let property =
+        |name: String, count: u64| format!("      <property name=\"{}\" value=\"{count}\"/>\n", Xml(&name));
+    let mut properties = property("runs_without_answer".to_owned(), not_judged.runs_without_answer);
+    for (name, counts) in &not_judged.excuses {
+        properties.extend(
+            counts
+                .iter()
+                .map(|(excuse, runs)| property(format!("{name}.{}", serialized_name(excuse)), *runs)),
+        );
+    }
+    let mut suite =
+        Suite { cases: format!("    <properties>\n{properties}    </properties>\n"), ..Suite::default() };
+    for (name, excuse) in not_judged.never() {
+        suite.case("not judged", name, &Case::Skipped, &serialized_name(&excuse), excuse.words());
     }
     suite
 }

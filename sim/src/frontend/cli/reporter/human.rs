@@ -7,7 +7,7 @@ use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
-use crate::frontend::cli::formats::{human_output, marks_output, sweep_coverage};
+use crate::frontend::cli::formats::{human_output, marks_output, not_judged_output, sweep_coverage};
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
@@ -28,7 +28,8 @@ impl Reporter for Human {
 
     fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport) -> io::Result<()> {
         human_output::run(output, report)?;
-        marks_output::print_run(output, &report.reached)
+        marks_output::print_run(output, &report.reached)?;
+        not_judged_output::print_run(output, report)
     }
 
     fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()> {
@@ -90,6 +91,7 @@ impl Reporter for Human {
         }
         marks_output::print_sweep(output, &summary.reached)?;
         human_output::untested_faults(output, summary)?;
+        not_judged_output::print_sweep(output, summary)?;
         human_output::undecided(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);
         if !is_quiet() {
