@@ -104,6 +104,12 @@ named_bugs! {
     SnapshotWithoutChecksum = "snapshot_without_checksum",
     /// Half of an even number of voters elect a leader and commit an entry.
     HalfElectsAndCommits = "half_elects_and_commits",
+    /// A deposed leader tells a client that its session has ended, although its successor has just opened it.
+    DeposedLeaderEndsSession = "deposed_leader_ends_session",
+    /// A follower that was silent once gets one message with entries in 200 ms, for the rest of the term.
+    BackoffNeverCleared = "backoff_never_cleared",
+    /// The answer to a slow installation of a snapshot is dropped, and the leader searches back entry by entry.
+    SlowInstallationIgnored = "slow_installation_ignored",
 }
 
 impl NamedBug {

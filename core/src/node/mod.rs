@@ -46,6 +46,7 @@ use crate::mark::{Mark, Marks};
 use crate::message::{Body, Message, SnapshotId};
 use crate::snapshot::Snapshot;
 use crate::types::{Instant, LogIndex, NodeId, Term, WriteSeq};
+use alloc::boxed::Box;
 use configurations::Configurations;
 use election_timer::ElectionTimer;
 use lease::LeaseGrant;
@@ -111,6 +112,8 @@ pub struct Node<B: Bugs = NoBugs> {
     heard_far_term: bool,
     /// Only an injected bug sets and reads it.
     takes_itself_for_voter: bool,
+    /// The same.
+    slow_followers: Option<Box<injected_bugs::SlowFollowers>>,
     /// The marks that were not taken yet.
     marks: Marks,
 }
@@ -152,6 +155,7 @@ impl<B: Bugs> Node<B> {
             blocks_candidate: false,
             heard_far_term: false,
             takes_itself_for_voter: false,
+            slow_followers: None,
             marks: Marks::default(),
             config,
             bugs,

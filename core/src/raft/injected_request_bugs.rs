@@ -10,7 +10,7 @@ use crate::input::ReadMode;
 use crate::kv::{Command, Store};
 use crate::node::Node;
 use crate::role::Role;
-use crate::state_machine::{ApplyResult, Operation, Request, StateMachine};
+use crate::state_machine::{ApplyResult, Operation, Outcome, Request, StateMachine};
 use crate::types::{Instant, LogIndex, Token};
 use core::any::Any;
 use core::mem::take;
@@ -33,6 +33,9 @@ impl<A: Application, B: Bugs> Raft<A, B> {
     pub(super) fn step_with_bugs(&mut self, now: Instant, mut input: Input<A>, effects: &mut Effects<A>) {
         let bugs = self.bugs;
         if let Input::Request { token, request, mode } = &mut input {
+            if NamedBug::DeposedLeaderEndsSession.is_in(bugs) && self.lacks_session_of_write(request) {
+                return effects.replies.push(Reply { token: *token, result: Ok(Outcome::UnknownSession) });
+            }
             self.distort_request(*token, request, mode, effects);
         }
         // Only a leader looks at the cache.
@@ -48,6 +51,13 @@ impl<A: Application, B: Bugs> Raft<A, B> {
         let kept = keeps_cache.then(|| take(&mut self.pending_requests));
         self.finish_step(effects);
         self.pending_requests.extend(kept.into_iter().flatten());
+    }
+
+    /// Whether this node leads, and the session of a write was opened beyond the end of its log.
+    fn lacks_session_of_write(&self, request: &Request<A::Command>) -> bool {
+        matches!(&request.operation, Operation::Command(command) if !A::is_read(command))
+            && self.node.role() == Role::Leader
+            && self.node.log().last().index.0 < request.session.0
     }
 
     fn distort_request(

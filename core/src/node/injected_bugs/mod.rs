@@ -12,6 +12,9 @@ mod replication;
 mod reads;
 mod membership_and_transfers;
 mod snapshots;
+mod slow_followers;
+
+pub(super) use slow_followers::SlowFollowers;
 
 use super::Node;
 use super::role_state::State;
@@ -99,6 +102,7 @@ impl<B: Bugs> Node<B> {
         self.count_learners_for_quorum();
         self.distort_votes(now, &before, &mut step);
         self.distort_replication(now, &before, &mut step);
+        self.slow_down_followers(now, &mut step);
         self.distort_reads(now, &before);
         self.distort_membership(now, &before, &mut step);
         effects.writes.append(&mut step.writes);
@@ -140,6 +144,7 @@ impl<B: Bugs> Node<B> {
         self.distort_vote_message(now, &mut message, effects)?;
         self.distort_append(now, &mut message, effects)?;
         self.count_learner_for_reads(&message);
+        self.ignore_slow_installation(now, &mut message, effects)?;
         self.distort_append_reply(now, &mut message, effects)?;
         self.distort_read_index(now, &message, effects)?;
         self.distort_timeout_now(now, &message, effects)?;

@@ -58,6 +58,7 @@ const NO_PROGRESS: &[Property] = &[
     Property::REQUESTS_ANSWERED,
     Property::CATCH_UP,
     Property::ELECTION_PROGRESS,
+    Property::ANSWER_RATE,
 ];
 
 const fn bug(

@@ -233,6 +233,14 @@ pub const BUGS: &[InjectedBug] = &[
         3,
     ),
     bug(
+        "deposed_leader_ends_session",
+        &[],
+        "a deposed leader tells a client that its session has ended, although its successor has just opened it",
+        "tigerbeetle#679",
+        &[P::SESSION_REFUSALS],
+        3,
+    ),
+    bug(
         "learner_confirms_read",
         &[],
         "the answer of a learner counts towards the quorum that confirms a read",

@@ -245,4 +245,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::APPENDS_IN_TERM],
         2,
     ),
+    bug(
+        "backoff_never_cleared",
+        &[],
+        "a follower that was silent once gets one message with entries in 200 ms, for the rest of the term",
+        "openraft#1723",
+        NO_PROGRESS,
+        3,
+    ),
 ];

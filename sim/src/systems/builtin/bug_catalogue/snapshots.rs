@@ -169,4 +169,12 @@ pub const BUGS: &[InjectedBug] = &[
         NO_PROGRESS,
         3,
     ),
+    bug(
+        "slow_installation_ignored",
+        &[],
+        "the answer to a slow installation of a snapshot is dropped, and the leader searches back entry by entry",
+        "ClickHouse#112405",
+        NO_PROGRESS,
+        3,
+    ),
 ];
