@@ -9,6 +9,7 @@ mod staged;
 pub(super) mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
+mod recoveries;
 mod storms;
 mod storage_histories;
 mod handovers;
@@ -94,14 +95,14 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 36, other: 24 },
+        shares: Shares { raft: 34, other: 24 },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
-        shares: Shares { raft: 12, other: 42 },
+        shares: Shares { raft: 12, other: 41 },
         applies_to: |_| true,
         write: leader_changes::write,
     }
@@ -139,6 +140,13 @@ generators! {
         shares: Shares { raft: 8, other: 3 },
         applies_to: |_| true,
         write: handovers::write,
+    }
+    RECOVERIES {
+        name: "recoveries",
+        description: "Random scenarios of few nodes under load, which must be as fast after short outages as before.",
+        shares: Shares { raft: 2, other: 1 },
+        applies_to: |_| true,
+        write: recoveries::write,
     }
     LOSS {
         name: "crash-test/loss",
