@@ -72,6 +72,10 @@ impl ElectionProgress {
             return Ok(());
         }
         self.next_check = at + self.settings.timeout;
+        if at < Time::ZERO + self.settings.timeouts(TIMEOUTS) {
+            self.attempts.count(Err(Excuse::ShortRun));
+            return Ok(());
+        }
         let mut candidates = members(observed.environment.health.responding);
         candidates.try_for_each(|node| self.check(observed, node, at, activation))
     }
@@ -85,10 +89,6 @@ impl ElectionProgress {
         activation: Activation,
     ) -> Result<(), Violation> {
         let least = self.settings.timeouts(TIMEOUTS);
-        if at < Time::ZERO + least {
-            self.attempts.count(Err(Excuse::ShortRun));
-            return Ok(());
-        }
         if at < self.active_at[position(candidate)] + least && !self.attempts.are_needed() {
             return Ok(());
         }

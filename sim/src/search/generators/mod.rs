@@ -95,7 +95,7 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 34, other: 24 },
+        shares: Shares { raft: 35, other: 24 },
         applies_to: |_| true,
         write: staged::write,
     }
@@ -144,7 +144,7 @@ generators! {
     RECOVERIES {
         name: "recoveries",
         description: "Random scenarios of few nodes under load, which must be as fast after short outages as before.",
-        shares: Shares { raft: 2, other: 1 },
+        shares: Shares { raft: 1, other: 1 },
         applies_to: |_| true,
         write: recoveries::write,
     }

@@ -18,7 +18,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.choose(&[PreVote(OneIn(2)), HeartbeatMillis(&[(20, 1), (30, 2)])]);
     script.scenario.cluster.check_quorum |= !script.draw.one_in(4);
     // The snapshot takes several election timeouts, and the log behind it grows long meanwhile.
-    let has_long_transfer = script.system.has(Feature::Snapshots) && script.draw.one_in(3);
+    let has_long_transfer = script.system.has(Feature::Snapshots) && script.draw.one_in(4);
     if has_long_transfer {
         script.choose(&[PreVote(Always), ChunkBytes(&[(2, 1), (4, 1)]), InflightMessages(&[(1, 1)])]);
         script.choose(&[SnapshotInterval(&[(1_000, 1)]), BatchEntries(&[(64, 1)])]);
@@ -26,17 +26,8 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.prepare_moves();
     script.start();
     script.schedule.wait(ROUNDS);
-    script.scenario.workload = Some(Workload {
-        clients: if has_long_transfer { 3 } else { script.draw.between(1, 2) as u32 },
-        keys: 8,
-        think_time: Distribution::Uniform { min: LATENCY, max: Span(3 * LATENCY.0) },
-        attempt_timeout: script.timeouts(4),
-        commands: tree_of([(CommandName::Set, 4), (CommandName::Get, 1)]),
-        reads: tree_of([(ReadModeName::Leader, 1), (ReadModeName::Follower, 3)]),
-        start: script.schedule.now,
-        ..Workload::default()
-    });
-    script.schedule.wait(script.timeouts(5));
+    script.scenario.workload = Some(workload(script, has_long_transfer));
+    script.schedule.wait(script.timeouts(if has_long_transfer { 1 } else { 5 }));
     let (first, others) = (script.victim, script.scenario.cluster.nodes - 1);
     let absent = if has_long_transfer || script.draw.one_in(4) { 1 } else { others };
     for turn in 0..absent {
@@ -50,5 +41,27 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.release(100);
         script.schedule.wait(script.timeouts(1));
     }
-    script.schedule.wait(script.time_to_notice(3));
+    script.schedule.wait(script.time_to_notice(if has_long_transfer { 0 } else { 3 }));
+}
+
+fn workload(script: &mut Script<'_>, has_long_transfer: bool) -> Workload {
+    let clients = script.draw.between(1, 2) as u32;
+    // Only the rate of answers needs many writes.
+    let pause = match script.system.declaration.design.recovers_answer_rate {
+        _ if has_long_transfer => LATENCY,
+        true => Span(3 * LATENCY.0),
+        false => script.timeouts(1),
+    };
+    // A client that reads at the node that lags would wait there.
+    let reads = (!has_long_transfer).then_some((CommandName::Get, 1));
+    Workload {
+        clients: if has_long_transfer { 4 } else { clients },
+        keys: 8,
+        think_time: Distribution::Uniform { min: Span(pause.0 / 5), max: pause },
+        attempt_timeout: script.timeouts(4),
+        commands: tree_of([(CommandName::Set, 4)].into_iter().chain(reads)),
+        reads: tree_of([(ReadModeName::Leader, 1), (ReadModeName::Follower, 3)]),
+        start: script.schedule.now,
+        ..Workload::default()
+    }
 }

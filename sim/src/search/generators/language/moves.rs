@@ -327,9 +327,10 @@ impl Script<'_> {
         self.leader = next;
     }
 
-    /// Writes at the leader, and then reads at the `old` one and at the victim.
+    /// Writes at the leader, and then reads at the `old` one and at the victim. The writer may move to the old one.
     pub(crate) fn probe(&mut self, old: u64) {
-        self.schedule.write(Target::Node(self.leader));
+        let writer = self.schedule.next_client();
+        self.schedule.write_as(writer, Target::Node(self.leader));
         self.schedule.wait(ROUNDS);
         let has_leases = self.scenario.cluster.lease_drift.is_some();
         let mode =
@@ -337,6 +338,9 @@ impl Script<'_> {
         self.schedule.read(Target::Node(old), mode);
         if self.draw.one_in(2) {
             self.schedule.read(Target::Node(self.victim), ReadModeName::Follower);
+        }
+        if self.varies(5) {
+            self.schedule.write_as(writer, Target::Node(old));
         }
         self.schedule.wait(Span(3 * LATENCY.0 / 2));
     }

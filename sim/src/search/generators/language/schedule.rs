@@ -180,7 +180,12 @@ impl<'a> Schedule<'a> {
 
     /// A new client writes a new value, and asks `node` first.
     pub(crate) fn write(&mut self, node: Target) {
-        self.write_as(self.operations + 1, node);
+        self.write_as(self.next_client(), node);
+    }
+
+    /// The number of a new client.
+    pub(crate) fn next_client(&self) -> u32 {
+        self.operations + 1
     }
 
     /// The same by a client that may have a session already, so that its first entry is the write itself.
