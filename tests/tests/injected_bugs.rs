@@ -18,6 +18,7 @@ use seaworthy_sim::raft_replica::RaftReplica;
 use seaworthy_sim::randomness::Randomness;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::run;
+use seaworthy_sim::scenario::scalar::Ppm;
 use seaworthy_sim::world::{Options, World};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
 use std::ops::Range;
@@ -163,6 +164,37 @@ fn each_of_these_rules_finds_the_bug_of_its_scenario() {
     }
 }
 
+/// A rule, a loss or a delay that touches no message changes neither the run nor its verdict.
+#[test]
+fn a_fault_that_touches_nothing_excuses_no_lack_of_progress() {
+    let of_progress = [
+        P::Availability,
+        P::NODE_AVAILABILITY,
+        P::CATCH_UP,
+        P::ELECTION_PROGRESS,
+        P::REQUESTS_ANSWERED,
+        P::ANSWER_RATE,
+    ];
+    let mut proofs = topic("injected");
+    proofs.retain(|(_, scenario)| expected_violation(scenario).is_some_and(|it| of_progress.contains(&it)));
+    assert!(11 <= proofs.len());
+    for (path, scenario) in proofs {
+        let property = expected_violation(&scenario);
+        for rule in [
+            r#"{"term": 999, "verdict": "drop"}"#,
+            r#"{"nth": 999999, "verdict": {"delay": "5s"}}"#,
+            r#"{"after": "1h", "verdict": "drop"}"#,
+        ] {
+            let mut scenario = scenario.clone();
+            scenario.rules.push(serde_json::from_str(rule).unwrap());
+            assert_eq!(run_bounded(&scenario, 0).violated(), property, "{path} with {rule}");
+        }
+        let mut unlikely = scenario.clone();
+        (unlikely.network.loss, unlikely.network.capacity) = (Ppm::new(1), Some(100_000));
+        assert_eq!(run_bounded(&unlikely, 0).violated(), property, "{path} with unlikely losses");
+    }
+}
+
 /// Schedules whose like few random runs draw. Each holds, and finds this bug with every seed.
 #[test]
 fn rare_schedules_find_the_bugs_that_they_are_made_for() {
@@ -275,6 +307,8 @@ fn proof(property: Property) -> Proof {
         P::NODE_AVAILABILITY => Scenario("sole-voter-ignores-read-index"),
         P::CATCH_UP => Scenario("compacts-past-sent-snapshot"),
         P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
+        P::SESSION_REFUSALS => Scenario("deposed-leader-ends-session"),
+        P::ANSWER_RATE => Scenario("backoff-never-cleared"),
         P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
         P::CONVERGENCE | P::NO_LOST_UPDATES | P::READ_YOUR_WRITES | P::MONOTONIC_READS => Proof::GossipSet,
         P::REQUESTS_ANSWERED => Scenario("new-leader-drops-reads"),

@@ -3,8 +3,8 @@
 //!
 //! The checker compares two **periods** in which no fault or mishap touches any host or link. The first is the earliest with
 //! enough writes. The second begins a while after a fault has ended. The cluster is accused if it answers less than half as
-//! many writes per second in the second. Clients may just ask less often, and another leader may have slower links. So most of
-//! these writes must also wait much longer than those before, and longer than the latencies and syncs explain.
+//! many writes per second in the second. Clients may just ask less often, and another leader may have slower links. So the mean
+//! write, and at least a quarter of all, must also wait much longer than before, and longer than latencies and syncs explain.
 
 use super::{ClientRequest, ProgressSettings};
 use crate::base::excuse::{Attempts, Excuse};
@@ -97,7 +97,7 @@ impl AnswerRate {
         let length = |period: Period| u128::from((period.ended - period.began).0);
         let is_rare =
             2 * u128::from(after.writes) * length(before) < u128::from(before.writes) * length(after);
-        if !is_rare || after.slow_writes <= after.writes / 2 {
+        if !is_rare || after.waits / after.writes <= after.limit.0 || after.slow_writes < after.writes / 4 {
             return Ok(());
         }
         let [before, after] = [before, after].map(|period| {

@@ -54,7 +54,7 @@ impl NotJudged {
     }
 
     /// Each property that no run has judged, with its most frequent excuse.
-    pub(crate) fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
+    fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
         self.never.iter().flatten().filter_map(|name| {
             let (excuse, _) = self.excuses.get(name)?.iter().max_by_key(|(_, count)| **count)?;
             Some((name.as_str(), *excuse))

@@ -20,14 +20,14 @@ pub(super) fn write(script: &mut Script<'_>) {
     // The snapshot takes several election timeouts, and the log behind it grows long meanwhile.
     let has_long_transfer = script.system.has(Feature::Snapshots) && script.draw.one_in(4);
     if has_long_transfer {
-        script.choose(&[PreVote(Always), ChunkBytes(&[(2, 1), (4, 1)]), InflightMessages(&[(1, 1)])]);
+        script.choose(&[PreVote(Always), ChunkBytes(&[(1, 1), (2, 1)]), InflightMessages(&[(1, 1)])]);
         script.choose(&[SnapshotInterval(&[(1_000, 1)]), BatchEntries(&[(64, 1)])]);
     }
     script.prepare_moves();
     script.start();
     script.schedule.wait(ROUNDS);
     script.scenario.workload = Some(workload(script, has_long_transfer));
-    script.schedule.wait(script.timeouts(if has_long_transfer { 1 } else { 5 }));
+    script.schedule.wait(script.timeouts(if has_long_transfer { 2 } else { 5 }));
     let (first, others) = (script.victim, script.scenario.cluster.nodes - 1);
     let absent = if has_long_transfer || script.draw.one_in(4) { 1 } else { others };
     for turn in 0..absent {
@@ -41,7 +41,7 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.release(100);
         script.schedule.wait(script.timeouts(1));
     }
-    script.schedule.wait(script.time_to_notice(if has_long_transfer { 0 } else { 3 }));
+    script.schedule.wait(script.time_to_notice(3));
 }
 
 fn workload(script: &mut Script<'_>, has_long_transfer: bool) -> Workload {
@@ -56,7 +56,7 @@ fn workload(script: &mut Script<'_>, has_long_transfer: bool) -> Workload {
     let reads = (!has_long_transfer).then_some((CommandName::Get, 1));
     Workload {
         clients: if has_long_transfer { 4 } else { clients },
-        keys: 8,
+        keys: 32,
         think_time: Distribution::Uniform { min: Span(pause.0 / 5), max: pause },
         attempt_timeout: script.timeouts(4),
         commands: tree_of([(CommandName::Set, 4)].into_iter().chain(reads)),

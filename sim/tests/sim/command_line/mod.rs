@@ -14,5 +14,6 @@ mod output_files;
 mod campaigns;
 mod error_codes;
 mod marks;
+mod not_judged;
 mod fuzz_inputs;
 mod check;

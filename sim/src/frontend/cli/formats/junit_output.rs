@@ -2,7 +2,7 @@
 //!
 //! Each scenario is a test suite. Each failed seed is a test case; all passed seeds together are one test case, and so
 //! are all undecided seeds. So the document stays small even for a sweep of a hundred thousand seeds. The suite
-//! `not judged` has a skipped test case for each property that no run has judged, and the count of each excuse.
+//! `not judged` has no test case. Its properties count each excuse.
 
 use super::human_output;
 use crate::base::serialized_name::serialized_name;
@@ -23,7 +23,7 @@ enum Case {
     Failure,
     /// The run could not be checked, or not to its end.
     Error,
-    /// The run was not started, or the property not judged.
+    /// The run was not started.
     Skipped,
 }
 
@@ -122,12 +122,10 @@ fn of_excuses(not_judged: &NotJudged) -> Suite {
                 .map(|(excuse, runs)| property(format!("{name}.{}", serialized_name(excuse)), *runs)),
         );
     }
-    let mut suite =
-        Suite { cases: format!("    <properties>\n{properties}    </properties>\n"), ..Suite::default() };
-    for (name, excuse) in not_judged.never() {
-        suite.case("not judged", name, &Case::Skipped, &serialized_name(&excuse), excuse.words());
-    }
-    suite
+    let never =
+        not_judged.text().map(|text| format!("    <system-out>never judged: {}</system-out>\n", Xml(&text)));
+    let cases = format!("    <properties>\n{properties}    </properties>\n{}", never.unwrap_or_default());
+    Suite { cases, ..Suite::default() }
 }
 
 impl Suite {

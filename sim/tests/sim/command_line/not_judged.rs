@@ -1,0 +1,61 @@
+//! An "ok" says which properties it does not cover, in every format.
+
+use crate::test_directory::TestDirectory;
+use serde_json::{Value, json};
+
+/// Clients write and read for 8 s. Node 3 is away for a moment.
+fn scenario(directory: &TestDirectory, name: &str, more: Value) {
+    let mut scenario = json!({
+        "name": name, "claim": "It holds.", "duration": "8s",
+        "workload": {"clients": 2, "think_time": "20ms", "start": "50ms", "reads": {"follower": 1}},
+        "timeline": [{"at": "1ms", "do": {"campaign": 1}}, {"at": "900ms", "do": {"isolate": 3}}, {"at": "1s", "do": "heal"}],
+    });
+    scenario.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+    std::fs::write(directory.path(&format!("{name}.json")), scenario.to_string()).unwrap();
+}
+
+fn result(directory: &TestDirectory, command: &str) -> Value {
+    serde_json::from_str(&directory.run(&format!("{command} --format json")).expect(0, "").stdout).unwrap()
+}
+
+#[test]
+fn a_sweep_names_what_none_of_its_runs_has_judged_and_counts_the_rest() {
+    let directory = TestDirectory::new();
+    scenario(&directory, "whole", json!({}));
+    scenario(&directory, "lossy", json!({"network": {"loss": 0.1}}));
+    assert_eq!(result(&directory, "run whole.json --seed 0")["never_judged"], json!([]));
+    assert!(!directory.run("run whole.json --seed 0").expect(0, "ok\n").stdout.contains("not judged"));
+
+    let both = result(&directory, "sweep whole.json lossy.json --seeds 2");
+    assert_eq!(
+        (&both["never_judged"], &both["not_judged"]["catch_up"]),
+        (&json!([]), &json!({"lost_messages": 2}))
+    );
+    let line =
+        "answer_rate, catch_up, election_progress, leader_stability, node_availability (lost messages)";
+    directory.run("run lossy.json --seed 0").expect(0, &format!("  not judged {line}\n"));
+    directory.run("sweep lossy.json --seeds 2").expect(0, &format!("never judged: {line}\n"));
+    directory
+        .run("sweep lossy.json --seeds 2 --format junit")
+        .expect(0, r#"<property name="catch_up.lost_messages" value="2"/>"#)
+        .expect(0, &format!("<system-out>never judged: {line}</system-out>"));
+}
+
+#[test]
+fn a_property_that_is_switched_off_or_ruled_out_is_not_judged() {
+    let directory = TestDirectory::new();
+    scenario(&directory, "off", json!({"liveness": {"check": false}}));
+    let run = result(&directory, "run off.json --seed 0 --without vote_once");
+    assert_eq!(run["not_judged"], json!({"liveness": {"settings": 1}, "vote_once": {"switched_off": 1}}));
+}
+
+#[test]
+fn a_run_in_which_no_client_got_an_answer_says_so() {
+    let directory = TestDirectory::new();
+    scenario(&directory, "deaf", json!({"network": {"client_loss": 1}, "liveness": {"check": false}}));
+    directory.run("run deaf.json --seed 0 --quiet").expect(0, "ok but no client got an answer\n");
+    directory.run("sweep deaf.json --seeds 3").expect(0, "no client got an answer in 3 runs\n");
+    let sweep = result(&directory, "sweep deaf.json --seeds 3");
+    assert_eq!(sweep["runs_without_answer"], 3);
+    assert_eq!(sweep["not_judged"]["linearizability"], json!({"no_answer": 3}));
+}
