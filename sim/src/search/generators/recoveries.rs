@@ -20,7 +20,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     // The snapshot takes several election timeouts, and the log behind it grows long meanwhile.
     let has_long_transfer = script.system.has(Feature::Snapshots) && script.draw.one_in(4);
     if has_long_transfer {
-        script.choose(&[PreVote(Always), ChunkBytes(&[(1, 1), (2, 1)]), InflightMessages(&[(1, 1)])]);
+        script.choose(&[PreVote(Always), ChunkBytes(&[(2, 3), (3, 1)]), InflightMessages(&[(1, 1)])]);
         script.choose(&[SnapshotInterval(&[(1_000, 1)]), BatchEntries(&[(64, 1)])]);
     }
     script.prepare_moves();
