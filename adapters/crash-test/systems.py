@@ -27,6 +27,7 @@ GENERATORS = [
     "storms",
     "storage-histories",
     "handovers",
+    "recoveries",
 ]
 
 # The argument of `seaworthy sweep` for each column, with its heading and its number of seeds.
