@@ -2,7 +2,8 @@
 //! `tests/script_interface/mod.rs` of each crate is a link to this file.
 //!
 //! A folder has `commands.txt`, the files that the commands read, and `results.tar.gz`, which
-//! `.ci/compatibility/run-commands` wrote with the programs of the release. Each command keeps its exit code, and the
+//! `.ci/compatibility/run-commands` wrote with the programs of the release. Its commands begin with those of the release
+//! before, so that only the last folder needs to run. Each command keeps its exit code, and the
 //! names and JSON keys of the files that it writes. The first word of its line says what its standard output keeps:
 //!
 //! | word | keeps |
@@ -25,14 +26,21 @@ const TAGS: [&str; 5] = ["type", "schema_version", "verdict", "cause", "property
 /// Statements such as `exit code 1` or `stdout run.seed is a number`.
 type Facts = BTreeSet<String>;
 
-/// Runs the commands of `folder` with `program` and those beside it. `folder` is relative to the crate.
-pub(crate) fn assert_kept(folder: &str, program: &str) {
-    let current = tempfile::tempdir().unwrap();
+/// Runs the commands of the last folder with `program` and those beside it, and compares them with the results in each
+/// folder. The folders are relative to the crate.
+pub(crate) fn assert_kept(folders: &[&str], program: &str) {
+    let (current, last) = (tempfile::tempdir().unwrap(), folders.last().unwrap());
     let mut runner = Command::new(in_crate("../.ci/compatibility/run-commands"));
-    runner.arg(Path::new(program).parent().unwrap()).arg(in_crate(folder)).arg(current.path());
+    runner.arg(Path::new(program).parent().unwrap()).arg(in_crate(last)).arg(current.path());
     assert!(runner.status().unwrap().success());
-    let lost = lost_facts(released_results(folder).path(), current.path());
-    assert!(lost.is_empty(), "scripts rely on this, and it is no longer true:\n{}", lost.join("\n"));
+    for folder in folders {
+        let lost = lost_facts(released_results(folder).path(), current.path());
+        assert!(
+            lost.is_empty(),
+            "{folder}: scripts rely on this, and it is no longer true:\n{}",
+            lost.join("\n")
+        );
+    }
 }
 
 /// A folder per command, with its `command`, `exit`, `stdout` and `files`.
@@ -49,7 +57,8 @@ pub(crate) fn lost_facts(released: &Path, current: &Path) -> Vec<String> {
     let (released, current) = (entries(released), entries(current));
     let command = |result: &PathBuf| read(&result.join("command"));
     assert!(!released.is_empty());
-    assert!(released.iter().map(command).eq(current.iter().map(command)), "the release ran other commands");
+    let first_commands = current.iter().take(released.len()).map(command);
+    assert!(released.iter().map(command).eq(first_commands), "the release ran other commands");
     let mut lost = Vec::new();
     for (released, current) in released.iter().zip(&current) {
         let (line, pinned) = (command(released), facts(released));

@@ -104,6 +104,7 @@ jobs:
           - { release: 6d33db6, program: seaworthy-node }
           - { release: "2111e44", program: seaworthy-server }
           - { release: 681aaf6e, program: seaworthy-server }
+          - { release: 373902bf, program: seaworthy-server }
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:

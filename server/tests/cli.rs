@@ -483,5 +483,8 @@ fn bench_reports_every_cluster_operation_and_number_of_clients() {
 #[cfg(feature = "simulator")]
 #[test]
 fn flags_exit_codes_and_json_keys_are_those_of_the_release() {
-    script_interface::assert_kept("tests/releases/681aaf6e/scripts", env!("CARGO_BIN_EXE_seaworthy-server"));
+    script_interface::assert_kept(
+        &["tests/releases/681aaf6e/scripts"],
+        env!("CARGO_BIN_EXE_seaworthy-server"),
+    );
 }

@@ -8,16 +8,16 @@ mod script_interface;
 use crate::program::{CommandResult, PROGRAM, shell};
 use script_interface::{assert_kept, lost_facts, released_results};
 
-const FOLDER: &str = "tests/released/681aaf6e/scripts";
+const FOLDERS: [&str; 2] = ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts"];
 
 #[test]
 fn flags_exit_codes_file_names_json_keys_and_runs_per_seed_are_those_of_the_release() {
-    assert_kept(FOLDER, PROGRAM);
+    assert_kept(&FOLDERS, PROGRAM);
 }
 
-/// The facts that are lost if these commands edit the results of the release.
+/// The facts that are lost if these commands edit the results of 0.1.2.
 fn lost_by<'a>(edits: impl IntoIterator<Item = &'a str>) -> Vec<String> {
-    let [released, edited] = [FOLDER; 2].map(released_results);
+    let [released, edited] = [FOLDERS[1]; 2].map(released_results);
     for edit in edits {
         CommandResult::of(&mut shell(&edited, edit)).expect(0, "");
     }
@@ -38,6 +38,8 @@ fn each_kind_of_change_is_noticed() {
         ("sed -i.old s/:false/:0/g */stdout", "sweep.interrupted is a boolean"),
         (r#"sed -i.old 's/:"ok"/:"passed"/' */stdout"#, r#"run.verdict is "ok""#),
         ("sed -i.old s/program/binary/ */files/*/*/result.json", "result.json .program exists"),
+        ("sed -i.old /monotonicity.vote/d */stdout", "stdout has the line monotonicity.vote"),
+        ("sed -i.old s/any_seed/seeds/ */stdout", "shrink.any_seed exists"),
         ("rm */files/*/*/repro.txt", "./seaworthy.out/FINGERPRINT/repro.txt exists"),
         ("rm */files/scenarios/regressions/*", "./scenarios/regressions/votes-twice.json exists"),
     ];

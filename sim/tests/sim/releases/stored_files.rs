@@ -12,6 +12,7 @@ use std::process::Command;
 pub(super) const FIRST: &str = "6d33db6";
 const SECOND: &str = "2111e44";
 const THIRD: &str = "681aaf6e";
+const FOURTH: &str = "373902bf";
 
 /// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -79,7 +80,8 @@ fn json_lines(text: &str) -> Value {
 
 fn assert_stored_exit_codes(release: &str) {
     let mut archives = names_in(&releases().join(release));
-    archives.retain(|name| name != "scripts");
+    // The tests of the SDKs run the archives that need their tools.
+    archives.retain(|name| name != "scripts" && !name.starts_with("sdk-"));
     assert!(4 <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();
@@ -107,7 +109,7 @@ fn every_file_of_the_first_release_gives_its_stored_exit_code() {
 fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
-    assert!([SECOND, THIRD].iter().all(|release| later.iter().any(|name| name == release)));
+    assert!([SECOND, THIRD, FOURTH].iter().all(|release| later.iter().any(|name| name == release)));
     later.iter().for_each(|release| assert_stored_exit_codes(release));
 }
 
@@ -118,6 +120,7 @@ fn every_record_of_a_saved_failure_is_read() {
         (SECOND, "saved-failures"),
         (SECOND, "missed-expectation"),
         (THIRD, "saved-failures"),
+        (FOURTH, "saved-failures"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
@@ -141,7 +144,11 @@ fn every_record_of_a_saved_failure_is_read() {
 
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
-            let version = if release == THIRD { "0.1.1" } else { "0.1.0" };
+            let version = match release {
+                FOURTH => "0.1.2",
+                THIRD => "0.1.1",
+                _ => "0.1.0",
+            };
             directory.run(&arguments).expect(1, same).expect(1, &format!("was saved by seaworthy {version}"));
         }
     }
@@ -152,7 +159,8 @@ fn every_record_of_a_saved_failure_is_read() {
 fn a_saved_trace_has_all_its_lines() {
     let first = [("votes-twice", 14), ("figure-8-commits", 59), ("stale-read", 1268)];
     let third = [("votes-twice", 14), ("stale-read", 4511), ("progress", 581), ("missed-expectation", 238)];
-    for (release, traces) in [(FIRST, &first[..]), (SECOND, &first), (THIRD, &third)] {
+    let fourth = [("learner-promotes-itself", 261), ("new-leader-drops-reads", 44)];
+    for (release, traces) in [(FIRST, &first[..]), (SECOND, &first), (THIRD, &third), (FOURTH, &fourth)] {
         let directory = TestDirectory::unpacked(release, "saved-failures");
         for &(folder, lines) in traces {
             let saved = artifact::read(&directory.path(folder), &Default::default()).unwrap();
@@ -186,6 +194,7 @@ fn merged_shards_give_the_stored_totals() {
         (SECOND, ["1.json", "2.json"]),
         (THIRD, ["1.json", "2.json"]),
         (THIRD, ["failed-1.json", "failed-2.json"]),
+        (FOURTH, ["failed-1.json", "failed-2.json"]),
     ] {
         let directory = TestDirectory::unpacked(release, "shards");
         let merged = json(&directory.run(&format!("merge {} --format json", files.join(" "))).stdout);
