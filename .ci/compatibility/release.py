@@ -7,6 +7,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CRATES = ["seaworthy-core", "seaworthy-executor", "seaworthy-history", "seaworthy-server", "seaworthy-sim"]
+CRATES_WITH_FEATURES = ["seaworthy-core", "seaworthy-server", "seaworthy-sim"]
 
 
 @dataclass(frozen=True, order=True)
@@ -36,6 +37,7 @@ class Release:
     commit: str
     crates_with_features: list[str]
     has_signatures: bool = True
+    has_sdks: bool = True
 
     def __str__(self) -> str:
         return self.name
@@ -61,9 +63,12 @@ class Release:
 RELEASES = [
     # Some of its types have more variants or fields in the next release: see CHANGELOG.md.
     Release(
-        "2111e44", "2111e44c5ea9b5b44637a6df3a99a17bc8adf4c5", ["seaworthy-core", "seaworthy-sim"], has_signatures=False
+        "2111e44",
+        "2111e44c5ea9b5b44637a6df3a99a17bc8adf4c5",
+        ["seaworthy-core", "seaworthy-sim"],
+        has_signatures=False,
+        has_sdks=False,
     ),
-    Release(
-        "681aaf6e", "681aaf6ea8f04f771cae34c8ebcf945d6dab3619", ["seaworthy-core", "seaworthy-server", "seaworthy-sim"]
-    ),
+    Release("681aaf6e", "681aaf6ea8f04f771cae34c8ebcf945d6dab3619", CRATES_WITH_FEATURES, has_sdks=False),
+    Release("373902bf", "373902bf47608bb83d2e1f2ed014bc149c1b9ae8", CRATES_WITH_FEATURES),
 ]
