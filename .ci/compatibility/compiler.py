@@ -25,9 +25,9 @@ class Compilation:
     libraries: Libraries
 
 
-def cargo_check(folder: Path, *options: str) -> Compilation:
+def cargo_check(folder: Path, *options: str, tool: str = "check") -> Compilation:
     # One target folder, so that the dependencies are those which clippy has checked.
-    command = ["cargo", "check", "--quiet", "--message-format=json", f"--target-dir={ROOT / 'target'}", *options]
+    command = ["cargo", tool, "--quiet", "--message-format=json", f"--target-dir={ROOT / 'target'}", *options]
     result = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
     errors, libraries = "", {}
     for line in map(json.loads, result.stdout.splitlines()):
