@@ -103,10 +103,6 @@ impl<G> Part<G> {
     fn delay(&mut self, fault: LastFault) {
         (self.fault, self.changed_at) = (self.fault.max(fault), self.changed_at.max(fault.until));
     }
-
-    fn last_event(&self) -> LastFault {
-        self.fault.max(LastFault::change(self.changed_at))
-    }
 }
 
 impl Health {
@@ -220,8 +216,22 @@ impl Health {
 
     /// The last fault, mishap or change of these hosts and the links between them.
     pub(crate) fn last_event(&self, set: Nodes) -> LastFault {
-        let of_hosts = members(set).map(|node| self.hosts[position(node)].last_event());
-        of_hosts.chain(self.links_within(set).map(Part::last_event)).max().unwrap_or_default()
+        let (mut fault, mut changed_at) = (LastFault::default(), Time::ZERO);
+        let count = self.hosts.len();
+        for from in 0..count {
+            if set >> from & 1 == 0 {
+                continue;
+            }
+            (fault, changed_at) =
+                (fault.max(self.hosts[from].fault), changed_at.max(self.hosts[from].changed_at));
+            for (to, link) in self.links[from * count..][..count].iter().enumerate() {
+                // Most links have never had a fault.
+                if Time::ZERO < link.fault.until.max(link.changed_at) && to != from && set >> to & 1 == 1 {
+                    (fault, changed_at) = (fault.max(link.fault), changed_at.max(link.changed_at));
+                }
+            }
+        }
+        fault.max(LastFault::change(changed_at))
     }
 
     /// When another node last began or ceased to reach one of these. Only for a set that no other node reaches.

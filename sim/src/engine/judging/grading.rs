@@ -21,6 +21,10 @@ pub(super) struct Grading {
     interferences: Vec<Option<Interference>>,
     /// When a grade may change without an event. [`Time::ZERO`] if it may have changed in the current one.
     pub(super) due_at: Time,
+    /// The same for the grades of links alone, which cost more.
+    links_due_at: Time,
+    /// Whether no link gives a leader a lasting reason to lose its leadership.
+    are_links_calm: bool,
     /// The time of the latest fault that has touched a host.
     pub(super) touched_at: Time,
 }
@@ -37,7 +41,7 @@ struct Interference {
     drops: bool,
 }
 
-pub(super) const NEVER: Time = Time(u64::MAX);
+const NEVER: Time = Time(u64::MAX);
 
 impl Grading {
     pub(super) fn new(scenario: &Scenario) -> Self {
@@ -47,33 +51,46 @@ impl Grading {
             grades: Grades::default(),
             interferences: Vec::new(),
             due_at: NEVER,
+            links_due_at: Time::ZERO,
+            are_links_calm: false,
             touched_at: Time::ZERO,
         }
     }
 
     /// Grades all hosts and links as they are at `at`.
     fn grade<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
-        let (limits, count) = (self.thresholds, run.hosts.len());
-        let rule_changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
+        // A blocking sync also holds up the links to its host.
+        if self.links_due_at <= at || run.declaration.design.blocking_sync {
+            self.grade_links(run, at);
+        }
         let point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
-        let changes = rule_changes.map(|span| Time::ZERO + span).chain(point_ends);
-        self.due_at = changes.filter(|change| at < *change).min().unwrap_or(NEVER);
-        self.grades.is_calm = run.operators_are_idle
+        self.due_at = point_ends.filter(|end| at < *end).fold(self.links_due_at, Time::min);
+        self.grades.is_calm = self.are_links_calm
+            && run.operators_are_idle
             && run.scenario.clocks.iter().all(|clock| clock.drift_ppm.abs() <= Thresholds::DRIFT_PPM);
         self.grades.hosts.clear();
-        self.grades.links.resize(count * count, (LinkGrade::Reliable, Span::ZERO));
         for host in run.hosts {
-            let grade = run.grade_of(host, &limits);
+            let grade = run.grade_of(host, &self.thresholds);
             self.grades.hosts.push((grade, host.disk.sync.usual_longest()));
             self.grades.is_calm &=
-                grade != HostGrade::Stopped && !host.is_unusable() && run.is_fast(host, &limits);
+                grade != HostGrade::Stopped && !host.is_unusable() && run.is_fast(host, &self.thresholds);
+        }
+    }
+
+    fn grade_links<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
+        let (limits, count) = (self.thresholds, run.hosts.len());
+        let rule_changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
+        let later_changes = rule_changes.map(|span| Time::ZERO + span).filter(|change| at < *change);
+        (self.links_due_at, self.are_links_calm) = (later_changes.min().unwrap_or(NEVER), true);
+        self.grades.links.resize(count * count, (LinkGrade::Reliable, Span::ZERO));
+        for host in run.hosts {
             let is_held_up = run.is_held_up_by_disk(host, &limits);
             for from in run.hosts.iter().map(|from| from.id).filter(|from| *from != host.id) {
                 let place = position(from) * count + position(host.id);
                 let (grade, latency) = self.grade_link(run, at, (from, host.id), place);
                 self.grades.links[place] =
                     (if is_held_up { grade.min(LinkGrade::Slow) } else { grade }, latency);
-                self.grades.is_calm &= grade != LinkGrade::Blocked && latency <= limits.heartbeat_delay;
+                self.are_links_calm &= grade != LinkGrade::Blocked && latency <= limits.heartbeat_delay;
             }
         }
     }
@@ -94,13 +111,13 @@ impl Grading {
             is_blocked |= run.network.is_blocked(at, from, to);
             if at <= end {
                 (latency, drops) = (latency.max(interference.delay), drops || interference.drops);
-                self.due_at = self.due_at.min(end + Span(1));
+                self.links_due_at = self.links_due_at.min(end + Span(1));
             }
         }
         // An ordered link stays slow until the messages that were sent during its fault have arrived.
         let is_behind = at + limit < link.ordered_until && !self.grades.links[place].0.is_usable();
         if is_behind && latency <= limit {
-            self.due_at = self.due_at.min(Time(link.ordered_until.0 - limit.0));
+            self.links_due_at = self.links_due_at.min(Time(link.ordered_until.0 - limit.0));
         }
         let grade = match () {
             () if is_blocked => LinkGrade::Blocked,
@@ -114,7 +131,7 @@ impl Grading {
 
     /// A rule or the capacity of a link has dropped a message, or has delayed it until `arrival`.
     fn interfere(&mut self, place: usize, sent: Time, arrival: Option<Time>, timeout: Span) {
-        self.interferences.resize(self.grades.links.len().max(place + 1).max(self.interferences.len()), None);
+        self.interferences.resize(self.interferences.len().max(place + 1), None);
         let old = self.interferences[place].filter(|old| sent <= old.until);
         let since = old.map_or(sent, |old| old.since);
         let last = arrival.unwrap_or(sent).max(old.map_or(sent, |old| old.last));
@@ -123,15 +140,20 @@ impl Grading {
         let until = last + timeout + (sent - since) + (sent - since);
         self.interferences[place] = Some(Interference { since, last, until, delay, drops });
         if old.is_none_or(|old| (old.drops, old.delay) != (drops, delay)) {
-            self.due_at = Time::ZERO;
+            (self.due_at, self.links_due_at) = (Time::ZERO, Time::ZERO);
         }
     }
 }
 
 impl<R: Replica> Judge<R> {
-    /// Notes something that may have changed a grade.
+    /// Notes something that may have changed the grade of a host.
     pub(crate) fn note_change(&mut self) {
         self.grading.due_at = Time::ZERO;
+    }
+
+    /// The same for links.
+    pub(crate) fn note_change_of_links(&mut self) {
+        (self.grading.due_at, self.grading.links_due_at) = (Time::ZERO, Time::ZERO);
     }
 
     /// Notes something that has happened to these hosts whatever their grades: a crash, a start, a jump of the clock, a

@@ -327,6 +327,7 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         judge.scenario_use.note_unmatched_rules(&run);
         self.network.end_faults(self.scenario);
+        self.observers.judge.note_change_of_links();
         self.release_clogged();
         if self.scenario.liveness.surviving_quorum {
             self.shut_down_all_but_a_quorum()?;

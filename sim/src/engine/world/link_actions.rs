@@ -13,6 +13,7 @@ use seaworthy_core::types::NodeId;
 impl<R: Replica> World<'_, R> {
     /// Cuts or restores links, or holds messages back.
     pub(super) fn apply_link_action(&mut self, owner: Owner, action: &Action) {
+        self.observers.judge.note_change_of_links();
         match action {
             Action::Partition { groups } => self.partition(owner, groups),
             Action::Cut { from, to } => {
@@ -55,6 +56,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Changes loss, duplicates or latency of the whole network.
     pub(super) fn change_network(&mut self, action: &Action) {
+        self.observers.judge.note_change_of_links();
         let base = &self.scenario.network;
         match action {
             Action::Loss(loss) => {
