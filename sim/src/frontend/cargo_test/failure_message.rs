@@ -18,7 +18,7 @@ use std::time::Duration;
 /// How long a failing test looks for a smaller scenario.
 const SHRINK_TIME: Duration = Duration::from_secs(10);
 
-/// Announces the verdict of a run that is not ok. Then saves and shrinks the run, and explains it.
+/// Announces the verdict of a run that is not ok. Then records, saves and shrinks the run, and explains it.
 pub(super) fn failure_message(
     simulator: &Simulator,
     (source, seed, outcome): (&Source, u64, Outcome),
@@ -27,8 +27,7 @@ pub(super) fn failure_message(
 ) -> String {
     let notice = CrashNotice::new();
     notice.set(source.name(), seed);
-    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(RecordingLimit::WHOLE_HISTORY));
-    if let Outcome::Finished(report) = &run.outcome {
+    if let Outcome::Finished(report) = &outcome {
         let (word, rest) = headline(report);
         announce(&format!(
             "{} seed {seed}: {word} {}",
@@ -36,6 +35,7 @@ pub(super) fn failure_message(
             rest.lines().next().unwrap_or_default()
         ));
     }
+    let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(RecordingLimit::WHOLE_HISTORY));
     run.save(out);
     // A test may run in another folder than its reader.
     let folder = run.folder().map(|folder| folder.canonicalize().unwrap_or_else(|_| folder.to_owned()));

@@ -63,6 +63,15 @@ fn the_verdict_is_announced_before_the_run_is_saved_and_explained() {
 }
 
 #[test]
+fn the_verdict_is_announced_even_if_recording_the_run_fails() {
+    let (out, source, mut announced) = (tempfile::tempdir().unwrap(), batch(0..1).source, Vec::new());
+    let simulator = Simulator::new(Default::default(), |_, _, _| panic!("no memory"));
+    let run = (&source, 5, Outcome::Finished(sample(5, Verdict::Expectation)));
+    failure_message(&simulator, run, out.path(), &mut |line| announced.push(line.to_owned()));
+    assert_eq!(announced, ["sample seed 5: EXPECTATION missed: at 5s: a leader exists"]);
+}
+
+#[test]
 fn without_an_artifact_the_command_names_the_seed() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let failure = check(&stub(Verdict::Violation), &[batch(5..9)], file.path()).unwrap_err();
