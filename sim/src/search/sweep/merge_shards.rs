@@ -60,6 +60,7 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
     for result in shards {
         let figures = &result.summary.scenarios[position];
         tally.add(&figures.tally);
+        // A shard that has stopped early may lack some runs. That only changes the order in which its others are hashed.
         runs.extend(batch.seeds_of(result.shard).iter().zip(&figures.fingerprints));
     }
     runs.sort_shared_by_key(|(seed, _)| batch.order(*seed));

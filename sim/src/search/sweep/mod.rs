@@ -4,6 +4,8 @@
 //! thread was faster. So the results of a sweep do not depend on the number of threads.
 
 mod parallel;
+#[cfg(feature = "system-cli")]
+mod limits;
 mod seeds_and_shards;
 mod selection;
 mod scenario_source;
@@ -33,6 +35,8 @@ pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation};
 #[cfg(feature = "system-cli")]
 pub(crate) use failures_by_cause::FailuresByCause;
+#[cfg(feature = "system-cli")]
+pub(crate) use limits::{Limits, NumberedRuns};
 pub use merge_shards::merge;
 pub(crate) use mix::Mix;
 pub use parallel::run_parallel_ordered;
@@ -56,7 +60,7 @@ use crate::scenario::Scenario;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
-use turns::Turns;
+use turns::{FiniteTurns, Turns};
 
 /// The function that runs a scenario with a seed: [`crate::run::run`], or a stub in tests.
 pub type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
@@ -128,7 +132,11 @@ pub fn sweep(
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
     let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
-    sweep_by(&|index| locate(batches, index), runs(batches), &sources, options, runner, consume);
+    let run = |index| {
+        let (batch, seed) = locate(batches, index);
+        (batch, seed, run_selected(&sources[batch], seed, options.second_run, runner))
+    };
+    sweep_by(&run, runs(batches), options, consume);
 }
 
 /// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
@@ -138,34 +146,46 @@ pub fn sweep_in_turns(
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
-    let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
-    let turns = Turns::of(&sources).within(&Vec::from_iter(batches.iter().map(|batch| batch.seeds.len())));
-    let locate = |index| {
-        let (batch, number) = turns.locate(index);
-        (batch, batches[batch].seeds.at(number))
-    };
-    sweep_by(&locate, runs(batches), &sources, options, runner, consume);
+    let turns = RunsInTurns::new(batches);
+    sweep_by(&|index| turns.run(index, options.second_run, runner), runs(batches), options, consume);
 }
 
 fn sweep_by(
-    locate: &(dyn Fn(u64) -> (usize, u64) + Sync),
+    run: &(dyn Fn(u64) -> (usize, u64, Outcome) + Sync),
     runs: u64,
-    sources: &[Selection],
     options: Options<'_>,
-    runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
-    let attempt = |index| {
-        let (batch, seed) = locate(index);
-        (batch, seed, run_selected(&sources[batch], seed, options.second_run, runner))
-    };
-    run_parallel_ordered(
-        runs,
-        options.jobs,
-        options.interrupt,
-        &attempt,
-        &mut |_, (batch, seed, outcome)| consume(batch, seed, outcome),
-    );
+    run_parallel_ordered(runs, options.jobs, options.interrupt, run, &mut |_, (batch, seed, outcome)| {
+        consume(batch, seed, outcome)
+    });
+}
+
+/// The runs of some batches, numbered so that the batches take turns.
+pub(crate) struct RunsInTurns<'a> {
+    batches: &'a [Batch],
+    sources: Vec<Selection>,
+    turns: FiniteTurns,
+}
+
+impl<'a> RunsInTurns<'a> {
+    pub(crate) fn new(batches: &'a [Batch]) -> Self {
+        let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
+        let lengths = Vec::from_iter(batches.iter().map(|batch| batch.seeds.len()));
+        Self { batches, turns: Turns::of(&sources).within(&lengths), sources }
+    }
+
+    /// Makes run number `index`. Returns the position of its batch, its seed and its outcome.
+    pub(crate) fn run(
+        &self,
+        index: u64,
+        second_run: Option<Runner<'_>>,
+        runner: Runner<'_>,
+    ) -> (usize, u64, Outcome) {
+        let (batch, number) = self.turns.locate(index);
+        let seed = self.batches[batch].seeds.at(number);
+        (batch, seed, run_selected(&self.sources[batch], seed, second_run, runner))
+    }
 }
 
 /// Runs one seed with `runner`, and compares the report with that of `second_run`.

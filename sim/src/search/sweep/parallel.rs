@@ -34,6 +34,17 @@ pub fn run_parallel_ordered<T: Send>(
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
+    run_parallel_while(total, jobs, &|_| !interrupt.load(Ordering::Relaxed), work, consume);
+}
+
+/// The same until `may_start` refuses a number.
+pub(super) fn run_parallel_while<T: Send>(
+    total: u64,
+    jobs: NonZeroUsize,
+    may_start: &(dyn Fn(u64) -> bool + Sync),
+    work: &(dyn Fn(u64) -> T + Sync),
+    consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
+) {
     let queue = Queue::new(total);
     let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
     let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
@@ -45,8 +56,7 @@ pub fn run_parallel_ordered<T: Send>(
             let sender = sender.clone();
             let queue = &queue;
             spawn_for_runs(scope, move || {
-                let next = |need| if interrupt.load(Ordering::Relaxed) { None } else { queue.take(need) };
-                run_tasks(&next, &|index| {
+                run_tasks(&|need| queue.take(need, may_start), &|index| {
                     sender.send((index, work(index))).expect("the receiver lasts as long as the threads");
                 });
             });
@@ -120,7 +130,7 @@ impl Queue {
     }
 
     /// The next number; `None` if there are no more. Only an idle thread waits for it.
-    fn take(&self, need: Need) -> Option<u64> {
+    fn take(&self, need: Need, may_start: &dyn Fn(u64) -> bool) -> Option<u64> {
         let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
         let state = self.state.lock().expect(NEVER_POISONED);
         let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
@@ -128,7 +138,7 @@ impl Queue {
             return None;
         }
         let mut state = self.moved.wait_while(state, too_far).expect(NEVER_POISONED);
-        if state.closed || state.next == self.total {
+        if state.closed || state.next == self.total || !may_start(state.next) {
             return None;
         }
         let index = state.next;

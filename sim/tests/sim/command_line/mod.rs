@@ -12,6 +12,7 @@ mod starters;
 #[cfg(unix)]
 mod output_files;
 mod campaigns;
+mod failure_order;
 mod error_codes;
 mod marks;
 mod not_judged;

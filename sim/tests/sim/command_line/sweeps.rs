@@ -14,7 +14,7 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     let sweep = |jobs: u32| {
         let arguments =
             "sweep calm.json failing.json --seeds 0..6 --swarm-seeds 0..4 --max-failures 4 --format json";
-        let result = directory.run(&format!("{arguments} --jobs {jobs}"));
+        let result = directory.run(&format!("{arguments} --coverage --jobs {jobs}"));
         assert_eq!(result.code, 1, "{}", result.stderr);
         let mut summary = json(&result.stdout);
         for field in ["wall_seconds", "steps_per_second", "virtual_per_wall"] {
@@ -26,7 +26,7 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     assert_eq!(sweep(4), one);
     let summary = json(&one);
     assert_eq!(summary["expectations"], 4);
-    assert_eq!(summary["runs"], 309);
+    assert_eq!([&summary["runs"], &summary["coverage"]["runs"]], [309; 2]);
     assert_eq!(summary["failures"][0]["seed"], 0);
     let artifact = summary["failures"][3]["artifact"].as_str().unwrap();
     assert!(directory.path(artifact).join("result.json").is_file());
@@ -153,7 +153,7 @@ fn an_interrupted_sweep_prints_its_partial_summary_and_exits_with_130() {
     let mut stderr = BufReader::new(child.stderr.take().unwrap());
     let mut first = String::new();
     stderr.read_line(&mut first).unwrap();
-    assert!(first.starts_with("failing.json seed 0: EXPECTATION missed: "), "{first}");
+    assert!(first.starts_with("failing.json seed ") && first.contains(": EXPECTATION missed: "), "{first}");
     let kill = Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap();
     assert!(kill.success());
     child.stderr = Some(stderr.into_inner());

@@ -22,6 +22,8 @@ pub(crate) struct Progress {
     last_logged: Option<Instant>,
     started: Instant,
     done: u64,
+    /// The value of `done` in the last line.
+    logged: u64,
     total: Option<u64>,
 }
 
@@ -39,7 +41,7 @@ impl Progress {
         let style = style.with_key("rate", rate);
         let bar = ProgressBar::with_draw_target(total, target).with_style(style).with_prefix(units);
         let started = Instant::now();
-        Self { units, bar, last_logged: (!watched).then_some(started), started, done: 0, total }
+        Self { units, bar, last_logged: (!watched).then_some(started), started, done: 0, logged: 0, total }
     }
 
     /// Counts one more unit. `failed` is the number of failures so far.
@@ -53,6 +55,7 @@ impl Progress {
             && last.elapsed() >= LOG_INTERVAL
         {
             self.last_logged = Some(Instant::now());
+            self.logged = self.done;
             let done = grouped(self.done);
             let total = self.total.map_or_else(String::new, |total| format!("/{}", grouped(total)));
             let seconds = self.started.elapsed().as_secs();
@@ -60,9 +63,9 @@ impl Progress {
         }
     }
 
-    /// The time since the start.
-    pub(crate) fn elapsed(&self) -> Duration {
-        self.started.elapsed()
+    /// The most units that a line has shown. The bar leaves no line.
+    pub(crate) fn logged(&self) -> u64 {
+        self.logged
     }
 
     /// Prints a line above the bar.

@@ -1,0 +1,60 @@
+//! What a sweep prints to stderr as its runs end, in any order: the progress, and the first failure of each cause.
+
+use crate::engine::report::headline;
+use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::formats::progress::Progress;
+use crate::frontend::cli::terminal::output::{BAD, note};
+use crate::search::sweep::{Failure, Outcome, Summary};
+use std::collections::BTreeMap;
+
+pub(super) struct LiveOutput {
+    progress: Progress,
+    /// By the name of their cause.
+    announced: BTreeMap<String, Failure>,
+}
+
+impl LiveOutput {
+    /// `total` is `None` for a sweep that a time limit ends.
+    pub(super) fn new(total: Option<u64>) -> Self {
+        Self { progress: Progress::new(total, "runs"), announced: BTreeMap::new() }
+    }
+
+    /// Counts one more run. `failed` is the number of failures so far.
+    pub(super) fn advance(&mut self, failed: u64) {
+        self.progress.advance(failed);
+    }
+
+    /// Prints one line about a failure, if its cause is new. The details are printed at the end.
+    pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
+        self.announced.entry(failure.cause_name()).or_insert_with(|| {
+            self.progress.print(&format!("{} seed {}: {}", failure.argument, failure.seed, verdict(outcome)));
+            failure.clone()
+        });
+    }
+
+    /// Removes the progress bar. Says which of the runs that were shown the limit of failures leaves out of `summary`.
+    pub(super) fn finish(self, summary: &Summary) {
+        let logged = self.progress.logged();
+        self.progress.finish();
+        let is_counted = |shown: &&Failure| {
+            summary.failures.iter().any(|other| other.seed == shown.seed && other.argument == shown.argument)
+        };
+        let mut left_out = self.announced.values().filter(|shown| !is_counted(shown)).peekable();
+        if left_out.peek().is_some() || summary.tally.runs < logged {
+            let runs = counted(summary.tally.runs, "run");
+            note(format_args!("--max-failures is reached in the first {runs}; later runs are not counted"));
+        }
+        left_out.for_each(|failure| note(format_args!("  not counted: {}", failure.replay_command())));
+    }
+}
+
+fn verdict(outcome: &Outcome) -> String {
+    match outcome {
+        Outcome::Finished(report) => {
+            let (word, rest) = headline(report);
+            format!("{BAD}{word}{BAD:#} {}", rest.lines().next().unwrap_or_default())
+        }
+        Outcome::Differed { .. } => format!("{BAD}NOT DETERMINISTIC{BAD:#}"),
+        Outcome::Panicked(panic) => format!("{BAD}PANIC{BAD:#} {panic}"),
+    }
+}

@@ -1,0 +1,180 @@
+//! Makes the runs of a sweep, saves those that fail, and counts them in a summary.
+
+use super::live_output::LiveOutput;
+use crate::base::interruption::end_started_runs;
+use crate::engine::run::{ProcessUse, Simulator};
+use crate::engine::trace::RecordingLimit;
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::formats::failure::save;
+use crate::frontend::cli::formats::marks_output::warn_of_unused;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::{Output, threads};
+use crate::scenario::Scenario;
+use crate::search::protocol_coverage::Coverage;
+use crate::search::sweep::skipped_scenarios::skipped_scenarios;
+use crate::search::sweep::{
+    Batch, ExaminedRun, Failure, FailuresByCause, Limits, NumberedRuns, Outcome, Runner, RunsInTurns,
+    Summary, runs,
+};
+use std::io;
+use std::ops::ControlFlow;
+use std::sync::atomic::Ordering;
+use std::sync::{Mutex, MutexGuard, OnceLock};
+use std::time::Instant;
+
+/// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the failing runs.
+pub(super) fn run_batches<'a>(
+    simulator: &'a Simulator,
+    arguments: &'a SweepArguments,
+    batches: &'a [Batch],
+    output: &mut Output,
+) -> io::Result<(Summary, FailuresByCause<'a>)> {
+    let (total, started) = (runs(batches), Instant::now());
+    let limits = Limits {
+        failures: arguments.max_failures,
+        is_time_up: &|| arguments.time_limit.is_some_and(|limit| started.elapsed() >= limit.into()),
+        interrupt: interrupt::watch_and_end_long_runs(),
+        end_started_runs: &end_started_runs,
+    };
+    let mut summary = Summary::new(batches);
+    summary.shard = arguments.shard;
+    summary.coverage = arguments.coverage.then(Coverage::default);
+    summary.declare(simulator.system());
+    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
+    let live = Mutex::new(LiveOutput::new(arguments.time_limit.is_none().then_some(total)));
+    let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
+    let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
+    limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
+        written = sweep.count(run, &mut summary, &mut failures, output);
+        if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+    });
+    written?;
+    failures.finish(&mut summary, |run| record_smallest(run, arguments));
+    summary.hash_in_order();
+    summary.interrupted = limits.interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
+    summary.set_wall_time(started.elapsed());
+    sweep.live.into_inner().expect(NEVER_POISONED).finish(&summary);
+    warn_of_unused(&summary, batches, 0..batches.len());
+    Ok((summary, failures))
+}
+
+/// What the threads of a sweep share.
+struct RunningSweep<'a> {
+    simulator: &'a Simulator,
+    arguments: &'a SweepArguments,
+    batches: &'a [Batch],
+    turns: RunsInTurns<'a>,
+    live: Mutex<LiveOutput>,
+}
+
+/// A run that has a verdict, and is not counted yet.
+struct EndedRun {
+    /// That of its batch.
+    position: usize,
+    seed: u64,
+    outcome: Outcome,
+    failure: Option<Failure>,
+    coverage: Option<Coverage>,
+}
+
+impl NumberedRuns for RunningSweep<'_> {
+    type Run = EndedRun;
+
+    fn run(&self, number: u64) -> Option<EndedRun> {
+        let covered = OnceLock::new();
+        let run = |scenario: &Scenario, seed| {
+            if !self.arguments.coverage {
+                return self.simulator.run_keeping_outputs(scenario, seed);
+            }
+            let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);
+            covered.get_or_init(|| coverage);
+            report
+        };
+        let run_again: Runner<'_> = &|scenario, seed| self.simulator.run_again(scenario, seed);
+        let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
+        let (position, seed, outcome) = self.turns.run(number, second_run, &run);
+        let source = &self.batches[position].source;
+        let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
+        // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
+        if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
+            return None;
+        }
+        Some(EndedRun { position, seed, outcome, failure, coverage: covered.into_inner() })
+    }
+
+    fn has_failed(run: &EndedRun) -> bool {
+        run.failure.is_some()
+    }
+
+    fn show(&self, run: &EndedRun, failed: u64) {
+        let mut live = self.live();
+        if let Some(failure) = &run.failure {
+            live.announce(failure, &run.outcome);
+        }
+        live.advance(failed);
+    }
+}
+
+impl<'a> RunningSweep<'a> {
+    /// Counts a run. A failure is recorded and saved.
+    fn count(
+        &self,
+        EndedRun { position, seed, outcome, coverage, .. }: EndedRun,
+        summary: &mut Summary,
+        failures: &mut FailuresByCause<'a>,
+        output: &mut Output,
+    ) -> io::Result<()> {
+        let mut run =
+            ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
+        if let (Some(_), Outcome::Finished(report)) = (run.failure(), &run.outcome) {
+            let process_use = if failures.has_new_cause(&run) {
+                ProcessUse::NewToRecord
+            } else {
+                ProcessUse::KeptOutputs { seed, fingerprint: report.fingerprint }
+            };
+            let repeated = repeated(&run, process_use);
+            // The failure was found before SIGTERM, which may have ended the process of its repetition.
+            if repeated.recording.is_some() || !interrupt::is_terminated() {
+                run = repeated;
+            }
+        }
+        // The repetition may have given it another cause.
+        if let Some(failure) = run.failure() {
+            self.live().announce(failure, &run.outcome);
+        }
+        save(&mut run, &self.arguments.outcome.out);
+        self.arguments.outcome.format.reporter().swept_run(output, &run)?;
+        summary.count_run(position, seed, &run.outcome);
+        if let Some((all, own)) = summary.coverage.as_mut().zip(coverage) {
+            all.add(own);
+        }
+        failures.add(position, run);
+        Ok(())
+    }
+
+    fn live(&self) -> MutexGuard<'_, LiveOutput> {
+        self.live.lock().expect(NEVER_POISONED)
+    }
+}
+
+/// Repeats the smallest run of a cause, and saves it with its stderr; `None` after a signal, which may have ended the process too.
+fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Option<ExaminedRun<'a>> {
+    let is_interrupted = || interrupt::watch().load(Ordering::SeqCst);
+    if is_interrupted() {
+        return None;
+    }
+    let mut again = repeated(run, ProcessUse::Any);
+    if is_interrupted() {
+        return None;
+    }
+    save(&mut again, &arguments.outcome.out);
+    Some(again)
+}
+
+fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
+    let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
+    again.record(process_use, RecordingLimit::WHOLE_HISTORY);
+    again
+}
+
+const NEVER_POISONED: &str = "nothing panics while it holds the lock";

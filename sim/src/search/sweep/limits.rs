@@ -1,0 +1,210 @@
+//! Ends a sweep early without losing a failure: after some failures, at a time limit, or at a signal.
+//!
+//! Runs end in any order, and are counted in the order of their numbers. Only the limit of failures leaves out runs that have a
+//! verdict: those after the last counted failure, because which of them have ended depends on the threads.
+
+use super::parallel::run_parallel_while;
+use std::collections::BTreeSet;
+use std::num::{NonZeroU64, NonZeroUsize};
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard};
+
+pub(crate) struct Limits<'a> {
+    pub(crate) failures: NonZeroU64,
+    /// Once this is true, no run starts, except the first. The sweep waits for one more run, and ends the others.
+    pub(crate) is_time_up: &'a (dyn Fn() -> bool + Sync),
+    /// Once this is true, no run starts.
+    pub(crate) interrupt: &'a AtomicBool,
+    /// Makes the runs in progress end without a verdict.
+    pub(crate) end_started_runs: &'a dyn Fn(),
+}
+
+/// The runs of a sweep.
+pub(crate) trait NumberedRuns: Sync {
+    type Run: Send;
+
+    /// `None` if the run has ended without a verdict.
+    fn run(&self, number: u64) -> Option<Self::Run>;
+
+    fn has_failed(run: &Self::Run) -> bool;
+
+    /// Called by the thread of a run as soon as it has ended, unless the limit of failures already excludes it. The sweep will
+    /// count at least `failed` failures.
+    fn show(&self, run: &Self::Run, failed: u64);
+}
+
+impl Limits<'_> {
+    /// Makes up to `total` runs, and passes those that count to `count` in order, until it returns `Break`.
+    pub(crate) fn sweep<R: NumberedRuns>(
+        &self,
+        runs: &R,
+        total: u64,
+        jobs: NonZeroUsize,
+        count: &mut dyn FnMut(R::Run) -> ControlFlow<()>,
+    ) {
+        let Self { failures, is_time_up, interrupt, end_started_runs } = *self;
+        let first = Mutex::new(FirstFailures { numbers: BTreeSet::new(), limit: failures.get() });
+        let may_start = |number| {
+            !interrupt.load(Ordering::Relaxed)
+                && (number == 0 || !is_time_up())
+                && lock(&first).admits(number)
+        };
+        let work = |number| {
+            let run = runs.run(number)?;
+            let mut first = lock(&first);
+            if first.admits(number) {
+                if R::has_failed(&run) {
+                    first.add(number);
+                }
+                runs.show(&run, first.numbers.len() as u64);
+            }
+            Some(run)
+        };
+        let mut failed = 0;
+        run_parallel_while(total, jobs, &may_start, &work, &mut |_, run| {
+            let Some(run) = run else { return ControlFlow::Continue(()) };
+            failed += u64::from(R::has_failed(&run));
+            let is_last = count(run).is_break() || failed == failures.get();
+            if is_last || is_time_up() {
+                end_started_runs();
+            }
+            if is_last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+    }
+}
+
+/// The lowest numbers of the runs that have failed so far.
+struct FirstFailures {
+    numbers: BTreeSet<u64>,
+    limit: u64,
+}
+
+impl FirstFailures {
+    /// Whether this run may still be counted.
+    fn admits(&self, number: u64) -> bool {
+        (self.numbers.len() as u64) < self.limit || self.numbers.last().is_some_and(|last| number < *last)
+    }
+
+    fn add(&mut self, number: u64) {
+        self.numbers.insert(number);
+        if self.limit < self.numbers.len() as u64 {
+            self.numbers.pop_last();
+        }
+    }
+}
+
+fn lock(first: &Mutex<FirstFailures>) -> MutexGuard<'_, FirstFailures> {
+    first.lock().expect("nothing panics while it holds the lock")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Runs whose verdict a function gives: whether they have failed.
+    struct Script<F> {
+        verdict: F,
+        started: Mutex<Vec<u64>>,
+        /// Each run with the number of failures at that moment.
+        shown: Mutex<Vec<(u64, u64)>>,
+    }
+
+    impl<F: Fn(u64, &dyn Fn(u64) -> bool) -> Option<bool> + Sync> NumberedRuns for Script<F> {
+        type Run = (u64, bool);
+
+        fn run(&self, number: u64) -> Option<Self::Run> {
+            self.started.lock().unwrap().push(number);
+            let is_shown = |other| self.shown.lock().unwrap().iter().any(|(run, _)| *run == other);
+            Some((number, (self.verdict)(number, &is_shown)?))
+        }
+
+        fn has_failed(run: &Self::Run) -> bool {
+            run.1
+        }
+
+        fn show(&self, run: &Self::Run, failed: u64) {
+            self.shown.lock().unwrap().push((run.0, failed));
+        }
+    }
+
+    struct Swept {
+        started: usize,
+        shown: Vec<(u64, u64)>,
+        counted: Vec<u64>,
+    }
+
+    fn sweep(
+        limits: &Limits<'_>,
+        jobs: usize,
+        verdict: impl Fn(u64, &dyn Fn(u64) -> bool) -> Option<bool> + Sync,
+    ) -> Swept {
+        let script = Script { verdict, started: Mutex::default(), shown: Mutex::default() };
+        let mut counted = Vec::new();
+        limits.sweep(&script, 100, NonZeroUsize::new(jobs).unwrap(), &mut |(number, _)| {
+            counted.push(number);
+            ControlFlow::Continue(())
+        });
+        let started = script.started.into_inner().unwrap().len();
+        Swept { started, shown: script.shown.into_inner().unwrap(), counted }
+    }
+
+    fn limits(failures: u64) -> Limits<'static> {
+        static NEVER: AtomicBool = AtomicBool::new(false);
+        let failures = NonZeroU64::new(failures).unwrap();
+        Limits { failures, is_time_up: &|| false, interrupt: &NEVER, end_started_runs: &|| {} }
+    }
+
+    fn wait_until(condition: impl Fn() -> bool) {
+        while !condition() {
+            std::thread::yield_now();
+        }
+    }
+
+    #[test]
+    fn a_failure_is_shown_while_an_earlier_run_lasts_and_no_later_run_starts() {
+        let swept = sweep(&limits(1), 2, |number, is_shown| {
+            wait_until(|| number != 0 || is_shown(2));
+            Some(number == 2)
+        });
+        assert_eq!(swept.shown, [(1, 0), (2, 1), (0, 1)]);
+        assert_eq!((swept.started, swept.counted), (3, vec![0, 1, 2]));
+    }
+
+    #[test]
+    fn the_first_failures_count_in_whichever_order_they_are_found() {
+        let fails = |number| [1, 3, 5].contains(&number);
+        let in_order = sweep(&limits(2), 1, |number, _| Some(fails(number)));
+        let last_first = sweep(&limits(2), 2, |number, is_shown| {
+            wait_until(|| number != 1 || is_shown(5));
+            Some(fails(number))
+        });
+        assert_eq!(last_first.shown.last(), Some(&(1, 2)));
+        assert_eq!([in_order.counted, last_first.counted], [[0, 1, 2, 3]; 2]);
+    }
+
+    #[test]
+    fn a_failure_counts_after_a_run_that_a_signal_has_ended() {
+        let interrupt = AtomicBool::new(false);
+        let swept = sweep(&Limits { interrupt: &interrupt, ..limits(10) }, 2, |number, _| {
+            interrupt.fetch_or(number == 2, Ordering::SeqCst);
+            wait_until(|| number != 0 || interrupt.load(Ordering::SeqCst));
+            (number != 0).then_some(number == 2)
+        });
+        assert_eq!(swept.counted, [1, 2]);
+    }
+
+    #[test]
+    fn a_failure_counts_after_a_run_that_the_time_limit_has_ended() {
+        let (is_late, are_ended) = (AtomicBool::new(false), AtomicBool::new(false));
+        let is_time_up = &|| is_late.load(Ordering::SeqCst);
+        let end_started_runs = &|| are_ended.store(true, Ordering::SeqCst);
+        let swept = sweep(&Limits { is_time_up, end_started_runs, ..limits(10) }, 3, |number, is_shown| {
+            is_late.fetch_or(number == 2, Ordering::SeqCst);
+            wait_until(|| number != 0 || is_shown(2));
+            wait_until(|| number != 1 || are_ended.load(Ordering::SeqCst));
+            (number != 1).then_some(number == 2)
+        });
+        assert_eq!((swept.started, swept.counted), (3, vec![0, 2]));
+    }
+}

@@ -1,0 +1,52 @@
+//! A sweep shows and counts a failure while an earlier run is still in progress.
+
+#![cfg(unix)]
+
+use crate::program::CommandResult;
+use crate::test_directory::{TestDirectory, json};
+use std::fs;
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Command, Stdio};
+
+/// Sweeps an endless run and then a failing one, and sends `signal` once the failure is shown.
+fn signalled_after_failure(directory: &TestDirectory, options: &str, signal: &str) -> CommandResult {
+    let long = r#"{"name": "long", "claim": "It holds.", "duration": "24h", "workload": {"clients": 3}}"#;
+    fs::write(directory.path("long.json"), long).unwrap();
+    let mut command =
+        directory.command(&format!("sweep long.json failing.json --seeds 1 --jobs 2 {options}"));
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let (mut reader, mut stderr) = (BufReader::new(child.stderr.take().unwrap()), String::new());
+    while !stderr.contains("failing.json seed 0: EXPECTATION missed") {
+        assert_ne!(reader.read_line(&mut stderr).unwrap(), 0, "{stderr}");
+    }
+    assert!(Command::new("kill").args([signal, &child.id().to_string()]).status().unwrap().success());
+    let output = child.wait_with_output().unwrap();
+    reader.read_to_string(&mut stderr).unwrap();
+    let stdout = String::from_utf8(output.stdout).unwrap();
+    CommandResult { code: output.status.code().unwrap(), stdout, stderr }
+}
+
+#[test]
+fn each_format_counts_a_failure_after_an_interrupted_run() {
+    let verdict = "1 FAILED: 1 run, 0 ok, 1 distinct; interrupted, 1 run not started";
+    for (format, part) in [
+        ("human", verdict),
+        ("github", verdict),
+        ("junit", r#"failures="1""#),
+        ("jsonl", r#""verdict":"expectation""#),
+    ] {
+        signalled_after_failure(&TestDirectory::new(), &format!("--format {format}"), "-INT")
+            .expect(130, part);
+    }
+}
+
+#[test]
+fn a_shard_keeps_a_failure_that_was_found_before_sigterm() {
+    let directory = TestDirectory::new();
+    let ended = signalled_after_failure(&directory, "--shard 1/1 --max-failures 1 --format json", "-TERM");
+    let summary = json(&ended.stdout);
+    assert_eq!(ended.code, 143);
+    assert_eq!([&summary["runs"], &summary["expectations"]], [1, 1]);
+    fs::write(directory.path("part.json"), ended.stdout).unwrap();
+    directory.run("merge part.json").expect(130, "1 FAILED: 1 run, 0 ok");
+}
