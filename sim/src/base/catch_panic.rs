@@ -1,5 +1,6 @@
 //! Turns a panic into a value with its message and location, without output on the terminal.
 
+use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
@@ -20,6 +21,8 @@ impl fmt::Display for Panic {
     }
 }
 
+const UNKNOWN_LOCATION: &str = "unknown location";
+
 thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
     static LAST: RefCell<Option<Panic>> = const { RefCell::new(None) };
@@ -28,11 +31,17 @@ thread_local! {
 /// Calls `work`, and returns its result or its panic. Panics elsewhere still go to the previous panic hook.
 pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
     install_hook();
-    let before = CATCHING.replace(true);
+    let (before, outer) = (CATCHING.replace(true), LAST.take());
     // A run owns its world, so that nothing half-changed is left after a panic.
     let result = catch_unwind(AssertUnwindSafe(work));
     CATCHING.set(before);
-    result.map_err(|_| LAST.take().expect("the hook has stored the panic"))
+    let last = LAST.replace(outer);
+    // `resume_unwind` calls no hook. Its panic is the last one of this thread, or else one whose location is lost.
+    result.map_err(|payload| {
+        let message = message_of(&*payload);
+        last.filter(|last| last.message == message)
+            .unwrap_or_else(|| Panic { message, location: UNKNOWN_LOCATION.to_owned() })
+    })
 }
 
 /// Calls `work` as if outside of [`catch_panic`], for other tasks that run on this thread meanwhile.
@@ -60,18 +69,24 @@ fn install_hook() {
 }
 
 fn describe(info: &PanicHookInfo<'_>) -> Panic {
-    let location = info.location().map_or_else(|| "unknown location".to_owned(), ToString::to_string);
+    let location = info.location().map_or_else(|| UNKNOWN_LOCATION.to_owned(), ToString::to_string);
     // The path of a downloaded crate differs between machines up to its name.
     let in_crate = location.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
     Panic {
-        message: info.payload_as_str().unwrap_or("a panic without a message").to_owned(),
+        message: message_of(info.payload()),
         location: in_crate.map_or(&*location, |(_, path)| path).to_owned(),
     }
+}
+
+fn message_of(payload: &(dyn Any + Send)) -> String {
+    let text = payload.downcast_ref::<&str>().copied().or_else(|| Some(payload.downcast_ref::<String>()?));
+    text.unwrap_or("a panic without a message").to_owned()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::panic::resume_unwind;
 
     #[test]
     fn a_panic_becomes_a_value_with_its_message_and_location() {
@@ -90,6 +105,29 @@ mod tests {
         });
         let outer: Result<(), Panic> = outer;
         assert_eq!(outer.unwrap_err().message, "outer after inner");
+    }
+
+    #[test]
+    fn a_resumed_panic_has_its_own_message_and_never_the_location_of_another() {
+        let swallow = || assert!(catch_unwind(|| panic!("a")).is_err());
+        catch_panic(swallow).unwrap();
+        let in_a_later_call = catch_panic(|| resume_unwind(Box::new("a")));
+        assert_eq!(in_a_later_call.unwrap_err().to_string(), "a (unknown location)");
+        let after_another = catch_panic(|| {
+            swallow();
+            resume_unwind(Box::new(String::from("b")))
+        });
+        assert_eq!(after_another.unwrap_err().to_string(), "b (unknown location)");
+    }
+
+    #[test]
+    fn a_panic_that_is_resumed_on_its_own_thread_keeps_its_location() {
+        let panic = catch_panic(|| {
+            let payload = catch_unwind(|| panic!("task")).unwrap_err();
+            catch_panic(|| panic!("in between")).unwrap_err();
+            resume_unwind(payload)
+        });
+        assert!(panic.unwrap_err().to_string().starts_with(concat!("task (", file!())));
     }
 
     #[test]

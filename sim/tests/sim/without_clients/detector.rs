@@ -26,7 +26,8 @@ pub(super) struct Heartbeat {
 
 impl Replica for Detector {
     const SYSTEM: &'static str = "detector";
-    const BUGS: &'static [&'static str] = &["sends_before_sync", "never_revives", "falls_silent"];
+    const BUGS: &'static [&'static str] =
+        &["sends_before_sync", "never_revives", "falls_silent", "resumes_panic"];
 
     type Application = NoClients;
     type Message = Heartbeat;
@@ -65,6 +66,7 @@ impl Replica for Detector {
                     self.heard_at.insert(heartbeat.node, now);
                 }
             }
+            Input::Timeout if self.bug == "resumes_panic" => std::panic::resume_unwind(Box::new("no port")),
             Input::Timeout => {
                 self.next_beat = now + self.interval;
                 let is_silent =

@@ -159,3 +159,17 @@ fn a_scenario_with_clients_is_refused() {
 fn a_test_that_checks_nothing_fails() {
     Sweep::<Detector>::generator("staged").without(Property::FACTS_AGREE).seeds(0..2).assert_holds();
 }
+
+/// This is the usual way to pass on the panic of a task.
+#[test]
+fn resume_unwind_in_a_step_or_a_property_violates_no_panic() {
+    let resumes = |_: &Cluster<'_, NoClients>| -> bool { std::panic::resume_unwind(Box::new("no port")) };
+    for report in [
+        run(System::new(), r#""injected": ["resumes_panic"]"#),
+        run(System::new().always("it holds", resumes), ISOLATED),
+        run(System::new().at_end("it holds", resumes), ISOLATED),
+    ] {
+        let found = report.violation.unwrap();
+        assert_eq!((found.property, &*found.detail), (Property::NoPanic, "no port (unknown location)"));
+    }
+}
