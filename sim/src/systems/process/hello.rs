@@ -10,6 +10,7 @@ use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
+use crate::base::quorums::MAX_NODES;
 use crate::interface::replica::InjectedBug;
 use crate::scenario::{CommandText, SystemDescription};
 use serde::de::{Error, IgnoredAny};
@@ -19,9 +20,6 @@ use std::sync::Arc;
 
 /// The version of the protocol.
 const VERSION: u64 = 1;
-
-/// Random scenarios with more voters are too rare to be drawn.
-const MIN_VOTERS_MAX: u64 = 3;
 
 /// The most marks, and the most fault points.
 const NAMES_MAX: usize = 200;
@@ -145,8 +143,8 @@ impl Hello {
             ))
         } else if !are_names(&Vec::from_iter(self.properties.iter().map(|own| own.name.clone()))) {
             Err(format!("`properties` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
-        } else if !(1..=MIN_VOTERS_MAX).contains(&self.min_voters()) {
-            Err(format!("`min_voters` must be from 1 to {MIN_VOTERS_MAX}"))
+        } else if !(1..=MAX_NODES).contains(&self.min_voters()) {
+            Err(format!("`min_voters` must be from 1 to {MAX_NODES}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
             Err("the feature `follower_reads` needs `reads`".into())
         } else if let Some(property) =

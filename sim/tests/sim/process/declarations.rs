@@ -59,3 +59,12 @@ fn bundled_scenarios_that_need_another_design_are_counted() {
         &["skipped 1 bundled scenario: 1 for campaigns_at_boot"],
     );
 }
+
+#[test]
+fn min_voters_may_be_any_size_of_a_cluster() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let system = declaring(r#""min_voters":5"#, "");
+    seaworthy.expect(&system, "run calm.json", 2, &["needs at least 5 voters"]);
+    seaworthy.expect(&system, "process check", 0, &["ok       sample run"]);
+    seaworthy.expect(&system, "sweep staged message-orders --seeds 2", 0, &["ok: 4 runs"]);
+}

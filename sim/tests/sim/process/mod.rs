@@ -162,7 +162,8 @@ fn a_program_that_does_not_answer_hello_is_refused_with_the_reason() {
         ("cat /dev/zero".into(), "more than 16 MiB"),
         (hello(r#""protocol":2"#), "speaks version 1"),
         (hello(r#""protocol":1,"features":["snapshot"]"#), "features[0]: unknown variant `snapshot`"),
-        (hello(r#""protocol":1,"min_voters":0"#), "from 1 to 3"),
+        (hello(r#""protocol":1,"min_voters":0"#), "from 1 to 15"),
+        (hello(r#""protocol":1,"min_voters":16"#), "from 1 to 15"),
         (hello(r#""protocol":1,"unchecked":["order"]"#), "cannot be unchecked"),
         (hello(r#""protocol":1,"unsupported_faults":["rain"]"#), "unknown fault `rain`"),
     ] {

@@ -81,7 +81,7 @@ public final class Hello {
         return add("properties", List.of(Codec.object("name", name, "holds", word(holds))));
     }
 
-    /** The smallest cluster, from 1 to 3. The default is 2. */
+    /** The smallest cluster, from 1 to 15. The default is 2. */
     public Hello minVoters(int count) {
         return set("min_voters", count);
     }
