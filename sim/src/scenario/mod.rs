@@ -39,7 +39,7 @@ pub(crate) use reading::unused::{Unused, UnusedPart, instead_of};
 pub(crate) use system_description::CommandText;
 pub use system_description::SystemDescription;
 #[cfg(feature = "system-cli")]
-pub(crate) use template::template_without_clients;
+pub(crate) use template::template_for;
 pub use template::{name_for, schema_for, template, template_for_any_system};
 pub use validation::validate;
 pub(crate) use validation::{MAX_CLIENT, MAX_NODES};

@@ -68,3 +68,18 @@ fn min_voters_may_be_any_size_of_a_cluster() {
     seaworthy.expect(&system, "process check", 0, &["ok       sample run"]);
     seaworthy.expect(&system, "sweep staged message-orders --seeds 2", 0, &["ok: 4 runs"]);
 }
+
+#[test]
+fn the_scenario_of_new_passes_with_what_the_system_declares() {
+    for fields in [
+        r#""unsupported_faults":["drop","isolate"], "cluster_sizes":[3]"#,
+        r#""unsupported_faults":["isolate","crash"], "cluster_sizes":[3]"#,
+        r#""cluster_sizes":[2]"#,
+    ] {
+        let Some(seaworthy) = Seaworthy::with_python() else { return };
+        let system = declaring(fields, "");
+        seaworthy.expect(&system, "new my.json", 0, &[]);
+        let text = seaworthy.expect(&system, "run my.json", 0, &[]);
+        assert!(!text.contains("warning"), "{text}");
+    }
+}

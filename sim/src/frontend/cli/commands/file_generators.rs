@@ -31,13 +31,7 @@ pub(crate) fn new(
             let source = Source::find_generator(name, simulator.system()).map_err(Error::Input)?;
             inject(simulator, source.scenario(seed).into_owned(), &arguments.inject)?
         }
-        None if !simulator.system().declaration.has_clients => {
-            scenario::template_without_clients(&path.to_string_lossy())
-        }
-        None if !simulator.system().shows_raft_state() => {
-            scenario::template_for_any_system(&path.to_string_lossy())
-        }
-        None => scenario::template(&path.to_string_lossy()),
+        None => scenario::template_for(&simulator.system().declaration, &path.to_string_lossy()),
     };
     if path == "-" {
         output.line(text.trim_end())?;
