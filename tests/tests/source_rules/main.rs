@@ -87,13 +87,13 @@ fn core_history_and_simulator_use_no_outside_randomness() {
     const LEAKS: [&str; 6] = ["{:p}", ":p}", "as_ptr() as usize", "addr()", "thread_local!", "type_name"];
     let allowed = [
         // A breakpoint pauses a run, and does not change it.
-        "sim/src/base/breakpoint.rs: thread_local!",
+        "sim/src/engine/breakpoint.rs: thread_local!",
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
         "sim/src/base/catch_panic.rs: thread_local!",
         // Let the runs of a thread share a process. A test shows that no result depends on it.
-        "sim/src/base/interleaving.rs: thread_local!",
+        "sim/src/engine/interleaving.rs: thread_local!",
         "sim/src/systems/process/batch.rs: thread_local!",
         // Only tests count with it.
         "sim/src/base/work_counter.rs: thread_local!",

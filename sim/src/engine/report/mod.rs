@@ -9,9 +9,9 @@ mod text;
 pub(crate) mod tests;
 
 use crate::base::fault::FaultKind;
-use crate::base::panic_place::{cause_of_panic, place_of_panic};
 use crate::base::property::{Property, PropertyRule, Violation};
 use crate::base::time::{Span, Time};
+use crate::engine::panic_place::{cause_of_panic, place_of_panic};
 pub(crate) use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
 pub(crate) use not_judged::NotJudged;

@@ -2,10 +2,10 @@
 
 use super::setup::config;
 use super::{Stop, World};
-use crate::base::breakpoint;
 use crate::base::fault::FaultKind;
 use crate::base::observation::{Fact, View};
 use crate::base::randomness::Stream;
+use crate::engine::breakpoint;
 use crate::engine::disk::StartFailure;
 use crate::engine::judging::Judge;
 use crate::engine::trace::Record;

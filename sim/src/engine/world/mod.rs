@@ -176,7 +176,7 @@ impl<'a, R: Replica> World<'a, R> {
             scenario,
             context,
             bugs,
-            break_at: crate::base::breakpoint::begin_run(),
+            break_at: crate::engine::breakpoint::begin_run(),
             start: StartOfRun::of(scenario, &declaration, specification, random),
             random,
             options,

@@ -1,9 +1,9 @@
 //! Turns the events that reach a node into its steps.
 
 use super::{Stop, World};
-use crate::base::breakpoint;
 use crate::base::observation::{Fact, RequestKind};
 use crate::checking::{ClientRequest, Observation};
+use crate::engine::breakpoint;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;

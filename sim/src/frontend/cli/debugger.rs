@@ -2,7 +2,7 @@
 
 use super::arguments::{Arguments, Command};
 use super::{Error, Exit};
-use crate::base::breakpoint::{self, NextStep};
+use crate::engine::breakpoint::{self, NextStep};
 use crate::frontend::cli::terminal::output::stderr_line;
 
 /// Sets the breakpoint, if the command has one. Returns its step.

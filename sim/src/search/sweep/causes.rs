@@ -1,9 +1,9 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
 use super::{Failure, FailureCause, Summary};
-use crate::base::panic_place::{cause_of_panic, message_pattern, place_of_panic};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
+use crate::engine::panic_place::{cause_of_panic, message_pattern, place_of_panic};
 use serde::Serialize;
 
 /// The failures that have the same cause.

@@ -6,8 +6,8 @@ use super::input::{HELLO, RESET};
 use super::last_panic::last_panic;
 use super::line::{invalid, parse, quote, quote_line};
 use super::pipes::{LINE_BYTES_MAX, NoLine, Pipes};
-use crate::base::breakpoint::NextStep;
 use crate::base::property::{Property, Violation};
+use crate::engine::breakpoint::NextStep;
 use serde_json::{Map, Value};
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! Finds the panic that has ended a process, in what its runtime has printed to stderr.
 
 use super::line::QUOTED_MAX;
-use crate::base::panic_place::{place_in, place_in_stack};
 use crate::base::short_text::printable;
+use crate::engine::panic_place::{place_in, place_in_stack};
 
 /// `KeyError: 3 (raft.py:12)`. Each repetition of a run must give the same text, so it has no address, thread or date.
 pub(super) fn last_panic(stderr: &str) -> Option<String> {
