@@ -26,26 +26,13 @@
 #![forbid(unsafe_code)]
 
 mod operation;
-mod open_operations;
 mod model;
 pub mod models;
 mod value;
-mod small_string;
-mod parse_integer;
 mod check;
 mod online;
 mod explanation;
-mod linearization;
-mod part_checker;
-mod sequential_order;
-mod split_by_key;
-mod selected_operations;
-mod compact_operation;
 mod part;
-mod number_lists;
-mod fields;
-mod zones;
-mod overwritten_values;
 mod search;
 pub mod brute_force;
 pub mod formats;
@@ -53,13 +40,13 @@ pub mod report;
 #[doc(hidden)]
 pub mod safe_text;
 
+pub use check::linearization::{InvalidOrder, Linearization};
+pub use check::split_by_key::InvalidHistory;
 pub use check::{Budget, Undecided, Verdict, Violation, check};
 pub use explanation::{Explanation, FailedOrder};
-pub use linearization::{InvalidOrder, Linearization};
 pub use model::{Decision, Effect, FieldEffect, Key, Model, OperationView};
 pub use online::{OnlineChecker, OnlineViolation, OpenOperation};
 pub use operation::{EventError, Operation, Outcome, Recorder};
-pub use small_string::Text;
-pub use split_by_key::InvalidHistory;
 pub use value::Name;
 pub use value::Value;
+pub use value::small_string::Text;

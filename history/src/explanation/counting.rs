@@ -10,7 +10,7 @@
 
 use crate::model::{Effect, Model};
 use crate::operation::{Operation, Outcome};
-use crate::selected_operations::{Role, Selection};
+use crate::part::selected_operations::{Role, Selection};
 use rustc_hash::FxHashSet;
 
 /// The operations of a prefix, by what they mean for its last one. All lists are sorted by call.

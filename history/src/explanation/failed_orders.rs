@@ -3,7 +3,7 @@
 //! They illustrate a violation and do not prove it: all of them begin with the same order of the earlier operations.
 
 use crate::model::Model;
-use crate::selected_operations::{Role, Selection};
+use crate::part::selected_operations::{Role, Selection};
 use std::cmp::Reverse;
 
 /// The most orders of an explanation.

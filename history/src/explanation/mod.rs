@@ -8,13 +8,13 @@ mod failed_orders;
 pub use failed_orders::FailedOrder;
 pub(crate) use shortest_prefix::Suspect;
 
+use crate::check::part_checker::PartChecker;
+use crate::check::split_by_key::Parts;
 use crate::check::{Budget, Violation};
 use crate::model::Model;
 use crate::operation::{Operation, Outcome};
-use crate::part_checker::PartChecker;
+use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
-use crate::split_by_key::Parts;
 use counting::Shortage;
 use shortest_prefix::UnderWay;
 

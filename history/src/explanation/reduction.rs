@@ -9,10 +9,10 @@ use super::failed_orders::{FailedOrder, failed_orders};
 use super::shortest_prefix::{End, Suspect, UnderWay};
 use crate::brute_force;
 use crate::check::Budget;
+use crate::check::part_checker::PartChecker;
 use crate::model::Model;
-use crate::part_checker::PartChecker;
+use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
 
 /// The most operations of an explanation that also shows where their answers come from.
 const SUPPORTED_MAX: usize = 6;

@@ -1,11 +1,11 @@
 //! Finds the moment from which on the operations of a part have no order.
 
 use crate::check::Budget;
+use crate::check::part_checker::PartChecker;
 use crate::model::Model;
 use crate::operation::Outcome;
-use crate::part_checker::PartChecker;
+use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
 
 /// The operations of a part that may have no order.
 pub(crate) struct Suspect<'a, M: Model> {

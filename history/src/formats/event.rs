@@ -2,7 +2,7 @@
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
-use crate::parse_integer::integer;
+use crate::value::parse_integer::integer;
 use std::borrow::Cow;
 
 /// The start or the end of an operation, as it is recorded.

@@ -10,7 +10,7 @@ use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
 use super::parsed_value::Data;
 use super::words::Words;
-use crate::parse_integer::integer;
+use crate::value::parse_integer::integer;
 use memchr::{memchr, memchr_iter};
 use std::borrow::Cow;
 

@@ -8,7 +8,7 @@
 use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::parsed_value::Data;
-use crate::parse_integer::leading_number;
+use crate::value::parse_integer::leading_number;
 use memchr::{memchr, memchr2};
 use std::borrow::Cow;
 

@@ -1,7 +1,7 @@
 //! Values as they are written in recorded histories.
 
 use crate::Value;
-use crate::parse_integer::integer;
+use crate::value::parse_integer::integer;
 use std::borrow::Cow;
 
 /// A value of an event. It borrows from the file as far as possible.

@@ -4,10 +4,10 @@ mod window;
 mod owned_key;
 
 use crate::check::Budget;
+use crate::check::part_checker::PartChecker;
 use crate::explanation::{Explanation, explain_earliest};
 use crate::model::{Key, Model};
 use crate::operation::{Operation, Outcome};
-use crate::part_checker::PartChecker;
 use crate::search::Found;
 use indexmap::IndexMap;
 use owned_key::OwnedKey;

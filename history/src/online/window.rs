@@ -5,12 +5,12 @@
 //! reported if there is no order since the checkpoint, whatever happened before it: [`Selection::role_since`].
 
 use crate::check::Budget;
+use crate::check::part_checker::PartChecker;
 use crate::explanation::Suspect;
 use crate::model::Model;
 use crate::operation::{Operation, Outcome};
-use crate::part_checker::PartChecker;
+use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
 
 /// The recent operations of one part. All numbers are indices in `operations`.
 ///

@@ -5,10 +5,10 @@
 
 use super::any_model::{Answer, AnyModel, Command, State};
 use super::contradiction::{Contradiction, INVOLVED_MAX, shown};
+use crate::check::part_checker::PartChecker;
 use crate::models::{Access, Keyed, KeyedCommand};
-use crate::part_checker::PartChecker;
+use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
 use crate::{Model, Operation, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,11 +1,11 @@
 //! Chooses the operations that the search tries next, and their order.
 
 use super::Search;
-use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::model::Model;
 use crate::operation::Operation;
 use crate::part::Part;
-use crate::selected_operations::Selection;
+use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
+use crate::part::selected_operations::Selection;
 use std::cmp::Reverse;
 
 impl Search {

@@ -1,9 +1,9 @@
 //! The values of all fields during a search. They are changed in place, and changed back when the search goes back.
 
 use super::{Numbered, scatter};
-use crate::compact_operation::Item;
-use crate::fields::{Fields, ValueNumber};
-use crate::number_lists::NumberLists;
+use crate::part::compact_operation::Item;
+use crate::part::fields::{Fields, ValueNumber};
+use crate::part::number_lists::NumberLists;
 
 /// The state of a part with [`Fields`], and what [`LookAhead`](super::LookAhead) counts for a whole state.
 #[derive(Debug, Default)]

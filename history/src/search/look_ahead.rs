@@ -7,9 +7,9 @@
 //! With [`Effect::Update`](crate::Effect::Update) in the history, the way can have several steps: a text is on its way to
 //! every text that starts with it. [`Model::may_lead`] describes that.
 
-use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::model::Model;
 use crate::part::Part;
+use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
 
 /// Counts needs and sources during a search.
 #[derive(Debug, Default)]

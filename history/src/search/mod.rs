@@ -20,10 +20,10 @@ mod field_values;
 mod visited;
 mod state_size;
 
-use crate::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::model::Model;
 use crate::part::Part;
-use crate::selected_operations::Selection;
+use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
+use crate::part::selected_operations::Selection;
 use field_values::FieldValues;
 use look_ahead::LookAhead;
 use std::num::NonZeroU32;

@@ -4,8 +4,8 @@
 //! order can use equal ones in the order of their calls, so the next one is needed only when the first has taken effect.
 
 use super::{Link, Search};
-use crate::compact_operation::NumberedEffect;
 use crate::part::Part;
+use crate::part::compact_operation::NumberedEffect;
 use rustc_hash::FxHashMap;
 use std::num::NonZeroU32;
 

@@ -8,11 +8,11 @@
 //! That takes a search, but one that need not try the orders of the appends.
 
 use super::{Register, RegisterAnswer, RegisterCommand};
-use crate::compact_operation::{Item, NumberedEffect, StateNumber};
-use crate::part_checker::PartChecker;
+use crate::check::part_checker::PartChecker;
+use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
+use crate::part::selected_operations::{Role, Selection};
+use crate::part::zones::Zones;
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
-use crate::zones::Zones;
 use crate::{Decision, Operation, OperationView, Outcome, Value};
 use rustc_hash::FxHashMap;
 use std::borrow::Cow;

@@ -1,7 +1,9 @@
 //! What clients saw: operations, when they began and ended, and their answers.
 
+mod open_operations;
+
 use crate::Model;
-use crate::open_operations::OpenOperations;
+use open_operations::OpenOperations;
 
 /// One operation of a client.
 ///

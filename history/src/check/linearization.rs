@@ -1,8 +1,8 @@
 //! The proof that a history is linearizable.
 
+use super::split_by_key::Parts;
 use crate::model::{Key, Model};
 use crate::operation::{Operation, Outcome};
-use crate::split_by_key::Parts;
 use rustc_hash::FxHashSet;
 
 /// An order of the operations that gives all answers, for each [part](Model::key) of the system.

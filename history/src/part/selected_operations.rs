@@ -1,6 +1,6 @@
 //! Which operations of a history a search orders, and what each of them counts for.
 
-use crate::compact_operation::Item;
+use super::compact_operation::Item;
 use crate::model::{Model, OperationView};
 use crate::operation::Operation;
 

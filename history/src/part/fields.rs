@@ -1,10 +1,10 @@
 //! What the operations of a part read and write, if its state consists of fields: see [`Model::field_effect`].
 
-use crate::compact_operation::{Item, NumberedEffect};
+use super::compact_operation::{Item, NumberedEffect};
+use super::number_lists::NumberLists;
+use super::selected_operations::Selection;
+use super::zones::Zones;
 use crate::model::{Decision, FieldEffect, Model};
-use crate::number_lists::NumberLists;
-use crate::selected_operations::Selection;
-use crate::zones::Zones;
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 

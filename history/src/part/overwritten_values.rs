@@ -2,10 +2,10 @@
 //!
 //! This is the most common violation. A search finds it only after it has tried every order of the earlier operations.
 
-use crate::compact_operation::{Item, StateNumber};
+use super::compact_operation::{Item, StateNumber};
 
 /// Whether an item needs a state although another one was seen before its call, and no item can have led back since.
-/// No item may have the effect [`Any`](crate::compact_operation::NumberedEffect::Any).
+/// No item may have the effect [`Any`](crate::part::compact_operation::NumberedEffect::Any).
 pub(crate) fn is_overwritten_value_read(items: &[Item]) -> bool {
     // The items that lead to a state, by state and call, each with the latest end of those up to it.
     let sources = items.iter().filter_map(|item| Some((item.effect.result()?, item.call, item.end)));

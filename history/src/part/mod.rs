@@ -1,12 +1,19 @@
 //! One part of the system, with its operations in the form that the checker works on.
 
-use crate::compact_operation::{Item, NumberedEffect, StateNumber};
-use crate::fields::Fields;
+pub(crate) mod selected_operations;
+pub(crate) mod compact_operation;
+pub(crate) mod fields;
+pub(crate) mod number_lists;
+pub(crate) mod zones;
+mod overwritten_values;
+
 use crate::model::{Effect, Model};
 use crate::operation::{Operation, Outcome, PREFETCH_DISTANCE};
-use crate::selected_operations::{Role, Selection};
+use compact_operation::{Item, NumberedEffect, StateNumber};
+use fields::Fields;
 use hashbrown::HashTable;
 use rustc_hash::FxHasher;
+use selected_operations::{Role, Selection};
 use std::hash::{Hash, Hasher};
 
 /// The operations of a part. The buffers are used again for the next part.

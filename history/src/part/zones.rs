@@ -14,9 +14,9 @@
 //! *b* must come before *a*. That is, `first_end(a) + last_call(a) <= first_end(b) + last_call(b)` and
 //! `first_end(b) < last_call(a)`. Then `first_end(a) < last_call(b)`, so *a* must also come before *b*.
 
-use crate::compact_operation::{Item, NumberedEffect, StateNumber};
+use super::compact_operation::{Item, NumberedEffect, StateNumber};
+use super::overwritten_values::is_overwritten_value_read;
 use crate::model::Decision;
-use crate::overwritten_values::is_overwritten_value_read;
 use std::hint::select_unpredictable;
 
 const NONE: u32 = u32::MAX;

@@ -3,7 +3,7 @@
 //! The search keeps a copy of each state. For a long queue that takes quadratic memory, even if there is only one client.
 
 use crate::model::Model;
-use crate::selected_operations::Selection;
+use crate::part::selected_operations::Selection;
 
 /// The operations that certainly took effect, sorted by call or by end, if one of these orders gives all answers. Both
 /// respect real time. `None` does not mean that there is no order.

@@ -1,7 +1,10 @@
 //! The values of the models in this crate.
 
+pub(crate) mod small_string;
+pub(crate) mod parse_integer;
+
 use crate::Text;
-use crate::parse_integer::integer;
+use parse_integer::integer;
 use std::borrow::Cow;
 use std::fmt;
 use std::hash::{Hash, Hasher};

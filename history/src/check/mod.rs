@@ -1,13 +1,18 @@
 //! The verdict about a history.
 
-use crate::linearization::Linearization;
+pub(crate) mod split_by_key;
+mod sequential_order;
+pub(crate) mod part_checker;
+pub(crate) mod linearization;
+
 use crate::model::Model;
 use crate::operation::Operation;
-use crate::part_checker::PartChecker;
+use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
-use crate::selected_operations::{Role, Selection};
-use crate::sequential_order::sequential_order;
-use crate::split_by_key::{InvalidHistory, Parts};
+use linearization::Linearization;
+use part_checker::PartChecker;
+use sequential_order::sequential_order;
+use split_by_key::{InvalidHistory, Parts};
 use std::collections::VecDeque;
 
 /// How much work a check may do. It is counted, not timed, so that the verdict is the same on every machine.

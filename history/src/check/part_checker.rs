@@ -2,13 +2,13 @@
 //!
 //! Every violation that this crate finds comes from here, for a recorded history as for a running system.
 
-use crate::compact_operation::NumberedEffect;
-use crate::fields::Fields;
 use crate::model::{Decision, Model};
 use crate::part::Part;
+use crate::part::compact_operation::NumberedEffect;
+use crate::part::fields::Fields;
+use crate::part::selected_operations::{Role, Selection};
+use crate::part::zones::Zones;
 use crate::search::{Found, Limits, Search};
-use crate::selected_operations::{Role, Selection};
-use crate::zones::Zones;
 use std::hash::Hash;
 
 /// Checks parts one after another, and uses the same memory for all.
