@@ -41,7 +41,7 @@ pub(crate) struct Observed {
     /// Whether an operation ended with `fail` or `info`.
     pub(crate) has_failures: bool,
     /// Whether some answer could be wrong, other than a read of nil.
-    pub(crate) has_telling_answers: bool,
+    pub(crate) has_constraining_answers: bool,
     pub(crate) ignored_fields: Vec<IgnoredField>,
     pub(crate) doubts: Vec<Doubt>,
     pub(crate) words: ValueWords,
@@ -172,13 +172,13 @@ impl Conventions {
         if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
             || !self.observed.words.chosen.is_empty()
         {
-            self.observed.has_telling_answers |= self.observed.words.apply(event);
+            self.observed.has_constraining_answers |= self.observed.words.apply(event);
         }
         visit(event)?;
         self.observed.answered += usize::from(event.kind == EventKind::Ok);
         self.observed.has_failures |= event.kind.is_without_answer();
-        if !self.observed.has_telling_answers {
-            self.observed.has_telling_answers = has_telling_answer(event);
+        if !self.observed.has_constraining_answers {
+            self.observed.has_constraining_answers = is_constraining_answer(event);
         }
         Ok(())
     }
@@ -297,8 +297,8 @@ fn hides_transaction(value: &Data<'_>, function: Function, kind: EventKind) -> b
     value.accesses().is_some_and(|accesses| starts_read || !accesses.iter().all(Data::is_pair))
 }
 
-/// See [`Observed::has_telling_answers`].
-fn has_telling_answer(event: &Event<'_>) -> bool {
+/// See [`Observed::has_constraining_answers`].
+fn is_constraining_answer(event: &Event<'_>) -> bool {
     match event.function {
         _ if event.kind != EventKind::Ok => false,
         _ if event.position.is_some() => true,

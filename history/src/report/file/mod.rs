@@ -164,8 +164,8 @@ fn judge(
     let dependences =
         dependences(open, can_be_opened_again, &pass, other_readings(&pass, &options, are_times_open))?;
     let warnings = warnings(&pass, &dependences);
-    let is_constraining =
-        pass.observed.has_telling_answers || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
+    let is_constraining = pass.observed.has_constraining_answers
+        || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
     let Pass { format, workload, report, observed, .. } = pass;
     let (answered, has_latin_1) = (observed.answered, observed.has_latin_1);
     Ok(FileReport { format, workload, report, answered, is_constraining, has_latin_1, dependences, warnings })
