@@ -9,7 +9,7 @@ use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::output::artifact::out_of_environment;
 use crate::scenario::Scenario;
-use crate::search::sweep::{Batch, Options, Outcome, Source, Summary, runs, sweep_in_turns};
+use crate::search::sweep::{Batch, Options, Outcome, RunsInTurns, Source, Summary, runs};
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -39,7 +39,7 @@ fn first_run<'a>(
         interrupt.fetch_or(wanted(&report), Ordering::Relaxed);
         report
     };
-    sweep_in_turns(batches, options, &run, &mut |batch, seed, outcome| {
+    RunsInTurns::of_own_sources(batches).sweep(options, &run, &mut |batch, seed, outcome| {
         if let Outcome::Finished(report) = &outcome {
             count(batch, report);
             if !wanted(report) {

@@ -146,8 +146,7 @@ pub fn sweep_in_turns(
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
-    let turns = RunsInTurns::new(batches);
-    sweep_by(&|index| turns.run(index, options.second_run, runner), runs(batches), options, consume);
+    RunsInTurns::new(batches, Source::selection).sweep(options, runner, consume);
 }
 
 fn sweep_by(
@@ -169,10 +168,25 @@ pub(crate) struct RunsInTurns<'a> {
 }
 
 impl<'a> RunsInTurns<'a> {
-    pub(crate) fn new(batches: &'a [Batch]) -> Self {
-        let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
+    /// For batches whose sources this crate has looked up.
+    pub(crate) fn of_own_sources(batches: &'a [Batch]) -> Self {
+        Self::new(batches, |source| source.selection().trusting_its_name())
+    }
+
+    fn new(batches: &'a [Batch], selection: fn(&Source) -> Selection) -> Self {
+        let sources = Vec::from_iter(batches.iter().map(|batch| selection(&batch.source)));
         let lengths = Vec::from_iter(batches.iter().map(|batch| batch.seeds.len()));
         Self { batches, turns: Turns::of(&sources).within(&lengths), sources }
+    }
+
+    /// See [`sweep_in_turns`].
+    pub(crate) fn sweep(
+        &self,
+        options: Options<'_>,
+        runner: Runner<'_>,
+        consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
+    ) {
+        sweep_by(&|index| self.run(index, options.second_run, runner), runs(self.batches), options, consume);
     }
 
     /// Makes run number `index`. Returns the position of its batch, its seed and its outcome.

@@ -1,6 +1,6 @@
 //! Where a scenario comes from: a file, the bundled scenarios, or a generator.
 
-use super::selection::{RandomSelection, Selection, inject};
+use super::selection::{Origin, RandomSelection, Selection, inject};
 use crate::scenario::model::Expectation;
 use crate::scenario::{Diagnostics, Scenario, SystemDescription, line_of_expectation};
 use crate::search::generators::{self, Generator};
@@ -200,8 +200,8 @@ impl Source {
     pub(super) fn of_selection(selection: Selection) -> Self {
         match selection {
             Selection::Fixed { argument, scenario } => Self::fixed(&argument, *scenario),
-            Selection::Random(RandomSelection { argument, generate, system, .. }) => {
-                Self::Generated { argument, generate, system }
+            Selection::Random(RandomSelection { argument, origin, system, .. }) => {
+                Self::Generated { argument, generate: origin.for_full_raft(), system }
             }
         }
     }
@@ -214,8 +214,8 @@ fn random_selection<S>(
     system: Option<S>,
 ) -> RandomSelection<S> {
     let mut names = argument.split(INJECT);
-    let generator = names.next().and_then(Generator::named);
-    RandomSelection { argument, generator, generate, system, injected: names.collect() }
+    let origin = Origin::Function { generate, namesake: names.next().and_then(Generator::named) };
+    RandomSelection { argument, origin, system, injected: names.collect() }
 }
 
 #[cfg(test)]
@@ -243,9 +243,9 @@ mod tests {
     }
 
     #[test]
-    fn the_address_of_the_function_of_a_generator_changes_no_scenario() {
-        let direct = of_three_voters("swarm", generators::SWARM.for_full_raft);
-        let wrapped = of_three_voters("swarm", |seed| swarm::generate(std::hint::black_box(seed)));
-        (0..100).for_each(|seed| assert_eq!(direct.scenario(seed), wrapped.scenario(seed)));
+    fn the_function_of_a_generator_draws_as_the_generator_does() {
+        let own = of_three_voters("swarm", generators::SWARM.for_full_raft).selection().trusting_its_name();
+        let public = of_three_voters("swarm", swarm::generate);
+        (0..100).for_each(|seed| assert_eq!(own.scenario(seed), public.scenario(seed)));
     }
 }

@@ -21,24 +21,56 @@ pub(crate) enum Selection {
 pub(crate) struct RandomSelection<S = Box<SystemDescription>> {
     /// The argument that selects it again, with the injected bugs. It is only printed.
     pub(super) argument: &'static str,
-    /// The generator of that name, if the table has one.
-    pub(super) generator: Option<&'static Generator>,
-    /// The scenarios for a Raft with all features: those of the generator, or a user's own.
-    pub(super) generate: fn(u64) -> Scenario,
+    pub(super) origin: Origin,
     /// `None` for a Raft with all features.
     pub(super) system: Option<S>,
     pub(super) injected: Vec<&'static str>,
+}
+
+/// What draws random scenarios.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Origin {
+    Generator(&'static Generator),
+    /// The function of a public `Source`, which draws for a Raft with all features. It may be that of the generator with its
+    /// name, or a user's own.
+    Function {
+        generate: fn(u64) -> Scenario,
+        namesake: Option<&'static Generator>,
+    },
+}
+
+impl Origin {
+    pub(super) fn for_full_raft(self) -> fn(u64) -> Scenario {
+        match self {
+            Self::Generator(generator) => generator.for_full_raft,
+            Self::Function { generate, .. } => generate,
+        }
+    }
+
+    fn generator(self) -> Option<&'static Generator> {
+        match self {
+            Self::Generator(generator) => Some(generator),
+            Self::Function { namesake, .. } => namesake,
+        }
+    }
 }
 
 impl Selection {
     pub(super) fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
         Self::Random(RandomSelection {
             argument: generator.name,
-            generator: Some(generator),
-            generate: generator.for_full_raft,
+            origin: Origin::Generator(generator),
             system: Some(Box::new(system.clone())),
             injected: Vec::new(),
         })
+    }
+
+    /// For a source that no user has made: its name tells its generator. That saves two draws per scenario.
+    pub(super) fn trusting_its_name(mut self) -> Self {
+        if let Self::Random(RandomSelection { origin, .. }) = &mut self {
+            *origin = origin.generator().map_or(*origin, Origin::Generator);
+        }
+        self
     }
 
     /// The name of the scenario, or of the generator.
@@ -73,31 +105,30 @@ impl<S: Deref<Target = SystemDescription>> RandomSelection<S> {
 
     /// Its runs per seed of the mix; 1 if it is no part of that.
     pub(super) fn share(&self) -> u64 {
-        let Some(Generator { shares, .. }) = self.generator else { return 1 };
+        let Some(Generator { shares, .. }) = self.origin.generator() else { return 1 };
         self.system.as_ref().map_or(shares.raft, |system| shares.of(system)).max(1)
     }
 
     fn draw(&self, seed: u64) -> Scenario {
-        match (&self.system, self.generator) {
-            (None, _) => (self.generate)(seed),
-            (Some(system), Some(generator)) if self.is_drawn_by(generator, seed) => {
+        let generate = self.origin.for_full_raft();
+        let Some(system) = &self.system else { return generate(seed) };
+        match self.origin {
+            Origin::Generator(generator) => generator.scenario(seed, system),
+            Origin::Function { namesake: Some(generator), .. }
+                if generate(seed) == (generator.for_full_raft)(seed) =>
+            {
                 generator.scenario(seed, system)
             }
-            (Some(system), _) => self.adapted_to(system, seed),
+            Origin::Function { .. } => self.adapted_to(system, seed),
         }
-    }
-
-    /// A user's function may have the name of a generator. Addresses alone cannot tell, because a function may have several.
-    fn is_drawn_by(&self, generator: &Generator, seed: u64) -> bool {
-        std::ptr::fn_addr_eq(self.generate, generator.for_full_raft)
-            || (self.generate)(seed) == (generator.for_full_raft)(seed)
     }
 
     /// A user's function knows no system. So its scenario loses what the system does not support, and if the rest is not valid,
     /// as with too few nodes, another one is drawn.
     fn adapted_to(&self, system: &SystemDescription, seed: u64) -> Scenario {
-        let drawn = (self.generate)(seed);
-        let again = |attempt: u64| system.adapt((self.generate)(seed ^ attempt << 48), seed);
+        let generate = self.origin.for_full_raft();
+        let drawn = generate(seed);
+        let again = |attempt: u64| system.adapt(generate(seed ^ attempt << 48), seed);
         let Some(adapted) = system.adapt(drawn.clone(), seed).or_else(|| (1..ATTEMPTS).find_map(again))
         else {
             panic!("no scenario of {} suits the capabilities of {system:?}", self.argument);

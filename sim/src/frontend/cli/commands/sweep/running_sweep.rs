@@ -42,7 +42,8 @@ pub(super) fn run_batches<'a>(
     summary.declare(simulator.system());
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments.time_limit.is_none().then_some(total)));
-    let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
+    let sweep =
+        RunningSweep { simulator, arguments, batches, turns: RunsInTurns::of_own_sources(batches), live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
         written = sweep.count(run, &mut summary, &mut failures, output);
