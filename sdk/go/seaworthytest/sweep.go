@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"seaworthy/go/internal/gomod"
 	"seaworthy/go/internal/shell"
 )
 
@@ -150,13 +151,11 @@ func moduleRoot() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for root := folder; ; root = filepath.Dir(root) {
-		if _, err := os.Stat(filepath.Join(root, "go.mod")); err == nil {
-			return root, nil
-		} else if root == filepath.Dir(root) {
-			return "", fmt.Errorf("%s is not in a Go module", folder)
-		}
+	root, found := gomod.Root(folder)
+	if !found {
+		return "", fmt.Errorf("%s is not in a Go module", folder)
 	}
+	return root, nil
 }
 
 // fromRoot converts a path that is relative to the test. A name of anything else stays as it is.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+
+	"seaworthy/go/internal/gomod"
 )
 
 // An overlay cannot have paths in the module cache, so all nodes share the variables of the libraries there. A build
@@ -67,7 +69,8 @@ var vendoredModule = regexp.MustCompile(`(?m)^# (\S+) (v\S+)(?: => \S+ v\S+)?\r?
 
 // useVendored relocates the vendored modules, and gives each the go.mod that `go mod vendor` has left out.
 func (r Relocation) useVendored(changed files) (vendored []module, err error) {
-	vendor := filepath.Join(moduleRoot(r.UserFolder), "vendor")
+	root, _ := gomod.Root(r.UserFolder)
+	vendor := filepath.Join(root, "vendor")
 	index, err := os.ReadFile(filepath.Join(vendor, "modules.txt"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -89,16 +92,6 @@ func (r Relocation) useVendored(changed files) (vendored []module, err error) {
 		vendored = append(vendored, m)
 	}
 	return vendored, nil
-}
-
-// moduleRoot returns the folder itself if it is in no module.
-func moduleRoot(folder string) string {
-	for root := folder; root != filepath.Dir(root); root = filepath.Dir(root) {
-		if _, err := os.Stat(filepath.Join(root, "go.mod")); err == nil {
-			return root
-		}
-	}
-	return folder
 }
 
 func (r Relocation) replace(m module) error {

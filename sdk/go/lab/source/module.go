@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"seaworthy/go/internal/gomod"
 )
 
 // module is the solution's go.mod, if it has one, as `go mod edit -json` prints it.
@@ -31,23 +33,21 @@ func readModule(folder string) (m module, err error) {
 	toolchain, root, _ := strings.Cut(strings.TrimSpace(string(environment)), "\n")
 	toolchain, _, _ = strings.Cut(toolchain, " ")
 	m.toolchain, m.standardFolder = version.Lang(toolchain), filepath.Join(root, "src")
-	for ; folder != filepath.Dir(folder); folder = filepath.Dir(folder) {
-		if _, err := os.Stat(filepath.Join(folder, "go.mod")); err != nil {
-			continue
-		}
-		sums, _ := os.ReadFile(filepath.Join(folder, "go.sum"))
-		m.sums = string(sums)
-		text, err := runGo("mod", "edit", "-json", filepath.Join(folder, "go.mod"))
-		if err == nil {
-			err = json.Unmarshal(text, &m)
-		}
-		// A module in a local folder is copied like a package of the solution.
-		for _, r := range m.Replace {
-			m.Require = slices.DeleteFunc(m.Require, func(v moduleVersion) bool { return v.Path == r.Old.Path && r.New.Version == "" })
-		}
-		return m, err
+	folder, found := gomod.Root(folder)
+	if !found {
+		return m, nil
 	}
-	return m, nil
+	sums, _ := os.ReadFile(filepath.Join(folder, "go.sum"))
+	m.sums = string(sums)
+	text, err := runGo("mod", "edit", "-json", filepath.Join(folder, "go.mod"))
+	if err == nil {
+		err = json.Unmarshal(text, &m)
+	}
+	// A module in a local folder is copied like a package of the solution.
+	for _, r := range m.Replace {
+		m.Require = slices.DeleteFunc(m.Require, func(v moduleVersion) bool { return v.Path == r.Old.Path && r.New.Version == "" })
+	}
+	return m, err
 }
 
 // runGo runs outside of any module, which could ask for another Go.
