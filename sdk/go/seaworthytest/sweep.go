@@ -17,7 +17,8 @@ import (
 	"seaworthy/go/internal/shell"
 )
 
-// Options say what to sweep. The zero value sweeps the package of the test.
+// Options say what to sweep. The zero value sweeps the package of the test, with the defaults of
+// `seaworthy sweep --test-defaults`.
 type Options struct {
 	// Package is the main package that calls Serve, as `go run` takes it in the folder of the test. The default is ".".
 	Package string
@@ -25,9 +26,9 @@ type Options struct {
 	Command []string
 	// Scenarios are names, or files and folders relative to the test. Without any, bundled and random ones run.
 	Scenarios []string
-	// Seeds is the number of runs of each scenario: by default 20 for Scenarios, and 1 for the bundled ones.
+	// Seeds is the number of runs of each scenario.
 	Seeds int
-	// SwarmSeeds adds about 100 random scenarios each. Without Scenarios, the default is 2.
+	// SwarmSeeds adds about 100 random scenarios each.
 	SwarmSeeds int
 	// Flags are further arguments of `seaworthy sweep`. Their paths are relative to the root of the module.
 	Flags []string
@@ -107,7 +108,7 @@ func (o Options) arguments(root string) []string {
 	for _, scenario := range o.Scenarios {
 		arguments = append(arguments, fromRoot(root, scenario))
 	}
-	arguments = append(arguments, o.Flags...)
+	arguments = slices.Concat(arguments, o.Flags, []string{"--test-defaults"})
 	has := func(flag string) bool {
 		return slices.ContainsFunc(o.Flags, func(word string) bool { return strings.HasPrefix(word+"=", flag+"=") })
 	}
@@ -116,19 +117,8 @@ func (o Options) arguments(root string) []string {
 			arguments = append(arguments, fmt.Sprint(flag, "=", value))
 		}
 	}
-	var seeds, swarmSeeds int
-	switch {
-	case has("--for"):
-	case len(o.Scenarios) > 0:
-		seeds = 20
-	case has("--no-swarm"):
-		seeds = 1
-	default:
-		seeds, swarmSeeds = 1, 2
-	}
-	add("--max-failures", 1)
-	add("--seeds", cmp.Or(o.Seeds, seeds))
-	add("--swarm-seeds", cmp.Or(o.SwarmSeeds, swarmSeeds))
+	add("--seeds", o.Seeds)
+	add("--swarm-seeds", o.SwarmSeeds)
 	return arguments
 }
 

@@ -11,11 +11,10 @@ import (
 func TestDefaultsGiveWayToOptionsAndFlags(t *testing.T) {
 	root, _ := moduleRoot()
 	for want, options := range map[string]Options{
-		"--max-failures=1 --seeds=1 --swarm-seeds=2":                 {},
-		"--max-failures=1 --seeds=3 --swarm-seeds=4":                 {Seeds: 3, SwarmSeeds: 4},
-		"swarm ./seaworthytest/sweep.go --max-failures=1 --seeds=20": {Scenarios: []string{"swarm", "sweep.go"}},
-		"--for 1s --max-failures=5":                                  {Flags: []string{"--for", "1s", "--max-failures=5"}},
-		"--no-swarm --format=json --max-failures=1 --seeds=1":        {Flags: []string{"--no-swarm", "--format=json"}},
+		"--test-defaults": {},
+		"--test-defaults --seeds=3 --swarm-seeds=4":      {Seeds: 3, SwarmSeeds: 4},
+		"swarm ./seaworthytest/sweep.go --test-defaults": {Scenarios: []string{"swarm", "sweep.go"}},
+		"--seeds 5 --test-defaults":                      {Seeds: 3, Flags: []string{"--seeds", "5"}},
 	} {
 		if got := shell.Line(options.arguments(root)[1:]); got != want {
 			t.Errorf("got %s, want %s", got, want)

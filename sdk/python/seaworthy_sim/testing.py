@@ -20,23 +20,19 @@ def sweep(
     """Runs `seaworthy sweep`, and raises AssertionError with the first report and the command that replays it.
 
     `system` is a Python file that calls `serve`, or a command as a list of words. `scenarios` are files, folders or
-    names, each run with `seeds` seeds (default 20). Without any, the bundled ones run with `seeds` seeds (default 1),
-    and about 100 random ones for each of `swarm_seeds` (default 2). `options` are further flags of the sweep.
+    names, each run with `seeds` seeds. Without any, the bundled ones run, and about 100 random ones for each of
+    `swarm_seeds`. `options` are further flags of the sweep. The defaults are those of its flag `--test-defaults`.
 
     A sweep without a verdict, for example because nothing was run, raises RuntimeError.
     """
     __tracebackhide__ = True
     words: Sequence[StrPath] = [sys.executable, system] if isinstance(system, (str, os.PathLike)) else system
     given = {option.partition("=")[0] for option in options}
-    flags = {"--max-failures": 1}
-    if "--for" not in given:
-        flags["--seeds"] = 20 if scenarios else 1
-        if not scenarios and "--no-swarm" not in given:
-            flags["--swarm-seeds"] = 2
-    flags |= {flag: value for flag, value in [("--seeds", seeds), ("--swarm-seeds", swarm_seeds)] if value is not None}
+    flags = {"--seeds": seeds, "--swarm-seeds": swarm_seeds}
     program = _program()
     command = [program, "--system", shlex.join(str(word) for word in words), "sweep", *map(str, scenarios), *options]
-    command += [f"{flag}={value}" for flag, value in flags.items() if flag not in given]
+    command += ["--test-defaults"]
+    command += [f"{flag}={value}" for flag, value in flags.items() if value is not None and flag not in given]
     environment = os.environ | {"SEAWORTHY_COMMAND": shlex.quote(program)}
     result = subprocess.run(
         command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False

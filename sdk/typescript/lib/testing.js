@@ -35,14 +35,10 @@ function sweepArguments({ scenarios = [], seeds, swarmSeeds, options = [], ...un
     throw new TypeError("the second argument of sweep is { scenarios: [...], seeds, swarmSeeds, options: [...] }");
   }
   const given = new Set(options.map((option) => option.split("=")[0]));
-  if (!given.has("--for")) {
-    seeds ??= scenarios.length > 0 ? 20 : 1;
-    if (scenarios.length === 0 && !given.has("--no-swarm")) swarmSeeds ??= 2;
-  }
-  const flags = Object.entries({ "--max-failures": 1, "--seeds": seeds, "--swarm-seeds": swarmSeeds })
+  const flags = Object.entries({ "--seeds": seeds, "--swarm-seeds": swarmSeeds })
     .filter(([flag, value]) => value !== undefined && !given.has(flag))
     .map(([flag, value]) => `${flag}=${value}`);
-  return [...scenarios.map(toWord), ...options, ...flags];
+  return [...scenarios.map(toWord), ...options, "--test-defaults", ...flags];
 }
 
 /** @param {api.Path} path */

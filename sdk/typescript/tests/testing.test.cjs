@@ -56,11 +56,10 @@ test("options replace the defaults, and a program that only npm has on the path 
   fs.writeFileSync("node_modules/.bin/seaworthy", '#!/bin/sh\necho "$SEAWORTHY_COMMAND $*" >call', { mode: 0o755 });
   Object.assign(process.env, { SEAWORTHY: "", PATH: `${folder}/node_modules/.bin` });
   for (const [options, words] of [
-    [undefined, "--max-failures=1 --seeds=1 --swarm-seeds=2"],
-    [{ scenarios: ["a"] }, "a --max-failures=1 --seeds=20"],
-    [{ seeds: 3, swarmSeeds: 0 }, "--max-failures=1 --seeds=3 --swarm-seeds=0"],
-    [{ options: ["--for", "1s", "--max-failures=2"] }, "--for 1s --max-failures=2"],
-    [{ options: ["--no-swarm"] }, "--no-swarm --max-failures=1 --seeds=1"],
+    [undefined, "--test-defaults"],
+    [{ scenarios: ["a"] }, "a --test-defaults"],
+    [{ seeds: 3, swarmSeeds: 0 }, "--test-defaults --seeds=3 --swarm-seeds=0"],
+    [{ seeds: 3, options: ["--seeds", "5"] }, "--seeds 5 --test-defaults"],
   ]) {
     sweep(["my", "a b"], options);
     assert.equal(fs.readFileSync("call", "utf8"), `node_modules/.bin/seaworthy --system my 'a b' sweep ${words}\n`);

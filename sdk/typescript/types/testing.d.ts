@@ -1,12 +1,13 @@
 /** A path, or a `URL` of a file. */
 export type Path = string | { readonly href: string };
 
+/** The defaults are those of `seaworthy sweep --test-defaults`. */
 export interface SweepOptions {
   /** Files, folders or names. Without any, the bundled scenarios and random ones run. */
   scenarios?: readonly Path[];
-  /** Seeds per scenario. The default is 20 with `scenarios`, and else 1. */
+  /** Seeds per scenario. */
   seeds?: number;
-  /** Each gives about 100 random scenarios. The default without `scenarios` is 2. */
+  /** Each gives about 100 random scenarios. */
   swarmSeeds?: number;
   /** Further flags of the sweep, such as `["--for", "1m"]`. */
   options?: readonly string[];

@@ -123,6 +123,30 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     assert!(result.stderr.contains("\"calm.json\" has no injected bugs"), "{}", result.stderr);
 }
 
+/// The SDKs rely on these.
+#[test]
+fn the_defaults_of_a_test_give_way_to_options() {
+    let directory = TestDirectory::new();
+    let result = |options: &str| {
+        let summary = json(&directory.run(&format!("sweep {options} --format json")).stdout);
+        ["planned", "runs"].map(|key| summary[key].as_u64().unwrap())
+    };
+    for (options, same) in [
+        ("--for 0s failing.json", ""),
+        ("failing.json", "--seeds 20 --max-failures 1"),
+        ("failing.json --seeds 7 --max-failures 2", ""),
+        ("--inject vote_not_persisted", "--seeds 1 --swarm-seeds 2 --max-failures 1"),
+        ("--inject vote_not_persisted --no-swarm", "--seeds 1 --max-failures 1"),
+    ] {
+        let spelled_out = format!("{options} {same}");
+        assert_eq!(
+            result(&format!("{options} --test-defaults")),
+            result(spelled_out.trim_end()),
+            "{options}"
+        );
+    }
+}
+
 #[test]
 fn a_sweep_of_a_folder_runs_all_scenarios_in_it() {
     let directory = TestDirectory::new();

@@ -301,7 +301,11 @@ pub(crate) struct SweepArguments {
     pub(crate) coverage: bool,
     /// Stop after this number of failures
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
+    #[arg(default_value_if("test_defaults", "true", "1"))]
     pub(crate) max_failures: NonZeroU64,
+    /// Use the defaults of a test: --max-failures 1, and --seeds 1 --swarm-seeds 2, or --seeds 20 if scenarios are named
+    #[arg(long)]
+    pub(crate) test_defaults: bool,
     #[command(flatten)]
     pub(crate) inject: InjectArguments,
     #[command(flatten)]

@@ -14,12 +14,18 @@ use crate::search::sweep::{
 use running_sweep::run_batches;
 use std::ops::Range;
 
-/// Default seeds of each bundled scenario.
-const BUNDLED_SEEDS: Range<u64> = 0..20;
-/// Default seeds of each scenario that is named on the command line.
-const NAMED_SEEDS: Range<u64> = 0..100;
-/// Default seeds of the mix.
-const SWARM_SEEDS: Range<u64> = 0..1000;
+/// The numbers of seeds if no option sets them.
+struct DefaultSeeds {
+    /// Of each bundled scenario.
+    bundled: u64,
+    /// Of each scenario that is named on the command line.
+    named: u64,
+    mix: u64,
+}
+
+const SEEDS: DefaultSeeds = DefaultSeeds { bundled: 20, named: 100, mix: 1000 };
+/// With `--test-defaults`, which the SDKs pass.
+const SEEDS_OF_TEST: DefaultSeeds = DefaultSeeds { bundled: 1, named: 20, mix: 2 };
 /// Default seeds of everything with `--for`.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 
@@ -64,24 +70,25 @@ pub(crate) fn sweep(
 fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
     let by_default = arguments.scenarios.is_empty();
     let injects = !arguments.inject.bugs.is_empty();
+    let defaults = if arguments.test_defaults { SEEDS_OF_TEST } else { SEEDS };
     let (sources, seeds) = if by_default {
         let mut sources = bundled_sources(simulator.system())?;
         // The scenarios that test the checkers say nothing about another bug.
         sources.retain(|source| !injects || !source.tests_checkers());
-        (sources, BUNDLED_SEEDS)
+        (sources, defaults.bundled)
     } else {
         let find = if injects { Source::find_all } else { find_sources };
         let found = arguments
             .scenarios
             .iter()
             .map(|argument| find(argument, simulator.system()).inspect(|_| print_skipped(argument)));
-        (found.collect::<Result<Vec<_>, _>>()?.concat(), NAMED_SEEDS)
+        (found.collect::<Result<Vec<_>, _>>()?.concat(), defaults.named)
     };
-    let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { seeds };
+    let default = |seeds| if arguments.time_limit.is_some() { ALL_SEEDS } else { 0..seeds };
     let seeds = arguments.seeds.clone().unwrap_or(default(seeds));
     let mut all: Vec<_> =
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
-    let swarm = (by_default && !arguments.no_swarm).then_some(default(SWARM_SEEDS));
+    let swarm = (by_default && !arguments.no_swarm).then_some(default(defaults.mix));
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
         all.extend(Mix::random(simulator.system()).into_parts(seeds));
     }

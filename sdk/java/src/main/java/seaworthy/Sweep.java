@@ -15,6 +15,8 @@ import java.util.TreeMap;
 /**
  * Runs {@code seaworthy sweep} in a test, for JUnit 5 or any other runner: {@code Sweep.of(MyNode.class).run()}.
  *
+ * <p>The defaults are those of {@code seaworthy sweep --test-defaults}.
+ *
  * <p>The program is that in the variable {@code SEAWORTHY}, or else {@code seaworthy} on the path. The system is a
  * script of the {@link Launcher} in {@code target/seaworthy}, which stays there for the commands in a report.
  */
@@ -49,13 +51,13 @@ public final class Sweep {
         return this;
     }
 
-    /** The seeds per scenario. The default is 20, and 1 for the bundled ones. */
+    /** The seeds per scenario. */
     public Sweep seeds(int count) {
         seedFlags.put("--seeds", count);
         return this;
     }
 
-    /** About 100 random scenarios run for each of these seeds. The default is 2, without {@link #scenarios}. */
+    /** About 100 random scenarios run for each of these seeds. */
     public Sweep swarmSeeds(int count) {
         seedFlags.put("--swarm-seeds", count);
         return this;
@@ -92,19 +94,11 @@ public final class Sweep {
     }
 
     List<String> arguments() {
-        List<String> given =
-                options.stream().map(option -> option.split("=", 2)[0]).toList();
-        Map<String, Integer> flags = new TreeMap<>(Map.of("--max-failures", 1));
-        if (!given.contains("--for")) {
-            flags.put("--seeds", scenarios.isEmpty() ? 1 : 20);
-            if (scenarios.isEmpty() && !given.contains("--no-swarm")) {
-                flags.put("--swarm-seeds", 2);
-            }
-        }
-        flags.putAll(seedFlags);
-        given.forEach(flags::remove);
+        Map<String, Integer> flags = new TreeMap<>(seedFlags);
+        options.forEach(option -> flags.remove(option.split("=", 2)[0]));
         List<String> words = new ArrayList<>(scenarios);
         words.addAll(options);
+        words.add("--test-defaults");
         flags.forEach((flag, value) -> words.add(flag + "=" + value));
         return words;
     }

@@ -41,13 +41,12 @@ class SweepTest {
 
     @Test
     void optionsReplaceTheDefaults() {
-        assertEquals("--max-failures=1 --seeds=1 --swarm-seeds=2", words(sweep()));
-        assertEquals("a --max-failures=1 --seeds=20", words(sweep().scenarios("a")));
+        assertEquals("--test-defaults", words(sweep()));
+        assertEquals("a --test-defaults", words(sweep().scenarios("a")));
         assertEquals(
-                "--max-failures=1 --seeds=3 --swarm-seeds=4",
+                "--test-defaults --seeds=3 --swarm-seeds=4",
                 words(sweep().seeds(3).swarmSeeds(4)));
-        assertEquals("--for 1m --max-failures=5", words(sweep().options("--for", "1m", "--max-failures=5")));
-        assertEquals("--no-swarm --max-failures=1 --seeds=1", words(sweep().options("--no-swarm")));
+        assertEquals("--seeds 5 --test-defaults", words(sweep().seeds(3).options("--seeds", "5")));
     }
 
     @Test
