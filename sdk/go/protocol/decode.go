@@ -8,8 +8,8 @@ import (
 
 // decode reads a line as json.Unmarshal does.
 //
-// Reflection would take as long as the step of a Raft. So the usual inputs are read by hand, as the simulator writes
-// them: without spaces and escapes. Every other line is left to encoding/json, which also words the errors.
+// The usual inputs are read by hand, as the simulator writes them: without spaces and escapes. Every other line is left
+// to encoding/json, which also words the errors. docs/measurements.md has the gain.
 func (r *reader) decode(line []byte, in *Input) error {
 	if *r = (reader{line: line}); r.input(in) && r.position == len(line) {
 		return nil

@@ -1,5 +1,5 @@
 //! Sorting with one copy of the algorithm. The standard library compiles its sort again for each type and key, and for each
-//! `collect` into a B-tree. That would be a twentieth of the first build of a user's crate.
+//! `collect` into a B-tree. `docs/measurements.md` has the gain.
 
 use std::cmp::Ordering;
 

@@ -1,5 +1,5 @@
 //! Reads the usual outputs of a process in one pass. Serde needs two for a message or a record, and much more code, which the
-//! process displaces from the caches between two outputs.
+//! process displaces from the caches between two outputs. `docs/measurements.md` has the gain.
 //!
 //! Serde defines what is valid, and words the errors. So `None` only means that serde must read the line.
 
