@@ -404,6 +404,15 @@ impl View {
     }
 }
 
+/// Whether a node is no member of its latest configuration, which is given with its index, and has `applied` that one.
+pub(crate) fn knows_of_removal(
+    node: NodeId,
+    (index, latest): (LogIndex, &Membership),
+    applied: LogIndex,
+) -> bool {
+    index <= applied && !latest.contains(node)
+}
+
 /// The progress of a follower, as its leader knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FollowerView {

@@ -1,13 +1,23 @@
 //! What the design of a system changes in a scenario, and which claims need another design.
 
 use super::model::{Action, Cluster, HoldsFor, Liveness, Predicate, Scenario};
-use crate::base::capabilities::Feature;
+use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::design::{Design, Timeouts};
 use crate::base::quorums::Quorum;
 use std::borrow::Cow;
 
 impl Cluster {
+    /// Whether PreVote is set, and the system has it.
+    pub(crate) fn uses_pre_vote(&self, system: &Capabilities) -> bool {
+        self.pre_vote && system.has(Feature::PreVote)
+    }
+
+    /// The same for CheckQuorum.
+    pub(crate) fn uses_check_quorum(&self, system: &Capabilities) -> bool {
+        self.check_quorum && system.has(Feature::CheckQuorum)
+    }
+
     fn timeouts(&self) -> Timeouts {
         Timeouts {
             heartbeat: self.heartbeat_interval,

@@ -131,7 +131,7 @@ impl ObservedNode {
     /// Whether it is no member of the last configuration in its log, and has applied that one.
     pub(crate) fn knows_of_its_removal(&self) -> bool {
         let (index, latest) = self.configurations.latest();
-        LogIndex::ZERO < index && index <= self.last_view.applied && !latest.contains(self.id)
+        LogIndex::ZERO < index && knows_of_removal(self.id, (index, latest), self.last_view.applied)
     }
 
     /// Whether it runs and is leader.

@@ -42,7 +42,7 @@ pub(super) fn checkers(
     let patience = patience(scenario);
     let checkers = checkers.with_session_checks(scenario.cluster.session_limits());
     let mut checkers = checkers.with_leader_stability_checks(patience.election);
-    if scenario.cluster.check_quorum && declaration.capabilities.has(Feature::CheckQuorum)
+    if scenario.cluster.uses_check_quorum(&declaration.capabilities)
         || scenario.expects_violation_of(Property::Availability)
     {
         checkers = checkers.with_availability_checks(patience);
@@ -76,7 +76,7 @@ fn progress_settings(scenario: &Scenario, declaration: &Declaration) -> Progress
         timeout_spread: by_fastest_clock(Span(
             cluster.election_timeout_max.0 - cluster.election_timeout_min.0,
         )),
-        pre_vote: cluster.pre_vote && system.has(Feature::PreVote),
+        pre_vote: cluster.uses_pre_vote(system),
         followers_read: system.has(Feature::FollowerReads) && reads <= cluster.max_pending_reads,
         chunk_bytes: cluster.max_chunk_bytes.into(),
         quorums: declaration.design.quorums,

@@ -3,7 +3,7 @@
 use super::{Phase, Stop, World};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::base::observation::Fact;
+use crate::base::observation::{Fact, knows_of_removal};
 use crate::base::quorums::Quorum;
 use crate::base::randomness::Stream;
 use crate::engine::disk::Disk;
@@ -157,7 +157,7 @@ impl<R: Replica> World<'_, R> {
             let has_learners = self.declaration.capabilities.has(Feature::Learners);
             let changes =
                 if has_learners { goal.next(&view.membership) } else { goal.changes(&view.membership) };
-            let sensible = self.is_sensible(&view.membership, &changes);
+            let may_request = self.may_request_changes(&view.membership, &changes);
             if changes.is_empty() && settled {
                 let mut goal = self.operators.goals.swap_remove(place);
                 self.observers.judge.note_change();
@@ -167,7 +167,7 @@ impl<R: Replica> World<'_, R> {
                 }
                 return self.decommission(&goal.remove);
             }
-            if settled && sensible {
+            if settled && may_request {
                 self.instruct(leader, Instruction::ChangeMembership(changes));
             }
         }
@@ -176,11 +176,11 @@ impl<R: Replica> World<'_, R> {
         Ok(())
     }
 
-    /// Sends all changes of a goal to one node, once, if they are sensible there. Returns whether it did.
+    /// Sends all changes of a goal to one node, once, if an operator may request them there. Returns whether it did.
     fn request_changes_once(&mut self, node: NodeId, goal: &MembershipGoal) -> bool {
         let host = &self.hosts[position(node)];
         let changes = goal.changes(&host.view.membership);
-        let sends = host.replica.is_some() && self.is_sensible(&host.view.membership, &changes);
+        let sends = host.replica.is_some() && self.may_request_changes(&host.view.membership, &changes);
         if sends {
             self.instruct(node, Instruction::ChangeMembership(changes));
         }
@@ -188,13 +188,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Whether an operator may request the whole goal in a cluster with `membership`.
-    pub(super) fn makes_sense(&self, goal: &MembershipGoal, membership: &Membership) -> bool {
-        self.is_sensible(membership, &goal.changes(membership))
+    pub(super) fn may_request_goal(&self, goal: &MembershipGoal, membership: &Membership) -> bool {
+        self.may_request_changes(membership, &goal.changes(membership))
     }
 
     /// Whether there are changes, the system supports their result, and the usable voters are a quorum of it. Operators know
     /// which servers lost their disks, and do not let the cluster depend on them.
-    pub(super) fn is_sensible(&self, membership: &Membership, changes: &[Change]) -> bool {
+    pub(super) fn may_request_changes(&self, membership: &Membership, changes: &[Change]) -> bool {
         if changes.is_empty() {
             return false;
         }
@@ -203,11 +203,12 @@ impl<R: Replica> World<'_, R> {
         let voters = &next.voters.incoming;
         let usable = |node: &&NodeId| !self.hosts[position(**node)].is_unusable();
         let quorum = self.declaration.design.quorums.size(Quorum::Both, voters.voters().len());
-        quorum <= voters.voters().iter().filter(usable).count() && self.is_supported(membership, changes)
+        quorum <= voters.voters().iter().filter(usable).count()
+            && self.supports_result_of(membership, changes)
     }
 
     /// Whether the system works with the members that result from changes, unless the node must refuse them.
-    fn is_supported(&self, membership: &Membership, changes: &[Change]) -> bool {
+    fn supports_result_of(&self, membership: &Membership, changes: &[Change]) -> bool {
         membership.change(changes).ok().is_none_or(|next| {
             let returns = |node: &NodeId| next.contains(*node) && !membership.contains(*node);
             self.declaration.supports_membership(&next) && !self.operators.removed.iter().any(returns)
@@ -260,9 +261,7 @@ impl<R: Replica> World<'_, R> {
     /// whether there was one.
     pub(super) fn decommission_disruptive_server(&mut self) -> Result<bool, Stop> {
         let (cluster, system) = (&self.scenario.cluster, &self.declaration.capabilities);
-        if cluster.pre_vote && system.has(Feature::PreVote)
-            || cluster.check_quorum && system.has(Feature::CheckQuorum)
-        {
+        if cluster.uses_pre_vote(system) || cluster.uses_check_quorum(system) {
             return Ok(false);
         }
         let running = || self.hosts.iter().filter(|host| host.replica.is_some());
@@ -272,7 +271,7 @@ impl<R: Replica> World<'_, R> {
         };
         let lately = patience(self.scenario).election;
         let disrupts = |Host { view, campaigned_at, .. }: &&Host<R>| {
-            let knows = !view.membership.contains(view.node) && view.membership_index <= view.commit;
+            let knows = knows_of_removal(view.node, (view.membership_index, &view.membership), view.applied);
             !furthest.membership.contains(view.node)
                 && !knows
                 && campaigned_at.is_some_and(|at| self.now() <= at + lately)

@@ -95,7 +95,7 @@ impl<R: Replica> World<'_, R> {
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
             // Since the operator has looked, the membership may have changed, or a server may have been shut down.
             Event::Instruct { instruction: Instruction::ChangeMembership(changes), .. }
-                if !self.is_sensible(&self.hosts[node].view.membership, &changes) =>
+                if !self.may_request_changes(&self.hosts[node].view.membership, &changes) =>
             {
                 Ok(())
             }

@@ -160,7 +160,7 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    /// Requests a change of the membership, if it is sensible.
+    /// Requests a change of the membership, if an operator may.
     fn request_membership(
         &mut self,
         add: Vec<NodeId>,
@@ -170,7 +170,7 @@ impl<R: Replica> World<'_, R> {
         let voters = status.membership.voters.incoming.voters();
         let stay = remove.len() < voters.len() + add.len();
         let goal = MembershipGoal::new(Owner::RecoveryCheck, add, Vec::new(), remove);
-        if !stay || !self.makes_sense(&goal, &status.membership) {
+        if !stay || !self.may_request_goal(&goal, &status.membership) {
             return Ok(None);
         }
         self.observers.record_action(Owner::RecoveryCheck, &goal.action());

@@ -104,13 +104,14 @@ fn a_random_sweep_runs_the_mix() {
             ("swarm", 1, 2),
             ("message-orders", 5, 10),
             ("transitions", 6, 12),
-            ("staged", 36, 72),
+            ("staged", 35, 70),
             ("leader-changes", 12, 24),
             ("reconfigurations", 17, 34),
             ("aftermaths", 4, 8),
             ("storms", 1, 2),
             ("storage-histories", 10, 20),
-            ("handovers", 8, 16)
+            ("handovers", 8, 16),
+            ("recoveries", 1, 2)
         ]
     );
 }

@@ -289,7 +289,7 @@ impl Script<'_> {
 
     /// How many campaigns there are for each transfer. Voters that hear a leader may ignore a campaign.
     fn campaign_odds(&self) -> u64 {
-        u64::from(!(self.scenario.cluster.check_quorum && self.system.has(Feature::CheckQuorum)))
+        u64::from(!self.scenario.cluster.uses_check_quorum(&self.system.declaration.capabilities))
     }
 
     /// The leader is out of reach, and `next` campaigns. A system that is not Raft may choose its leader itself, when its
