@@ -4,7 +4,7 @@ use super::hash_chain::HashChain;
 use super::nodes_by_term::NodesByTerm;
 use super::observed_configurations::MembershipHistory;
 use super::view_summary::ViewSummary;
-use crate::base::observation::HardStateFact;
+use crate::base::observation::{HardStateFact, knows_of_removal};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
