@@ -26,6 +26,8 @@ pub struct Design {
     pub(crate) blocking_sync: bool,
     pub(crate) late_proposals: bool,
     pub(crate) leader_replaces_vote: bool,
+    pub(crate) early_vote_requests: bool,
+    pub(crate) names_current_leader: bool,
     pub(crate) removal_is_final: bool,
     pub(crate) learners_campaign: bool,
     pub(crate) answers_every_request: bool,
@@ -85,6 +87,17 @@ impl Design {
     /// Once its term has a leader, a node may drop its vote, or take that leader as its vote.
     pub fn leader_replaces_vote(self) -> Self {
         Self { leader_replaces_vote: true, ..self }
+    }
+
+    /// A candidate may ask for votes before its own vote is durable. It counts that vote only afterwards.
+    pub fn early_vote_requests(self) -> Self {
+        Self { early_vote_requests: true, ..self }
+    }
+
+    /// A node names only the leader of its current term. Without this declaration, it may name any node as a hint for clients,
+    /// until it knows that leader.
+    pub fn names_current_leader(self) -> Self {
+        Self { names_current_leader: true, ..self }
     }
 
     /// A node stops for good when it learns of its removal, or its id must not be used again. No operator adds it back.

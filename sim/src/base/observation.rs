@@ -13,7 +13,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub enum Fact<'a> {
     /// A node started from its durable state, at the start of a run or after a crash. `applied` starts again at the
-    /// last entry of the snapshot. The node's first [`Fact::Stepped`] follows at once.
+    /// last entry of the snapshot, at 0 until that is loaded, or where a durable state machine has been. The node's first [`Fact::Stepped`] follows at once.
     Booted {
         /// The node.
         node: NodeId,
@@ -66,8 +66,8 @@ pub enum Fact<'a> {
         log: &'a LogFacts,
     },
     /// A node replaced its log up to `compacted` by a snapshot, or all of it if the log lacks the snapshot's last
-    /// entry. The write is queued, not yet durable. If the log held that entry, the node has applied it by the end of
-    /// the step; otherwise it continues from the snapshot.
+    /// entry. The write is queued, not yet durable. The node has applied an own snapshot's entries by the end of
+    /// the step. It may load a received one in this step or a later one.
     SnapshotWritten {
         /// The node.
         node: NodeId,
@@ -322,7 +322,7 @@ pub struct View {
     pub term: Term,
     /// Its vote in that term.
     pub vote: Option<NodeId>,
-    /// The leader of the term, if the node knows it.
+    /// The leader of the term, if the node knows it; until then any hint for clients.
     pub leader: Option<NodeId>,
     /// Its commit index.
     pub commit: LogIndex,

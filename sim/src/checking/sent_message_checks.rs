@@ -35,7 +35,18 @@ impl Checkers {
         match promise {
             Promise::Campaign { last } => {
                 let persisted = persist_before_send::on_campaign(&self.observed, from, term, last);
-                self.on_vote(from, term, from, persisted)?;
+                if self.observed.design.early_vote_requests {
+                    // The request is no vote. `leader_quorum` counts that of the candidate once it is durable.
+                    self.if_disks_are_visible(persisted)?;
+                    self.if_disks_are_visible(durability::on_vote_or_acknowledge(
+                        &self.observed,
+                        from,
+                        from,
+                        term,
+                    ))?;
+                } else {
+                    self.on_vote(from, term, from, persisted)?;
+                }
             }
             Promise::Vote => {
                 let persisted = persist_before_send::on_vote(&self.observed, from, to, term);

@@ -18,6 +18,7 @@ impl Checkers {
     /// A node has applied an entry.
     pub(super) fn on_applied(&mut self, node: NodeId, entry: AppliedEntry) -> Result<(), Violation> {
         let AppliedEntry { id, request, executed, state_hash } = entry;
+        self.observed.expect_applied(node, id.index.previous());
         index_order::on_applied(&self.observed, node, id)?;
         self.state_machine_safety.on_applied(&self.observed, node, id)?;
         self.observed.unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;

@@ -206,7 +206,7 @@ rules! {
     VALID_CONFIGURATION = MembershipSafety, "membership_safety.valid",
         "A configuration has a voter, and no node is both voter and learner.", or("no leader can be elected");
     REMOVED_STEPS_DOWN = MembershipSafety, "membership_safety.steps_down",
-        "A leader steps down when its removal is committed.", or("the cluster depends on a node that is no voter");
+        "A leader steps down when it has committed and applied its removal.", or("the cluster depends on a node that is no voter");
     REMOVED_IS_SILENT = MembershipSafety, "membership_safety.no_campaign",
         "A node that knows of its committed removal does not campaign.", or("it can depose one leader after the other");
     ONLY_VOTERS_CAMPAIGN = MembershipSafety, "membership_safety.only_voters",

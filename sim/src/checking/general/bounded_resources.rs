@@ -4,8 +4,8 @@
 //! - A leader accepts no entry that exceeds the limit of uncommitted bytes. Exceptions: the only uncommitted entry may
 //!   be larger, configurations are always accepted, and so are the entries that were in its log when it was elected.
 //! - The messages in flight to a follower and the pending reads are at most as many as configured.
-//! - A snapshot is taken when one is due, unless the one before is still being written, or the node does work beside its
-//!   steps: it encodes the state there.
+//! - A snapshot is taken when one is due, or with the next applied entry. That may wait while the one before is being written, or
+//!   the node does work beside its steps: it encodes the state there.
 //! - The log keeps no more trailing entries before the snapshot than configured, by number and by bytes. More stay only
 //!   while a follower receives an earlier snapshot, within another limit.
 //! - A message carries no more bytes of entries than configured, unless it carries a single entry.
@@ -200,7 +200,7 @@ fn underreported_usage(
         let reported = reported? as u64;
         (reported < held).then_some((reported, held, what))
     };
-    let entries = view.last.index.0.saturating_sub(view.snapshot?.index.0);
+    let entries = view.last.index.0.saturating_sub(view.snapshot?.index.max(node.log.base()).0);
     let wrong = less(usage.log_entries, entries, "log entries");
     if wrong.is_some() || view.role != Role::Leader {
         return wrong;
@@ -234,10 +234,10 @@ fn check_log(
     failure: impl Fn(&PropertyRule, String) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     let (covered, applied) = (snapshot.index, view.applied);
-    let under_way = outside.works || node.snapshot != Some(snapshot);
+    let may_wait = outside.works || node.snapshot != Some(snapshot) || node.snapshot != node.disk_snapshot;
     if let Some(interval) = limits.snapshot_interval
-        && !under_way
-        && covered.0 + interval.get() <= applied.0
+        && !may_wait
+        && covered.0 + interval.get() < applied.0
     {
         failure(
             rule::SNAPSHOT_IS_DUE,
@@ -261,8 +261,8 @@ fn check_log(
         )?;
     }
     let Some(limit) = limits.snapshot_bytes.map(NonZeroU64::get) else { return Ok(()) };
-    let since = node.log.bytes(covered, applied).filter(|bytes| !under_way && limit <= *bytes);
-    if let Some(since) = since {
+    if !may_wait && node.log.bytes(covered, applied.previous()).is_some_and(|bytes| limit <= bytes) {
+        let since = node.log.bytes(covered, applied).expect("applied entries are in the log");
         failure(
             rule::SNAPSHOT_IS_DUE,
             format!(

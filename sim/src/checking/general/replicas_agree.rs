@@ -52,10 +52,12 @@ impl ReplicasAgree {
         }
     }
 
-    /// A node has taken a step: its state must be that of its applied index, so only applied entries change it. Blank
-    /// nodes are skipped: they have no state yet.
+    /// A node has taken a step: its state must be that of its applied index, so only applied entries change it. A node
+    /// has no state yet while it is blank, or loads its first snapshot.
     pub(crate) fn on_step(&mut self, observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
-        if observed.node(view.node).is_blank() { Ok(()) } else { self.check_state(view) }
+        let node = observed.node(view.node);
+        let is_empty = view.applied == LogIndex::ZERO && (node.is_blank() || node.is_loading_snapshot());
+        if is_empty { Ok(()) } else { self.check_state(view) }
     }
 
     /// Checks that a node is in the state of its applied index.

@@ -7,6 +7,7 @@ pub(super) mod observed_configurations;
 pub(super) mod observed_snapshots;
 pub(super) mod observed_cluster;
 mod observed_node;
+mod observed_state;
 pub(super) mod observed_committed_log;
 pub(super) mod observed_environment;
 pub(super) mod view_summary;

@@ -125,6 +125,25 @@ impl ObservedCluster {
         was_free && has_quorum(latest) && !has_quorum(&node.membership)
     }
 
+    /// Whether the step to `view` commits by the quorum of the configuration before the latest one alone. That may decide on the entries
+    /// before the change, as it could have done before the change was appended. A node that committed alone may also commit the
+    /// change, because each new quorum contains that node.
+    pub(crate) fn commits_by_old_configuration(&self, view: &View) -> bool {
+        let node = self.node(view.node);
+        let (index, latest) = node.configurations.latest();
+        let Some((before, previous)) = node.configurations.previous().filter(|_| view.commit <= index) else {
+            return false;
+        };
+        let quorums = &self.design.quorums;
+        let may_decide = (before..index).contains(&view.commit)
+            || index == view.commit && quorums.commits_alone(view.node, &previous.voters);
+        let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
+        let holds = |voter| self.node(voter).has_held(view.commit, hash);
+        let has_quorum =
+            |membership: &Membership| quorums.is_reached(Quorum::Commit, &membership.voters, holds);
+        may_decide && *node.membership == *latest && has_quorum(previous) && !has_quorum(latest)
+    }
+
     /// Whether the design lets a node change its vote in `term` to this one. That cannot elect a second leader.
     pub(crate) fn may_replace_vote(&self, term: Term, vote: Option<NodeId>) -> bool {
         self.design.leader_replaces_vote
@@ -181,25 +200,43 @@ impl ObservedCluster {
         observed.appended_from = None;
         observed.log_was_replaced = false;
         observed.snapshot = observed.disk_snapshot;
-        observed.applied = snapshot.map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
-        observed.restored_from = snapshot.map(|snapshot| snapshot.last.index);
+        observed.snapshot_is_copy = true;
+        observed.state.restart();
         if let Some(snapshot) = snapshot {
             let covered = snapshot.last.index;
+            observed.state.on_snapshot(covered, true);
             observed.configurations = MembershipHistory::after(covered, snapshot.membership.clone());
             let later = log.memberships.partition_point(|(id, _)| id.index <= covered);
             observed.configurations.replace(covered.next(), &log.memberships[later..]);
         }
         observed.reconfigured = true;
-        observed.last_view = ViewSummary::booted(hard_state, &observed.log, observed.applied);
+        observed.last_view = ViewSummary::booted(hard_state, &observed.log);
         Ok(())
     }
 
     /// In its first step, a node has the configuration of its disk, and not that from before the crash. `membership_safety`
     /// compares the one that it shows with that disk.
     pub(crate) fn begin_step(&mut self, view: &View) {
+        self.expect_applied(view.node, view.applied);
         let observed = self.node_mut(view.node);
         if std::mem::take(&mut observed.is_starting) {
             observed.membership = Arc::clone(&view.membership);
+        }
+    }
+
+    /// A node shows that its state is at `index`. If it may have skipped to there, that is recorded.
+    #[inline]
+    pub(crate) fn expect_applied(&mut self, node: NodeId, index: LogIndex) {
+        if self.node(node).state.applied != index {
+            self.skip_to(node, index);
+        }
+    }
+
+    #[cold]
+    fn skip_to(&mut self, node: NodeId, index: LogIndex) {
+        let observed = &mut self.nodes[position(node)];
+        if index <= self.committed_log.end() && self.committed_log.is_held_by(&observed.log, index) {
+            observed.state.skip_to(index, observed.is_starting);
         }
     }
 
@@ -213,6 +250,7 @@ impl ObservedCluster {
     pub(crate) fn write_snapshot(&mut self, node: NodeId, snapshot: &SnapshotFact<'_>, link: Link) {
         let index = snapshot.last.index;
         let replaces_log = self.replaces_log(node, snapshot.last);
+        let is_copy = replaces_log || self.snapshots.at(index).is_some();
         let observed = self.node_mut(node);
         if replaces_log {
             observed.log = HashChain::after(index, link);
@@ -220,10 +258,9 @@ impl ObservedCluster {
             observed.reconfigured = true;
             observed.log_was_replaced = true;
             observed.appended_from = None;
-            observed.applied = index;
-            observed.restored_from = Some(index);
         }
-        observed.snapshot = Some(snapshot.last);
+        observed.state.on_snapshot(index, replaces_log);
+        (observed.snapshot, observed.snapshot_is_copy) = (Some(snapshot.last), is_copy);
         self.snapshots.insert(node, snapshot, link);
     }
 
@@ -283,7 +320,7 @@ impl ObservedCluster {
     }
 
     pub(crate) fn apply(&mut self, node: NodeId, index: LogIndex) {
-        self.node_mut(node).applied = index;
+        self.node_mut(node).state.applied = index;
     }
 
     pub(crate) fn persist_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) {
@@ -374,8 +411,9 @@ impl ObservedCluster {
         if !Arc::ptr_eq(&observed.membership, &view.membership) {
             observed.membership = Arc::clone(&view.membership);
         }
-        // The configuration in a blank node's view has no meaning.
-        observed.reconfigured &= observed.is_blank();
+        // The configuration in a blank node's view has no meaning, and that of a snapshot may come with its state.
+        observed.reconfigured =
+            observed.reconfigured && (observed.is_blank() || observed.is_loading_snapshot());
         let known = if observed.last_view.term == view.term { observed.last_view.leader } else { None };
         observed.last_view = ViewSummary {
             role: view.role,
@@ -392,7 +430,7 @@ impl ObservedCluster {
         };
         observed.appended_from = None;
         observed.log_was_replaced = false;
-        observed.restored_from = None;
+        observed.state.restored_from = None;
     }
 
     /// The step to `view` committed new entries, as a rule by the configuration from before the step.
@@ -401,7 +439,11 @@ impl ObservedCluster {
         let node = &self.nodes[position(view.node)];
         let first = self.committed_log.end().next();
         let is_new = self.decides_alone(view) || self.commits_by_new_configuration(view);
-        let membership = if is_new { &view.membership } else { &node.membership };
+        let membership = match node.configurations.previous() {
+            _ if is_new => &*view.membership,
+            Some((_, previous)) if self.commits_by_old_configuration(view) => previous,
+            _ => &*node.membership,
+        };
         self.committed_log.extend(&node.log, view.commit, (view.node, term), membership);
         let appended = node.configurations.since(first);
         let committed = appended.partition_point(|(index, _)| *index <= view.commit);

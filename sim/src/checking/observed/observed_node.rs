@@ -3,6 +3,7 @@
 use super::hash_chain::HashChain;
 use super::nodes_by_term::NodesByTerm;
 use super::observed_configurations::MembershipHistory;
+use super::observed_state::ObservedState;
 use super::view_summary::ViewSummary;
 use crate::base::observation::{HardStateFact, knows_of_removal};
 use seaworthy_core::membership::Membership;
@@ -36,12 +37,12 @@ pub(crate) struct ObservedNode {
     pub(crate) log_was_replaced: bool,
     /// The node has taken no step since its start.
     pub(crate) is_starting: bool,
-    /// The last index of the snapshot from which it restored its state since its latest step, if it did.
-    pub(crate) restored_from: Option<LogIndex>,
-    /// The last index that its state contains, by applying entries or from a snapshot.
-    pub(crate) applied: LogIndex,
+    /// How far its state machine is.
+    pub(crate) state: ObservedState,
     /// The last entry of its latest snapshot, durable or not.
     pub(crate) snapshot: Option<EntryId>,
+    /// Whether that snapshot has come from its disk or from another node, so that it may be ahead of its state.
+    pub(crate) snapshot_is_copy: bool,
     /// Its durable term and vote.
     pub(crate) disk_hard_state: HardStateFact,
     /// Its durable log.
@@ -71,7 +72,7 @@ impl ObservedNode {
         Self {
             id,
             up: false,
-            last_view: ViewSummary::booted(HardStateFact::default(), &HashChain::new(), LogIndex::ZERO),
+            last_view: ViewSummary::booted(HardStateFact::default(), &HashChain::new()),
             membership: Arc::new(membership.clone()),
             matched: vec![LogIndex::ZERO; count],
             followers: 0,
@@ -81,9 +82,9 @@ impl ObservedNode {
             appended_from: None,
             log_was_replaced: false,
             is_starting: false,
-            restored_from: None,
-            applied: LogIndex::ZERO,
+            state: ObservedState::default(),
             snapshot: None,
+            snapshot_is_copy: false,
             disk_hard_state: HardStateFact::default(),
             disk_log: HashChain::new(),
             disk_base: LogIndex::ZERO,
@@ -100,6 +101,16 @@ impl ObservedNode {
     /// Whether it has neither a snapshot nor a log: it belongs to no cluster yet, or lost its disk.
     pub(crate) fn is_blank(&self) -> bool {
         self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
+    }
+
+    /// Whether it has stored a snapshot up to `index` or further that it did not take itself.
+    pub(crate) fn has_copy_up_to(&self, index: LogIndex) -> bool {
+        self.snapshot_is_copy && self.snapshot.is_some_and(|last| index <= last.index)
+    }
+
+    /// Whether it has stored a snapshot that its state has not reached yet.
+    pub(crate) fn is_loading_snapshot(&self) -> bool {
+        self.has_copy_up_to(self.state.applied.next())
     }
 
     /// Whether a leader whose snapshot ends with this entry may have to send it a snapshot.

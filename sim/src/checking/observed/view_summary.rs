@@ -27,14 +27,14 @@ pub(crate) struct ViewSummary {
 
 impl ViewSummary {
     /// The view of a node that has just started.
-    pub(crate) fn booted(hard_state: HardStateFact, log: &HashChain, applied: LogIndex) -> Self {
+    pub(crate) fn booted(hard_state: HardStateFact, log: &HashChain) -> Self {
         Self {
             role: Role::Follower,
             term: hard_state.term,
             vote: hard_state.vote,
             leader: None,
-            commit: applied,
-            applied,
+            commit: LogIndex::ZERO,
+            applied: LogIndex::ZERO,
             last: log.last(),
             last_hash: log.tip().hash,
             snapshot: None,

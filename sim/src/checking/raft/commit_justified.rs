@@ -38,8 +38,9 @@ pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> 
 }
 
 /// Checks in the same step that a quorum of disks holds the new entries. The configuration from before the step counts,
-/// because the next one may be appended after the commit; and that one, if it may have been appended before. Crashed nodes
-/// count with their disks, and nodes that lost their disk with its former contents, which they may have acknowledged.
+/// because the next one may be appended after the commit; and that one, if it may have been appended before; and the one
+/// in force at the entry. Crashed nodes count with their disks, and nodes that lost their disk with its former contents, which
+/// they may have acknowledged.
 pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) -> Result<(), Violation> {
     let me = NodeAtTerm(view.node, term);
     let node = observed.node(view.node);
@@ -50,6 +51,7 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     if observed.design.quorums.is_reached(Quorum::Commit, voters, holds)
         || observed.decides_alone(view)
         || observed.commits_by_new_configuration(view)
+        || observed.commits_by_old_configuration(view)
     {
         return Ok(());
     }

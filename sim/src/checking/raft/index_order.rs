@@ -1,6 +1,9 @@
 //! Order of indices: snapshot ≤ applied ≤ commit ≤ last, and match < next for each follower (Raft Figure 2). Entries
 //! are applied one by one, without gaps, and the node's view of its log agrees with what it wrote.
 //!
+//! A snapshot that the node did not take itself may be ahead of its state until it is loaded, and ahead of its commit index until
+//! the leader tells a later one.
+//!
 //! This runs before most other checkers, which rely on it: every index in a view exists in the recorded log.
 
 use crate::base::observation::View;
@@ -11,7 +14,7 @@ use seaworthy_core::types::{EntryId, NodeId};
 
 /// A node has applied an entry.
 pub(crate) fn on_applied(observed: &ObservedCluster, node: NodeId, id: EntryId) -> Result<(), Violation> {
-    let applied = observed.node(node).applied;
+    let applied = observed.node(node).state.applied;
     if id.index == applied.next() {
         return Ok(());
     }
@@ -34,27 +37,30 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
             format!("reports a log that ends at {last}, but its writes end at {}", node.log.last()),
         )?;
     }
-    if applied != node.applied {
+    if applied != node.state.applied {
         failure(
             rule::APPLIED_IN_ORDER,
             format!(
                 "reports applied index {applied}, but the last entry that it applied was at index {}",
-                node.applied
+                node.state.applied
             ),
         )?;
     }
-    if let Some(snapshot) = view.snapshot.filter(|snapshot| snapshot.index > applied) {
+    if let Some(snapshot) =
+        view.snapshot.filter(|last| last.index > applied && !node.has_copy_up_to(last.index))
+    {
         failure(
             rule::INDICES_ASCEND,
             format!("has applied up to {applied}, but reports a snapshot up to {snapshot}"),
         )?;
     }
-    if applied > commit {
+    if applied > commit && applied > node.state.skipped_to {
         failure(
             rule::INDICES_ASCEND,
             format!("has applied up to {applied}, but committed only up to {commit}"),
         )?;
     }
+    let commit = commit.max(applied);
     if commit > last.index {
         failure(rule::INDICES_ASCEND, format!("has committed up to {commit}, but its log ends at {last}"))?;
     }

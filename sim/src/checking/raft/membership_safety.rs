@@ -5,7 +5,10 @@
 //!   uncommitted changes, and a joint configuration is committed before the cluster leaves it.
 //! - Before that, the leader must also have committed an entry of its own term (Ongaro, raft-dev, 2015).
 //! - Every quorum of a configuration overlaps every quorum of the next.
-//! - A leader that removes itself steps down when that configuration is committed, not before (thesis §4.2.2).
+//! - A leader that removes itself steps down when that configuration is committed (thesis §4.2.2), or when it applies it.
+//!
+//! An entry that repeats the configuration in force is no change: many leaders begin their term with one. A node that does not
+//! lead may keep its configuration until it has loaded a snapshot.
 //!
 //! With [`Activation::WhenApplied`] a node uses the last configuration that it has applied. Its leader needs no entry of
 //! its own term before a change: that rule protects against uncommitted configurations in use, and there are none.
@@ -14,7 +17,7 @@ use crate::base::capabilities::Activation;
 use crate::base::observation::View;
 use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
-use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::LogIndex;
 use std::sync::Arc;
@@ -37,7 +40,7 @@ pub(crate) fn on_step(
     let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     // The configuration in the previous view was compared then.
     let known = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
-    if !known && *view.membership != *node.configurations.at(view.last.index) {
+    if !known && *view.membership != *node.configurations.at(view.last.index) && !may_lag(node, view) {
         failure(
             rule::CONFIGURATION_IN_USE,
             format!(
@@ -52,7 +55,7 @@ pub(crate) fn on_step(
     }
     let leads_without_vote =
         view.role == Role::Leader && !latest.voters.contains(view.node) && !latest.is_joint();
-    if leads_without_vote && index <= view.commit && commits_in_own_term(observed, view) {
+    if leads_without_vote && index <= view.applied && commits_in_own_term(observed, view) {
         failure(
             rule::REMOVED_STEPS_DOWN,
             format!(
@@ -77,13 +80,18 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
         let detail = format!("{me} {mistake}: the last configuration that it has applied is {applied}");
         observed.unchecked.report(rule, view.node, detail)
     };
-    if *view.membership != *applied {
+    if *view.membership != *applied && !may_lag(node, view) {
         failure(rule::CONFIGURATION_IN_USE, &format!("uses {}", MembershipText(&view.membership)))?;
     }
     if view.role == Role::Leader && !applied.voters.contains(view.node) {
         failure(rule::REMOVED_STEPS_DOWN, "is leader without a vote")?;
     }
     Ok(())
+}
+
+/// Whether a node still uses its former configuration, because it has not loaded the snapshot that replaced its log.
+fn may_lag(node: &ObservedNode, view: &View) -> bool {
+    view.role != Role::Leader && view.applied < node.log.base() && view.membership == node.membership
 }
 
 /// The last configuration in the log is new. If this node appended it as leader, the rules for changes must hold.
@@ -96,6 +104,11 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
     else {
         return Ok(());
     };
+    let first = node.appended_from.expect("the step has appended a configuration");
+    let in_force = node.configurations.at(first.previous());
+    if node.configurations.since(first).iter().all(|(_, appended)| appended == in_force) {
+        return Ok(());
+    }
     let me = NodeAtTerm(view.node, leading_term);
     let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     let Some((before, previous)) = node.configurations.previous() else { return Ok(()) };

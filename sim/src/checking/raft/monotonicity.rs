@@ -2,16 +2,18 @@
 //!
 //! - The term, and the last index of the durable snapshot, also across crashes.
 //! - The commit index and the applied index, while the node runs.
-//! - A leader's match index for a follower, while it stays leader and does not remove the follower.
+//! - A leader's match index for a follower, while it stays leader and does not remove the follower. It may return to 0, which
+//!   claims nothing: some leaders start over with each connection. That must not hide that a follower has lost its disk.
 //!
-//! Within a term, a node neither changes its vote nor follows a second leader.
+//! Within a term, a node neither changes its vote nor turns from the elected leader to another node. Until it knows that leader,
+//! it may name any node as a hint for clients, unless the system declares `names_current_leader`.
 
 use crate::base::observation::{HardStateFact, View};
 use crate::base::property::{Violation, rule};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{EntryId, NodeId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 use std::fmt::Display;
 
 /// A node has taken a step.
@@ -30,7 +32,9 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         if before.vote.is_some() && view.vote != before.vote && !is_replaced() {
             failure(rule::VOTE_STAYS, changed(view, "vote", before.vote, view.vote))?;
         }
-        if view.leader.is_some() && before.leader.is_some() && view.leader != before.leader {
+        let was_hint =
+            || !observed.design.names_current_leader && before.leader != observed.leaders.of(view.term);
+        if view.leader.is_some() && before.leader.is_some() && view.leader != before.leader && !was_hint() {
             failure(rule::LEADER_STAYS, changed(view, "leader", before.leader, view.leader))?;
         }
     }
@@ -47,7 +51,9 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
     if before.role == Role::Leader && before.term == view.term {
         for follower in &view.followers {
             let matched = node.matched(follower.node);
-            if follower.matched < matched {
+            let starts_over =
+                || follower.matched == LogIndex::ZERO && !observed.node(follower.node).has_ever_lost_disk;
+            if follower.matched < matched && !starts_over() {
                 let name = format!("match index of {me} for {}", follower.node);
                 failure(rule::MATCH_GROWS, went_back(&name, matched, follower.matched))?;
             }

@@ -21,7 +21,9 @@ pub(crate) fn on_campaign(
     term: Term,
     last: EntryId,
 ) -> Result<(), Violation> {
-    observed.unchecked.filter(on_vote(observed, from, from, term))?;
+    if !observed.design.early_vote_requests {
+        observed.unchecked.filter(on_vote(observed, from, from, term))?;
+    }
     let node = observed.node(from);
     // A snapshot from the leader of this term can become durable in the same sync as the vote.
     let is_compacted = last.index < node.disk_log.base() && last.term <= node.disk_log.last().term;

@@ -72,13 +72,13 @@ pub(crate) fn on_step(
 ) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let me = NodeAtTerm(view.node, view.term);
-    // Applied entries are committed, so this also covers "its last entry is committed".
-    if let Some(last) = node.snapshot.filter(|last| last.index > view.applied) {
+    // Applied entries are committed, so this also covers "its last entry is committed". A copy was compared with its original.
+    if let Some(last) = node.snapshot.filter(|last| last.index > view.applied && !node.snapshot_is_copy) {
         let detail =
             format!("{me} took a snapshot up to {last}, but has applied only up to {}", view.applied);
         observed.unchecked.report(rule::SNAPSHOT_IS_APPLIED, view.node, detail)?;
     }
-    let Some(index) = node.restored_from.filter(|index| *index == view.applied) else { return Ok(()) };
+    let Some(index) = node.state.restored_from.filter(|index| *index == view.applied) else { return Ok(()) };
     let state = states.at(index).or_else(|| observed.snapshots.at(index)?.state);
     match state.filter(|(hash, _)| *hash != view.state_hash) {
         None => Ok(()),

@@ -33,6 +33,10 @@ impl StateMachineSafety {
     ) -> Result<(), Violation> {
         let log = &observed.node(node).log;
         let Some(link) = log.get(id.index).filter(|link| link.term == id.term) else {
+            // The entry was on its way to the state machine when a snapshot replaced the log.
+            if id.index < log.base() && observed.committed_log.id(id.index).is_none_or(|entry| entry == id) {
+                return Ok(());
+            }
             let detail = match log.id(id.index) {
                 Some(held) => format!("{node} applied {id}, but its log holds {held}"),
                 None => format!("{node} applied {id}, but its log ends at {}", log.last()),

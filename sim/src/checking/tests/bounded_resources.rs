@@ -1,6 +1,6 @@
 //! The memory of a node stays within its configured limits.
 
-use super::scripted_cluster::{ENTRY, ScriptedCluster, limits};
+use super::scripted_cluster::{ENTRY, ScriptedCluster, Write, limits};
 use crate::base::observation::{EntryFact, Fact, RequestKind};
 use crate::base::property::Property::BoundedResources;
 use crate::checking::Limits;
@@ -284,28 +284,35 @@ fn apply_three(cluster: &mut ScriptedCluster) {
 #[test]
 fn a_snapshot_is_taken_after_the_configured_number_of_entries() {
     let every = |interval| Limits { snapshot_interval: NonZeroU64::new(interval), ..limits() };
-    three_applied(every(4)).assert_no_violation();
-    three_applied(every(3)).assert_violation(
+    three_applied(every(3)).assert_no_violation();
+    three_applied(every(2)).assert_violation(
         BoundedResources,
-        "n1@1 has applied up to index 3, but its last snapshot ends at 0@0, and one is due every 3 entries",
+        "n1@1 has applied up to index 3, but its last snapshot ends at 0@0, and one is due every 2 entries",
     );
     // While the node encodes its state beside its steps, it need not begin with another snapshot.
-    let mut cluster = ScriptedCluster::limited(3, every(3));
+    let mut cluster = ScriptedCluster::limited(3, every(2));
     cluster.observe(&Fact::BackgroundWork { node: NodeId::new(1), count: 1 });
     apply_three(&mut cluster);
     cluster.assert_no_violation();
     cluster.observe(&Fact::BackgroundWork { node: NodeId::new(1), count: 0 });
     cluster.step(1);
-    cluster.assert_violation(BoundedResources, "one is due every 3 entries");
+    cluster.assert_violation(BoundedResources, "one is due every 2 entries");
 
-    let mut cluster = three_applied(every(4));
+    // Nor while the last one is not durable, even if the node shows that one already.
+    let mut cluster = three_applied(every(3));
     cluster.take_snapshot(1);
-    cluster.propose(1);
-    cluster.propose(1);
+    let Some(Write::Snapshot(snapshot, _)) = cluster.node(1).queue.front().cloned() else {
+        panic!("it was taken")
+    };
+    cluster.node(1).snapshot = Some(snapshot);
+    (0..4).for_each(|_| cluster.propose(1));
     cluster.catch_up(1, 2);
     cluster.catch_up(1, 3);
-    cluster.commit(1, 5);
+    cluster.commit(1, 7);
     cluster.assert_no_violation();
+    cluster.sync(1);
+    cluster.step(1);
+    cluster.assert_violation(BoundedResources, "its last snapshot ends at 3@1");
 }
 
 #[test]
@@ -344,9 +351,18 @@ fn a_snapshot_is_taken_after_the_configured_number_of_bytes() {
         cluster.commit(1, 4);
         cluster
     };
-    applied(8).assert_violation(
+    let with_one_more = |mut cluster: ScriptedCluster| {
+        cluster.assert_no_violation();
+        cluster.propose(1);
+        cluster.catch_up(1, 2);
+        cluster.catch_up(1, 3);
+        cluster.commit(1, 5);
+        cluster
+    };
+    with_one_more(applied(7)).assert_no_violation();
+    with_one_more(applied(8)).assert_violation(
         BoundedResources,
-        "n1@1 has applied 38 bytes since its last snapshot, which ends at 0@0, but one is due every 38 bytes",
+        "n1@1 has applied 48 bytes since its last snapshot, which ends at 0@0, but one is due every 38 bytes",
     );
 
     // Entries do not count once a snapshot of them is being written.

@@ -1,8 +1,6 @@
 //! A declaration excuses what it names and nothing else, and so does the switch of a rule.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::capabilities::Capabilities;
-use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::observation::Promise;
 use crate::base::property::PropertyRule;
@@ -11,8 +9,7 @@ use seaworthy_core::types::{EntryId, NodeId};
 
 /// The rule that four nodes with this design break.
 fn broken(design: Design, steps: impl Fn(&mut ScriptedCluster)) -> Option<&'static str> {
-    let declaration = Declaration::new(Capabilities::FULL_RAFT).with_design(design).unwrap();
-    let mut cluster = ScriptedCluster::new(4).map_checkers(|checkers| checkers.for_system(&declaration));
+    let mut cluster = ScriptedCluster::new(4).with_design(design);
     steps(&mut cluster);
     cluster.found().map(|found| PropertyRule::of(found.property, &found.detail).unwrap().name)
 }
@@ -57,6 +54,41 @@ fn only_the_elected_leader_replaces_a_vote() {
 }
 
 #[test]
+fn a_node_may_name_any_leader_until_it_knows_the_elected_one_unless_it_declares_more() {
+    let names = |first, second| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.elect(1, &[2, 3]);
+            for leader in [first, second] {
+                cluster.node(2).leader = Some(NodeId::new(leader));
+                cluster.step(2);
+            }
+        }
+    };
+    assert_eq!(broken(Design::new(), names(4, 1)), None);
+    assert_eq!(broken(Design::new(), names(1, 4)), Some("monotonicity.leader"));
+    assert_eq!(broken(Design::new().names_current_leader(), names(4, 1)), Some("monotonicity.leader"));
+}
+
+#[test]
+fn only_a_request_for_votes_may_leave_early_if_that_is_declared() {
+    let asks = |cluster: &mut ScriptedCluster| {
+        cluster.campaign(1);
+        cluster.request_votes(1);
+        // The lost vote has not counted.
+        cluster.crash(1, 0);
+        cluster.boot(1);
+        cluster.elect(2, &[1, 3]);
+    };
+    let votes = |cluster: &mut ScriptedCluster| {
+        cluster.adopt(2, 1, Some(1));
+        cluster.send_vote(2, 1);
+    };
+    assert_eq!(broken(Design::new(), asks), Some("persist_before_send.vote"));
+    assert_eq!(broken(Design::new().early_vote_requests(), asks), None);
+    assert_eq!(broken(Design::new().early_vote_requests(), votes), Some("persist_before_send.vote"));
+}
+
+#[test]
 fn an_election_that_ends_within_a_blocking_sync_may_be_repeated() {
     let wins_twice = |sends| {
         move |cluster: &mut ScriptedCluster| {
@@ -88,9 +120,10 @@ fn a_rule_that_is_off_hides_no_other_rule_of_the_same_step() {
     let forgets = |cluster: &mut ScriptedCluster| {
         cluster.elect(1, &[2, 3]);
         cluster.sync(1);
+        cluster.propose(1);
         cluster.catch_up(1, 2);
         cluster.node(1).hard_state.vote = None;
-        cluster.node(1).matched.fill(0);
+        cluster.node(1).matched[1] = 1;
         cluster.step(1);
     };
     let without = |rules: &[&str]| rules.iter().copied().fold(Design::new(), Design::without_rule);

@@ -310,8 +310,12 @@ fn an_acknowledgement_may_arrive_after_its_entry_was_replaced() {
 }
 
 #[test]
-fn a_match_index_never_goes_back_while_the_leader_stays_leader() {
+fn a_leader_may_forget_a_match_index_unless_the_follower_has_lost_its_disk() {
     let mut cluster = divergent();
+    cluster.receive_ack(1, 2, 0);
+    cluster.assert_no_violation();
+    let mut cluster = divergent();
+    cluster.wipe(2);
     cluster.receive_ack(1, 2, 0);
     cluster.assert_violation(Monotonicity, "the match index of n1@2 for n2 went back from 1 to 0");
     let mut cluster = divergent();

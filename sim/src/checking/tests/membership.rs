@@ -181,6 +181,80 @@ fn a_leader_that_removed_itself_steps_down_when_that_is_committed() {
 }
 
 #[test]
+fn a_leader_that_removed_itself_may_lead_until_it_has_applied_that() {
+    let mut cluster = settled(0);
+    cluster.reconfigure(1, &voters([2, 3]));
+    cluster.catch_up(1, 2);
+    cluster.catch_up(1, 3);
+    cluster.node(1).commit = 2;
+    cluster.step(1);
+    cluster.assert_no_violation();
+    cluster.commit(1, 2);
+    cluster.assert_violation(MembershipSafety, "n1@1 is still leader");
+}
+
+#[test]
+fn a_repeated_configuration_hides_no_change_of_the_same_step() {
+    let mut cluster = ScriptedCluster::new(3);
+    cluster.elect(1, &[2]);
+    cluster.reconfigure(1, &voters([1, 2, 3]));
+    cluster.assert_no_violation();
+    cluster.configure_next_entry(&voters([1, 2]));
+    cluster.append_new(1);
+    cluster.reconfigure(1, &voters([1, 2]));
+    cluster.assert_violation(MembershipSafety, "appended a configuration at index 4");
+}
+
+#[test]
+fn the_old_quorum_may_commit_the_entries_before_a_change_but_not_the_change() {
+    let mut cluster = settled(1);
+    cluster.propose(1);
+    cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    cluster.commit(1, 2);
+    cluster.crash(3, 0);
+    cluster.boot(3);
+    cluster.assert_no_violation();
+    cluster.commit(1, 3);
+    cluster.assert_violation(CommitJustified, "(n1, n2) are no quorum of n1, n2, n3, n4");
+}
+
+#[test]
+fn a_single_voter_may_commit_the_addition_of_a_second_one_but_nothing_after_it() {
+    let mut cluster = ScriptedCluster::with_spares(1, 1);
+    cluster.elect(1, &[]);
+    cluster.sync(1);
+    cluster.commit(1, 1);
+    cluster.reconfigure(1, &voters([1, 2]));
+    cluster.propose(1);
+    cluster.sync(1);
+    cluster.commit(1, 2);
+    cluster.assert_no_violation();
+    cluster.commit(1, 3);
+    cluster.assert_violation(CommitJustified, "(n1) are no quorum of n1, n2");
+}
+
+#[test]
+fn a_follower_may_keep_its_configuration_until_it_has_loaded_a_snapshot() {
+    let mut cluster = settled(0);
+    cluster.reconfigure(1, &Membership { learners: vec![NodeId::new(3)], ..voters([1, 2]) });
+    cluster.sync(1);
+    cluster.catch_up(1, 2);
+    cluster.commit(1, 2);
+    cluster.take_snapshot(1);
+    cluster.sync(1);
+    let snapshot = cluster.node(1).snapshot.clone().unwrap();
+    cluster.node(3).wrong_membership = Some(voters([1, 2, 3]));
+    cluster.store_snapshot(1, 3, snapshot);
+    cluster.step(3);
+    cluster.assert_no_violation();
+    cluster.load_snapshot(3);
+    cluster.step(3);
+    cluster.assert_violation(MembershipSafety, "n3@1 uses voters n1, n2, n3");
+}
+
+#[test]
 fn a_configuration_counts_in_the_step_that_appends_it_if_the_change_was_allowed_before() {
     let changes_and_commits = |has_own_commit: bool, is_changing: bool, next: Membership| {
         let mut cluster = ScriptedCluster::new(4);
@@ -268,16 +342,19 @@ fn a_candidate_needs_both_majorities_of_a_joint_configuration() {
 }
 
 #[test]
-fn a_follower_that_was_removed_and_added_again_starts_at_match_index_0() {
+fn a_follower_that_was_removed_and_added_again_starts_with_a_new_match_index() {
     let mut cluster = settled(0);
+    cluster.propose(1);
+    cluster.catch_up(1, 2);
+    cluster.catch_up(1, 3);
     let mut dropped = cluster.view(1);
     dropped.followers.retain(|follower| follower.node != NodeId::new(3));
     cluster.observe(&Fact::Stepped { at: cluster.now, view: &dropped });
-    cluster.node(1).matched[2] = 0;
+    cluster.node(1).matched[2] = 1;
     cluster.step(1);
     cluster.assert_no_violation();
-    cluster.receive_ack(1, 2, 0);
-    cluster.assert_violation(Monotonicity, "the match index of n1@1 for n2 went back from 1 to 0");
+    cluster.receive_ack(1, 2, 1);
+    cluster.assert_violation(Monotonicity, "the match index of n1@1 for n2 went back from 2 to 1");
 }
 
 #[test]

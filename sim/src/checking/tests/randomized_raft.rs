@@ -1,7 +1,8 @@
-//! Random runs of a small Raft, either correct or with one injected bug. The correct one must cause no violation. Each
-//! bug must be found, and only by the checkers listed for it.
+//! Random runs of a small Raft, in one of its legal variants, and either correct or with one injected bug. A correct one must
+//! cause no violation. Each bug must be found whatever the variant, and in the plain Raft only by the checkers listed for it.
 
 use super::scripted_cluster::{ScriptedCluster, Snapshot, Write};
+use crate::base::design::Design;
 use crate::base::observation::{EntryFact, Promise};
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::{Randomness, Stream};
@@ -33,7 +34,42 @@ enum InjectedBug {
     AppliesTwice,
     InstallsAlways,
     InstallsOtherState,
+    /// Only with early vote requests.
+    CountsOwnVoteEarly,
 }
+
+/// A legal difference from the paper.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Variant {
+    /// It stores a received snapshot, and loads it later, as it does after a restart. It may apply older entries until then.
+    LoadsLater,
+    /// It loads a received snapshot although its log has those entries.
+    LoadsOverHeldEntries,
+    /// Its commit index does not follow a snapshot that it receives or starts from.
+    CommitLagsBehindSnapshot,
+    DurableStateMachine,
+    /// It names its former leader until it hears a new one.
+    KeepsOldHint,
+    /// It names the candidate that has its vote.
+    HintsAtItsVote,
+    /// A leader forgets a match index now and then.
+    Reconnects,
+    EarlyVoteRequests,
+    /// The first entry of each leader holds the unchanged configuration.
+    RepeatsConfiguration,
+}
+
+const VARIANTS: &[Variant] = &[
+    Variant::LoadsLater,
+    Variant::LoadsOverHeldEntries,
+    Variant::CommitLagsBehindSnapshot,
+    Variant::DurableStateMachine,
+    Variant::KeepsOldHint,
+    Variant::HintsAtItsVote,
+    Variant::Reconnects,
+    Variant::EarlyVoteRequests,
+    Variant::RepeatsConfiguration,
+];
 
 #[derive(Clone, Debug)]
 struct Message {
@@ -57,6 +93,7 @@ struct RandomizedRaft {
     random: Randomness,
     count: u64,
     bug: Option<InjectedBug>,
+    variants: &'static [Variant],
     network: Vec<Message>,
     /// For each node the messages that wait, each with the number of writes that must become durable before it leaves.
     held: Vec<Vec<(usize, Message)>>,
@@ -64,19 +101,21 @@ struct RandomizedRaft {
 }
 
 /// Runs one seed. Returns the violation found and the highest commit index.
-fn run(seed: u64, steps: u64, bug: Option<InjectedBug>) -> (Option<Violation>, u64) {
+fn run(seed: u64, variants: &'static [Variant], bug: Option<InjectedBug>) -> (Option<Violation>, u64) {
+    let early_vote_requests = variants.contains(&Variant::EarlyVoteRequests);
     let count = 3 + seed % 3;
     let size = usize::try_from(count).unwrap();
     let mut raft = RandomizedRaft {
-        cluster: ScriptedCluster::new(count),
+        cluster: ScriptedCluster::new(count).with_design(Design { early_vote_requests, ..Design::new() }),
         random: Randomness::seeded(seed),
         count,
         bug,
+        variants,
         network: Vec::new(),
         held: vec![Vec::new(); size],
         votes: vec![BTreeSet::new(); size],
     };
-    for _ in 0..steps {
+    for _ in 0..3000 {
         raft.act();
         if raft.cluster.found().is_some() {
             break;
@@ -93,6 +132,10 @@ impl RandomizedRaft {
 
     fn has(&self, bug: InjectedBug) -> bool {
         self.bug == Some(bug)
+    }
+
+    fn is(&self, variant: Variant) -> bool {
+        self.variants.contains(&variant)
     }
 
     fn position(node: u64) -> usize {
@@ -115,6 +158,8 @@ impl RandomizedRaft {
             750..752 if up && !leads => self.campaign(node),
             752..770 if up && leaders.is_empty() => self.campaign(node),
             770..800 if up && leads => self.cluster.propose(node),
+            800..830 if up && self.cluster.node(node).unloaded.is_some() => self.work_on_state(node),
+            830..835 if leads && self.is(Variant::Reconnects) => self.reconnect(node),
             800..985 if up && leads => self.send_append(node),
             985..990 if up => self.take_snapshot(node),
             990..993 if up => self.crash(node),
@@ -158,6 +203,7 @@ impl RandomizedRaft {
                 self.held[Self::position(node)].push((wait - 1, message));
             }
         }
+        self.count_votes(node);
         self.advance(node);
     }
 
@@ -183,7 +229,47 @@ impl RandomizedRaft {
 
     fn boot(&mut self, node: u64) {
         self.votes[Self::position(node)].clear();
-        self.cluster.boot(node);
+        let before = self.cluster.node(node).clone();
+        let [is_durable, loads_later, commit_lags] =
+            [Variant::DurableStateMachine, Variant::LoadsLater, Variant::CommitLagsBehindSnapshot]
+                .map(|variant| self.is(variant));
+        self.cluster.boot_with(node, |it| {
+            let applied = &before.log[..usize::try_from(before.applied).unwrap()];
+            if is_durable && it.applied < before.applied && it.log.starts_with(applied) {
+                (it.applied, it.state) = (before.applied, before.state);
+            } else if loads_later {
+                (it.unloaded, it.commit, it.applied, it.state) = (it.snapshot.clone(), 0, 0, 0);
+            } else if commit_lags {
+                it.commit = 0;
+            }
+        });
+    }
+
+    /// A node enters a term, or votes in it.
+    fn adopt(&mut self, node: u64, term: u64, vote: Option<u64>) {
+        let old = self.cluster.node(node).leader.filter(|_| self.is(Variant::KeepsOldHint));
+        self.cluster.adopt(node, term, vote);
+        let hint = vote.filter(|_| self.is(Variant::HintsAtItsVote)).map(NodeId::new).or(old);
+        if self.cluster.node(node).leader.is_none() && hint.is_some() {
+            self.cluster.node(node).leader = hint;
+            self.cluster.step(node);
+        }
+    }
+
+    fn reconnect(&mut self, leader: u64) {
+        let follower = 1 + self.below(self.count);
+        self.cluster.receive_ack(leader, follower, 0);
+    }
+
+    /// The state machine of a node with an unloaded snapshot applies an entry that it was given before, or loads the snapshot.
+    fn work_on_state(&mut self, node: u64) {
+        let it = self.cluster.node(node);
+        if it.applied < it.commit && self.below(2) == 0 {
+            self.cluster.apply(node, true);
+        } else {
+            self.cluster.load_snapshot(node);
+        }
+        self.cluster.step(node);
     }
 
     fn campaign(&mut self, node: u64) {
@@ -191,7 +277,10 @@ impl RandomizedRaft {
         self.votes[Self::position(node)] = BTreeSet::from([node]);
         let (term, last) = (self.cluster.term(node), self.cluster.last(node));
         for to in (1..=self.count).filter(|to| *to != node) {
-            let gated = !self.has(InjectedBug::CampaignNotGated);
+            // Even an early request names only a durable log.
+            let is_early = self.is(Variant::EarlyVoteRequests)
+                && self.cluster.node(node).queue.iter().all(|write| matches!(write, Write::HardState(_)));
+            let gated = !self.has(InjectedBug::CampaignNotGated) && !is_early;
             self.send(gated, Message { from: node, to, term, body: Body::RequestVote { last } });
         }
     }
@@ -230,7 +319,7 @@ impl RandomizedRaft {
         }
         let stale = message.term < self.cluster.term(me);
         if message.term > self.cluster.term(me) && !matches!(message.body, Body::RequestVote { .. }) {
-            self.cluster.adopt(me, message.term, None);
+            self.adopt(me, message.term, None);
         }
         match &message.body {
             Body::RequestVote { last } => self.on_request_vote(&message, *last),
@@ -254,23 +343,33 @@ impl RandomizedRaft {
         let current = last >= self.cluster.last(me) || self.has(InjectedBug::NoLogCheck);
         if (free || again) && current {
             if newer || vote.is_none() {
-                self.cluster.adopt(me, message.term, Some(message.from));
+                self.adopt(me, message.term, Some(message.from));
             }
             let gated = !self.has(InjectedBug::VoteNotGated);
             self.send(gated, Message { from: me, to: message.from, term: message.term, body: Body::Vote });
         } else if newer {
-            self.cluster.adopt(me, message.term, None);
+            self.adopt(me, message.term, None);
         }
     }
 
     fn on_vote(&mut self, me: u64, voter: u64) {
-        if self.cluster.node(me).role != Role::Candidate {
+        self.votes[Self::position(me)].insert(voter);
+        self.count_votes(me);
+    }
+
+    fn count_votes(&mut self, me: u64) {
+        let waits_for_own_vote =
+            self.is(Variant::EarlyVoteRequests) && !self.has(InjectedBug::CountsOwnVoteEarly);
+        let it = self.cluster.node(me);
+        if it.role != Role::Candidate || waits_for_own_vote && it.disk.hard_state != it.hard_state {
             return;
         }
-        let votes = &mut self.votes[Self::position(me)];
-        votes.insert(voter);
-        let count = votes.len() as u64;
+        let count = self.votes[Self::position(me)].len() as u64;
         if count > self.count / 2 || self.has(InjectedBug::HalfIsQuorum) && count >= self.count / 2 {
+            if self.is(Variant::RepeatsConfiguration) {
+                let unchanged = self.cluster.membership(me, 0);
+                self.cluster.configure_next_entry(&unchanged);
+            }
             self.cluster.lead(me);
         }
     }
@@ -325,14 +424,24 @@ impl RandomizedRaft {
         let (me, last) = (message.to, snapshot.last);
         self.cluster.node(me).role = Role::Follower;
         self.cluster.node(me).leader = Some(NodeId::new(message.from));
+        let skips_held = !self.is(Variant::LoadsOverHeldEntries);
         let it = self.cluster.node(me);
-        let held = last.index.0 <= it.commit || it.log.iter().any(|entry| entry.id == last);
-        if held && !self.has(InjectedBug::InstallsAlways) {
-            self.cluster.step(me);
-        } else {
-            snapshot.state += u64::from(self.has(InjectedBug::InstallsOtherState));
+        let stored = it.unloaded.as_ref().map_or(0, |snapshot| snapshot.last.index.0);
+        let is_needless = last.index.0 <= it.commit.max(it.applied).max(stored)
+            || skips_held && it.log.iter().any(|entry| entry.id == last);
+        snapshot.state += u64::from(self.has(InjectedBug::InstallsOtherState));
+        if self.has(InjectedBug::InstallsAlways) {
             self.cluster.install_snapshot(message.from, me, snapshot);
+        } else if !is_needless {
+            self.cluster.store_snapshot(message.from, me, snapshot);
+            if !self.is(Variant::CommitLagsBehindSnapshot) {
+                self.cluster.node(me).commit = last.index.0;
+            }
+            if !self.is(Variant::LoadsLater) {
+                self.cluster.load_snapshot(me);
+            }
         }
+        self.cluster.step(me);
         let body = Body::Ack { matched: last.index.0 };
         self.send(true, Message { from: me, to: message.from, term: message.term, body });
     }
@@ -371,6 +480,7 @@ impl RandomizedRaft {
     }
 
     fn commit(&mut self, node: u64, commit: u64) {
+        self.cluster.load_snapshot(node);
         if self.has(InjectedBug::AppliesTwice) && self.below(10) == 0 {
             let payload = self.cluster.node(node).log[0].payload;
             self.cluster.node(node).state ^= payload;
@@ -381,13 +491,23 @@ impl RandomizedRaft {
 
 #[test]
 fn a_correct_raft_commits_entries_without_violations() {
-    let mut committed = 0;
-    for seed in 0..1000 {
-        let (found, commit) = run(seed, 3000, None);
-        assert_eq!(found, None, "seed {seed}");
-        committed += commit;
+    let alone = VARIANTS.chunks(1).map(|variant| (variant, 50));
+    for (variants, seeds) in alone.chain([(&[][..], 500), (VARIANTS, 200)]) {
+        let mut committed = 0;
+        for seed in 0..seeds {
+            let (found, commit) = run(seed, variants, None);
+            assert_eq!(found, None, "{variants:?}, seed {seed}");
+            committed += commit;
+        }
+        assert!(committed > 10 * seeds, "{variants:?} commits too few entries: {committed}");
     }
-    assert!(committed > 10_000, "too few entries were committed: {committed}");
+}
+
+#[test]
+fn an_early_request_for_votes_does_not_make_the_own_vote_count_early() {
+    let bug = Some(InjectedBug::CountsOwnVoteEarly);
+    let found = (0..100).find_map(|seed| run(seed, &[Variant::EarlyVoteRequests], bug).0);
+    assert_eq!(found.map(|found| found.property), Some(Property::LeaderQuorum));
 }
 
 #[test]
@@ -421,8 +541,10 @@ fn each_bug_is_found_by_the_checkers_listed_for_it() {
         (InstallsOtherState, &[SnapshotMatchesLog]),
     ];
     for (bug, expected) in table {
+        let is_found_in_variants = (0..100).any(|seed| run(seed, VARIANTS, Some(*bug)).0.is_some());
+        assert!(is_found_in_variants, "{bug:?} was not found with all variants");
         let findings: Vec<_> = (0..100)
-            .filter_map(|seed| run(seed, 3000, Some(*bug)).0.map(|violation| (seed, violation)))
+            .filter_map(|seed| run(seed, &[], Some(*bug)).0.map(|violation| (seed, violation)))
             .collect();
         assert!(!findings.is_empty(), "{bug:?} was not found");
         for (seed, found) in findings {

@@ -1,6 +1,9 @@
 //! A cluster without any logic of its own: each test calls its methods in the order of the steps that it needs, correct
 //! or not, and every step is reported to the checkers.
 
+use crate::base::capabilities::Capabilities;
+use crate::base::declaration::Declaration;
+use crate::base::design::Design;
 use crate::base::observation::{
     CarriedEntries, EntryFact, Fact, FollowerView, HardStateFact, LogFacts, Promise, RequestKind,
     SnapshotFact, View,
@@ -38,6 +41,8 @@ pub(super) struct ScriptedNode {
     pub(super) log: Vec<EntryFact>,
     /// The latest snapshot; `None` while the node is blank.
     pub(super) snapshot: Option<Snapshot>,
+    /// The snapshot that it has stored, and not loaded yet.
+    pub(super) unloaded: Option<Snapshot>,
     pub(super) commit: u64,
     pub(super) applied: u64,
     pub(super) state: u64,
@@ -159,6 +164,12 @@ impl ScriptedCluster {
     /// The same cluster with other checkers.
     pub(super) fn map_checkers(self, change: impl FnOnce(Checkers) -> Checkers) -> Self {
         Self { checkers: change(self.checkers), ..self }
+    }
+
+    /// The same cluster, judged as a Raft with this design.
+    pub(super) fn with_design(self, design: Design) -> Self {
+        let declaration = Declaration::new(Capabilities::FULL_RAFT).with_design(design).unwrap();
+        self.map_checkers(|checkers| checkers.for_system(&declaration))
     }
 
     /// Asserts that all steps up to now were correct.
@@ -286,8 +297,13 @@ impl ScriptedCluster {
 
     /// A leader appends a configuration.
     pub(super) fn reconfigure(&mut self, node: u64, membership: &Membership) {
-        self.memberships.insert(self.payloads + 1, membership.clone());
+        self.configure_next_entry(membership);
         self.propose(node);
+    }
+
+    /// The next new entry holds this configuration.
+    pub(super) fn configure_next_entry(&mut self, membership: &Membership) {
+        self.memberships.insert(self.payloads + 1, membership.clone());
     }
 
     /// A follower sends an acknowledgement up to `matched`.
@@ -368,6 +384,25 @@ impl ScriptedCluster {
         self.step(node);
     }
 
+    /// `node` stores a snapshot of `from`, without loading it. It keeps a log that has the snapshot's last entry.
+    pub(super) fn store_snapshot(&mut self, from: u64, node: u64, snapshot: Snapshot) {
+        let log = self.node(from).log[..usize::try_from(snapshot.last.index.0).unwrap()].to_vec();
+        let it = self.node(node);
+        if !it.log.starts_with(&log) {
+            it.log.clone_from(&log);
+        }
+        it.unloaded = Some(snapshot.clone());
+        self.write_snapshot(node, snapshot, log);
+    }
+
+    /// A node loads the snapshot that it has stored, unless it has applied those entries since.
+    pub(super) fn load_snapshot(&mut self, node: u64) {
+        let it = self.node(node);
+        if let Some(snapshot) = it.unloaded.take().filter(|snapshot| it.applied < snapshot.last.index.0) {
+            (it.applied, it.state) = (snapshot.last.index.0, snapshot.state);
+        }
+    }
+
     fn write_snapshot(&mut self, node: u64, snapshot: Snapshot, log: Vec<EntryFact>) {
         self.observe(&Fact::SnapshotWritten {
             node: NodeId::new(node),
@@ -442,6 +477,11 @@ impl ScriptedCluster {
 
     /// A node starts again from its disk.
     pub(super) fn boot(&mut self, node: u64) {
+        self.boot_with(node, |_| {});
+    }
+
+    /// The same, with a change before its first step.
+    pub(super) fn boot_with(&mut self, node: u64, change: impl FnOnce(&mut ScriptedNode)) {
         let count = self.nodes.len();
         let it = self.node(node);
         let (wrong_membership, last_membership) =
@@ -451,6 +491,7 @@ impl ScriptedCluster {
             last_membership,
             ..ScriptedNode::booted(it.disk.clone(), count)
         };
+        change(it);
         self.observe_boot(node, false);
     }
 
@@ -568,7 +609,8 @@ impl ScriptedCluster {
         self.step(node);
     }
 
-    fn append_new(&mut self, node: u64) {
+    /// A leader appends a new entry, without a step.
+    pub(super) fn append_new(&mut self, node: u64) {
         self.payloads += 1;
         let (term, index) = (self.term(node), self.last(node).index.0 + 1);
         let payload = self.payloads;
@@ -624,6 +666,7 @@ impl ScriptedNode {
             hard_state: disk.hard_state,
             leader: None,
             log: disk.log.clone(),
+            unloaded: None,
             commit: applied,
             applied,
             state: disk.snapshot.as_ref().map_or(0, |snapshot| snapshot.state),

@@ -257,3 +257,37 @@ fn an_old_snapshot_that_replaces_a_newer_one_is_named() {
     cluster.step(1);
     cluster.assert_violation(BoundedResources, "replaced its snapshot up to 3@1 by an older one, up to 2@1");
 }
+
+#[test]
+fn a_state_skips_only_to_a_stored_snapshot_and_must_then_be_its_state() {
+    let loads = |index, mistake| {
+        let mut cluster = compacted();
+        cluster.replicate(1, 3, 4);
+        let snapshot = cluster.node(1).snapshot.clone().unwrap();
+        cluster.store_snapshot(1, 3, snapshot.clone());
+        cluster.sync(3);
+        cluster.step(3);
+        cluster.assert_no_violation();
+        (cluster.node(3).applied, cluster.node(3).state) = (index, snapshot.state + mistake);
+        cluster.step(3);
+        cluster
+    };
+    loads(3, 0).assert_no_violation();
+    loads(2, 0).assert_violation(Order, "n3@1 reports applied index 2");
+    loads(3, 1).assert_violation(SnapshotMatchesLog, "after it installed a snapshot up to index 3");
+}
+
+#[test]
+fn a_durable_state_machine_continues_only_where_it_has_been() {
+    let resumes = |node, mistake| {
+        let mut cluster = compacted();
+        cluster.catch_up(1, 3);
+        let state = cluster.node(2).state + mistake;
+        cluster.crash(node, 0);
+        cluster.boot_with(node, |it| (it.applied, it.state) = (3, state));
+        cluster
+    };
+    resumes(2, 0).assert_no_violation();
+    resumes(2, 1).assert_violation(ReplicasAgree, "at applied index 3");
+    resumes(3, 0).assert_violation(Order, "n3@1 reports applied index 3");
+}

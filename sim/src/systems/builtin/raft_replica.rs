@@ -105,7 +105,11 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     }
 
     fn design() -> Design {
-        Design::new().learners_campaign().answers_every_request().recovers_answer_rate()
+        Design::new()
+            .learners_campaign()
+            .names_current_leader()
+            .answers_every_request()
+            .recovers_answer_rate()
     }
 
     fn founding_disk(initial: &InitialState) -> DurableState {
