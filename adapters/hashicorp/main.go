@@ -17,6 +17,8 @@ var system = seaworthy.System{
 	MinVoters: 2,
 	// The heartbeats of a leader wait for its own appends here: see storage.
 	Unchecked: []string{"leader_stability"},
+	// LeaderWithID promises the current leader, or none.
+	NamesCurrentLeader: true,
 	// The library calls its peers over TCP. Calls can overtake each other, because they use several connections.
 	Assumes: []string{"no_duplicates"},
 }

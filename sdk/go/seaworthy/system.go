@@ -33,6 +33,8 @@ type System struct {
 	CampaignsAtBoot    bool     `json:"campaigns_at_boot,omitempty"`
 	LateProposals      bool     `json:"late_proposals,omitempty"`
 	LeaderReplacesVote bool     `json:"leader_replaces_vote,omitempty"`
+	EarlyVoteRequests  bool     `json:"early_vote_requests,omitempty"`
+	NamesCurrentLeader bool     `json:"names_current_leader,omitempty"`
 	RemovalIsFinal     bool     `json:"removal_is_final,omitempty"`
 	LearnersCampaign   bool     `json:"learners_campaign,omitempty"`
 	NoInitialLogs      bool     `json:"-"` // Every run begins with empty disks.

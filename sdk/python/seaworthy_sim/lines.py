@@ -32,6 +32,8 @@ class Hello(TypedDict, total=False):
     campaigns_at_boot: bool
     late_proposals: bool
     leader_replaces_vote: bool
+    early_vote_requests: bool
+    names_current_leader: bool
     removal_is_final: bool
     learners_campaign: bool
     answers_every_request: bool

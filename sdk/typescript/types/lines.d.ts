@@ -25,6 +25,8 @@ export interface Hello {
   campaigns_at_boot?: boolean;
   late_proposals?: boolean;
   leader_replaces_vote?: boolean;
+  early_vote_requests?: boolean;
+  names_current_leader?: boolean;
   removal_is_final?: boolean;
   learners_campaign?: boolean;
   answers_every_request?: boolean;

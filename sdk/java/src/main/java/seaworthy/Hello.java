@@ -154,6 +154,16 @@ public final class Hello {
         return set("leader_replaces_vote", true);
     }
 
+    /** A candidate of a Raft may ask for votes before its own vote is durable. */
+    public Hello earlyVoteRequests() {
+        return set("early_vote_requests", true);
+    }
+
+    /** A node of a Raft names only the leader of its current term. Without this, it may name any node as a hint. */
+    public Hello namesCurrentLeader() {
+        return set("names_current_leader", true);
+    }
+
     /** No operator may add a removed node to a Raft again. */
     public Hello removalIsFinal() {
         return set("removal_is_final", true);
