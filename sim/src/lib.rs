@@ -146,14 +146,16 @@ mod frontend;
 
 mod released;
 
-pub use base::{capabilities, history, property, randomness, time};
+pub use base::{capabilities, history, randomness, time};
 pub use engine::specification;
 pub use frontend::{cargo_test, prelude, system};
 pub use interface::{custom_property, replica};
 #[cfg(feature = "link")]
 pub use output::link;
 pub use output::{explanation, viewer};
-pub use released::documented_modules::{artifact, fault, observation, report, run, shrink, swarm, sweep};
+pub use released::documented_modules::{
+    artifact, fault, observation, property, report, run, shrink, swarm, sweep,
+};
 pub use systems::builtin::raft_replica;
 #[cfg(feature = "process")]
 pub use systems::process;
@@ -179,12 +181,12 @@ pub use search::protocol_coverage;
 pub use systems::builtin::bug_catalogue;
 
 pub use base::design::Design;
+pub use base::property::Property;
 pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;
 pub use custom_property::Cluster;
 #[cfg(feature = "system-cli")]
 pub use frontend::cli::main;
-pub use property::Property;
 pub use replica::guarantees::{ClientCommand, Guarantees, NodeRole, Requests, WithoutModel};
 pub use replica::{NoClients, Replica, Service};
 pub use seaworthy_core::{Application, Raft};

@@ -14,7 +14,7 @@ pub(crate) mod program;
 pub(crate) mod work_counter;
 pub(crate) mod fault;
 pub(crate) mod fault_counts;
-pub mod property;
+pub(crate) mod property;
 pub(crate) mod observation;
 pub mod history;
 pub mod capabilities;

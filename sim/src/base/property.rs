@@ -6,10 +6,13 @@
 mod table;
 mod names;
 pub(crate) mod rule;
+mod violation;
+pub(crate) mod reported;
 
 pub(crate) use rule::PropertyRule;
 pub use table::Property;
 pub(crate) use table::{Definition, Need, TABLE};
+pub(crate) use violation::Violation;
 
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
@@ -101,7 +104,12 @@ impl Unchecked {
 
     /// The violation of a rule, unless that is switched off. Then its checker goes on to the next rule.
     #[cold]
-    pub(crate) fn report(&self, rule: &PropertyRule, node: NodeId, detail: String) -> Result<(), Violation> {
+    pub(crate) fn report(
+        &self,
+        rule: &'static PropertyRule,
+        node: NodeId,
+        detail: String,
+    ) -> Result<(), Violation> {
         self.filter_violation(rule.violation(node, detail))
     }
 
@@ -117,26 +125,7 @@ impl Unchecked {
     #[cold]
     #[inline(never)]
     fn filter_violation(&self, violation: Violation) -> Result<(), Violation> {
-        let is_named =
-            PropertyRule::of(violation.property, &violation.detail).is_some_and(|rule| self.names(rule));
+        let is_named = violation.rule.is_some_and(|rule| self.names(rule));
         if is_named || self.contains(violation.property) { Ok(()) } else { Err(violation) }
-    }
-}
-
-/// The violation of a property, as a checker reports it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
-    /// The property that does not hold.
-    pub property: Property,
-    /// The node that broke it; `None` if it was not a single one.
-    pub node: Option<NodeId>,
-    /// The facts that contradict each other, in one or two sentences in the notation (`n1@3`, `7@2`).
-    pub detail: String,
-}
-
-impl Violation {
-    /// A violation that is not that of a single node.
-    pub(crate) fn new(property: Property, detail: String) -> Self {
-        Self { property, node: None, detail }
     }
 }

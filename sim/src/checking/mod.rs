@@ -49,7 +49,7 @@ pub use what_checkers_see::{VISIBILITIES, Visibility};
 use crate::base::capabilities::Activation;
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
-use crate::base::property::{Property, PropertyRule, Violation, rule};
+use crate::base::property::{Property, PropertyRule, Violation, reported, rule};
 use general::crash_consistency;
 use general::crash_consistency::{CrashConsistency, DiskState};
 use general::exactly_once::ExactlyOnce;
@@ -162,8 +162,12 @@ impl Checkers {
     ///
     /// # Errors
     /// The property that the fact contradicts. The checkers must not be used after that.
+    pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), reported::Violation> {
+        Ok(self.check(Observation::Fact(fact))?)
+    }
+
     #[inline(always)]
-    pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+    fn check_fact(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
         // The caller knows the kind of its fact, so the two most frequent kinds cost no dispatch.
         match *fact {
             _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
@@ -175,11 +179,11 @@ impl Checkers {
         }
     }
 
-    /// The same for any observation.
+    /// Checks the next observation and records it.
     #[inline(always)]
     pub(crate) fn check(&mut self, observation: Observation<'_>) -> Result<(), Violation> {
         match observation {
-            Observation::Fact(fact) => return self.observe(fact),
+            Observation::Fact(fact) => return self.check_fact(fact),
             Observation::Request(request) => self.on_client_request(request),
             Observation::Reply { at, node, token, refusal } => {
                 self.on_client_reply(at, node, token, refusal)?
@@ -254,7 +258,7 @@ impl Checkers {
             Fact::Applied { node, id, request, executed, state_hash } => {
                 self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
             }
-            Fact::Stepped { .. } | Fact::Released { .. } => unreachable!("`observe` handles these"),
+            Fact::Stepped { .. } | Fact::Released { .. } => unreachable!("`check_fact` handles these"),
             Fact::Acknowledged { session, sequence } => self.if_checked(durability::on_acknowledged(
                 &self.observed,
                 &self.exactly_once,
@@ -473,5 +477,5 @@ impl Checkers {
 
 #[cold]
 fn violation(property: Property, node: NodeId, detail: String) -> Violation {
-    Violation { property, node: Some(node), detail }
+    Violation { node: Some(node), ..Violation::new(property, detail) }
 }

@@ -8,6 +8,15 @@ pub mod observation {
     pub use crate::released::items::observation::*;
 }
 
+/// The properties that checkers verify, and their violations.
+///
+/// Programs match on all variants of [`Property`](crate::Property), so it gets no more of them. Further built-in properties are
+/// constants, such as [`Property::CATCH_UP`](crate::Property::CATCH_UP).
+pub mod property {
+    pub use crate::base::property::reported::Violation;
+    pub use crate::base::property::{Property, PropertyName};
+}
+
 /// The faults that a nemesis injects, and the kinds that reports count. A fault is counted when it takes effect: the
 /// crash of a node that is already down does not count.
 pub mod fault {

@@ -2,11 +2,11 @@
 
 pub(crate) mod observation {
     pub use crate::base::observation::RequestKind as Asks;
-    pub use crate::property::Property;
+    pub use crate::base::property::Property;
     #[deprecated = "use `CarriedEntries`"]
     pub type Carried = crate::base::observation::CarriedEntries;
     #[deprecated = "use `property::Violation`"]
-    pub type Violation = crate::property::Violation;
+    pub type Violation = crate::base::property::reported::Violation;
 }
 
 pub(crate) mod fault {

@@ -3,9 +3,7 @@
 //! A property without a row has one condition, whose violation is a harm.
 
 use super::Property::{self, *};
-use super::Violation;
 use crate::base::nearest_name::nearest;
-use seaworthy_core::types::NodeId;
 
 /// A row of the table.
 #[derive(Debug, PartialEq, Eq)]
@@ -57,20 +55,6 @@ impl PropertyRule {
     /// The rules of a property.
     pub(crate) fn all_of(property: Property) -> impl Iterator<Item = &'static Self> {
         RULES.iter().copied().filter(move |rule| rule.property == property)
-    }
-
-    /// A violation of this rule. Its detail ends with the name in brackets, as the message of a linter does. So every output
-    /// and every saved file has it.
-    #[cold]
-    pub(crate) fn violation(&self, node: impl Into<Option<NodeId>>, detail: String) -> Violation {
-        let detail = if self.is_whole_property() { detail } else { format!("{detail} [{}]", self.name) };
-        Violation { property: self.property, node: node.into(), detail }
-    }
-
-    /// The rule of a violation.
-    pub(crate) fn of(property: Property, detail: &str) -> Option<&'static Self> {
-        let name = detail.strip_suffix(']').and_then(|text| text.rsplit_once(" [")).map(|(_, name)| name);
-        Self::all_of(property).find(|rule| rule.is_whole_property() || Some(rule.name) == name)
     }
 
     pub(crate) fn is_whole_property(&self) -> bool {
@@ -290,8 +274,7 @@ mod tests {
             assert_eq!(PropertyRule::to_switch_off(off.name).is_err(), off.is_essential);
             let unchecked = Unchecked { rules: vec![off], ..Unchecked::default() };
             for rule in RULES {
-                let violation = rule.violation(None, format!("a text with [{}] in it", off.name));
-                assert_eq!(PropertyRule::of(violation.property, &violation.detail), Some(*rule));
+                let violation = rule.violation(None, format!("a text with [{}]", off.name));
                 assert_eq!(unchecked.filter(Err(violation)).is_ok(), rule == off, "{}", rule.name);
             }
         }

@@ -69,7 +69,7 @@ impl<A: Application> ConvergentHistory<A> {
             }
             Missing::EqualValues(nodes) => (Some(nodes[1]), difference(replicas, nodes)),
         };
-        Err(Violation { property: missing.property(), node, detail })
+        Err(Violation { node, ..Violation::new(missing.property(), detail) })
     }
 
     /// All that is missing and not switched off, the cheapest to find first.

@@ -105,7 +105,10 @@ impl<A: Application> ConvergentHistory<A> {
             let (earlier, id) = (earlier.describe(&self.text), printable(&id, QUOTED_MAX));
             let detail =
                 format!("{earlier} was acknowledged, and is lost: {later} has got the same id, {id}{crash}");
-            return Err(Violation { property: Property::NO_LOST_UPDATES, node: first_holder, detail });
+            return Err(Violation {
+                node: first_holder,
+                ..Violation::new(Property::NO_LOST_UPDATES, detail)
+            });
         }
         let mut update = Update { answered, first_holder, read_by: Vec::new() };
         let verdict = self.sessions.on_update(&mut update, &self.text);

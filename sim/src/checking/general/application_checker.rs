@@ -1,7 +1,7 @@
 //! The trait of checkers that understand the commands of an application.
 
 use crate::base::history::{HistoryEvent, OperationId};
-use crate::base::property::Violation;
+use crate::base::property::{Property, Violation};
 use crate::checking::linearizability::Contradiction;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, LogIndex};
@@ -24,8 +24,8 @@ pub(crate) trait ApplicationChecker<A: Application> {
     /// No operation on a key is open, and none will follow.
     fn on_retired(&mut self, _: &Bytes) {}
 
-    /// The run is over, regularly or with a violation. An error is the cause of that violation, and replaces it.
-    fn on_end(&mut self, _: Option<&Violation>) -> Result<(), Violation> {
+    /// The run is over, regularly or with a violation of this property. An error is the cause of that violation, and replaces it.
+    fn on_end(&mut self, _: Option<Property>) -> Result<(), Violation> {
         Ok(())
     }
 

@@ -140,9 +140,9 @@ impl<A: Application + PartialEq> ApplicationChecker<A> for ApplicationMistakes<A
         true
     }
 
-    fn on_end(&mut self, violation: Option<&Violation>) -> Result<(), Violation> {
+    fn on_end(&mut self, violated: Option<Property>) -> Result<(), Violation> {
         use Property::{Linearizability, ReplicasAgree, SnapshotMatchesLog, StaleReads};
-        match violation.map(|violation| violation.property) {
+        match violated {
             None => self.run_again(false),
             Some(Linearizability | ReplicasAgree | SnapshotMatchesLog | StaleReads) => {
                 (0..REPETITIONS).try_for_each(|number| self.run_again(number == 0))

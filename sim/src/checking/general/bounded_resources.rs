@@ -110,7 +110,7 @@ pub(crate) fn on_step(
 ) -> Result<(), Violation> {
     let node = observed.node(view.node);
     let usage = &view.usage;
-    let failure = |rule: &PropertyRule, detail: String| {
+    let failure = |rule: &'static PropertyRule, detail: String| {
         let detail = format!("{} {detail}", NodeAtTerm(view.node, view.term));
         observed.unchecked.report(rule, view.node, detail)
     };
@@ -160,8 +160,9 @@ pub(crate) fn check_reported(limits: &Limits, view: &View, unchecked: &Unchecked
             .into_iter()
             .fold(unapplied, u64::saturating_add)
     });
-    let failure =
-        |rule: &PropertyRule, detail| unchecked.report(rule, view.node, format!("{} {detail}", view.node));
+    let failure = |rule: &'static PropertyRule, detail| {
+        unchecked.report(rule, view.node, format!("{} {detail}", view.node))
+    };
     check_waiting(limits, view, failure)?;
     within(view.usage.uncommitted_bytes, bytes, "uncommitted bytes")
         .or_else(|detail| failure(rule::UNCOMMITTED_BYTES, detail))?;
@@ -173,7 +174,7 @@ pub(crate) fn check_reported(limits: &Limits, view: &View, unchecked: &Unchecked
 fn check_waiting(
     limits: &Limits,
     view: &View,
-    failure: impl Fn(&PropertyRule, String) -> Result<(), Violation>,
+    failure: impl Fn(&'static PropertyRule, String) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     within(view.usage.inflight_messages, limits.inflight_messages, "messages in flight to one follower")
         .or_else(|detail| failure(rule::INFLIGHT_MESSAGES, detail))?;
@@ -231,7 +232,7 @@ fn check_log(
     outside: &Outside<'_>,
     view: &View,
     snapshot: EntryId,
-    failure: impl Fn(&PropertyRule, String) -> Result<(), Violation>,
+    failure: impl Fn(&'static PropertyRule, String) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     let (covered, applied) = (snapshot.index, view.applied);
     let may_wait = outside.works || node.snapshot != Some(snapshot) || node.snapshot != node.disk_snapshot;

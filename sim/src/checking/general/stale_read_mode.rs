@@ -38,7 +38,7 @@ impl StaleReads {
                              but the key was never in a state that gives this answer",
                             operation.0, client.0
                         );
-                        Err(Violation { property: Property::StaleReads, node: None, detail })
+                        Err(Violation::new(Property::StaleReads, detail))
                     }
                     _ => Ok(()),
                 }

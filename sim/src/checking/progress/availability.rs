@@ -176,7 +176,7 @@ impl Availability {
             now - progress.answered_at,
             obsolete_leader::remark(observed),
         );
-        Err(Violation { property: Property::Availability, node: None, detail })
+        Err(Violation::new(Property::Availability, detail))
     }
 }
 

@@ -3,7 +3,6 @@
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::design::Design;
 use crate::base::observation::Promise;
-use crate::base::property::PropertyRule;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, NodeId};
 
@@ -11,7 +10,7 @@ use seaworthy_core::types::{EntryId, NodeId};
 fn broken(design: Design, steps: impl Fn(&mut ScriptedCluster)) -> Option<&'static str> {
     let mut cluster = ScriptedCluster::new(4).with_design(design);
     steps(&mut cluster);
-    cluster.found().map(|found| PropertyRule::of(found.property, &found.detail).unwrap().name)
+    cluster.found().map(|found| found.rule.unwrap().name)
 }
 
 #[test]

@@ -10,7 +10,7 @@ use crate::base::observation::{
 };
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
-use crate::checking::{Checkers, Limits};
+use crate::checking::{Checkers, Limits, Observation};
 use seaworthy_core::config::Config;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term, Token};
@@ -204,7 +204,7 @@ impl ScriptedCluster {
 
     pub(super) fn observe(&mut self, fact: &Fact<'_>) {
         if self.found.is_none() {
-            self.found = self.checkers.observe(fact).err();
+            self.found = self.checkers.check(Observation::Fact(fact)).err();
         }
     }
 

@@ -93,11 +93,11 @@ impl<A: Application> ClientOperations<A> {
     }
 
     /// See [`ApplicationChecker::on_end`]. After a panic the checkers may be half way through an event.
-    pub(super) fn on_end(&mut self, violation: Option<&Violation>) -> Result<(), Violation> {
-        if violation.is_some_and(|violation| violation.property == Property::NoPanic) {
+    pub(super) fn on_end(&mut self, violated: Option<Property>) -> Result<(), Violation> {
+        if violated == Some(Property::NoPanic) {
             return Ok(());
         }
-        self.check(|checker| checker.on_end(violation))
+        self.check(|checker| checker.on_end(violated))
     }
 
     /// This key will get no more operations.

@@ -3,7 +3,7 @@
 use super::{Judge, Situation};
 use crate::base::catch_panic::catch_panic;
 use crate::base::observation::Fact;
-use crate::base::property::{Property, Violation};
+use crate::base::property::{Property, Violation, reported};
 use crate::checking::Observation;
 use crate::engine::report::{Cutoff, Verdict};
 use crate::interface::custom_property::When;
@@ -16,16 +16,23 @@ pub enum Stop {
     /// It reached its regular end.
     Ended,
     /// A property does not hold.
-    Violation(Violation),
+    Violation(reported::Violation),
     /// An expectation of the scenario was not met: which one.
     Missed(String),
     /// It reached a limit.
     Cutoff(Cutoff),
 }
 
-impl From<Violation> for Stop {
-    fn from(violation: Violation) -> Self {
+impl From<reported::Violation> for Stop {
+    fn from(violation: reported::Violation) -> Self {
         Self::Violation(violation)
+    }
+}
+
+impl From<Violation> for Stop {
+    #[cold]
+    fn from(violation: Violation) -> Self {
+        Self::Violation(violation.into())
     }
 }
 
@@ -66,7 +73,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// The violation to report: a mistake of the application that explains this one, or else itself.
-    pub(crate) fn cause_of(&mut self, violation: Violation) -> Stop {
-        self.operations.on_end(Some(&violation)).err().unwrap_or(violation).into()
+    pub(crate) fn cause_of(&mut self, violation: reported::Violation) -> Stop {
+        self.operations.on_end(Some(violation.property)).map_or_else(Stop::from, |()| violation.into())
     }
 }

@@ -9,7 +9,8 @@ mod text;
 pub(crate) mod tests;
 
 use crate::base::fault::FaultKind;
-use crate::base::property::{Property, PropertyRule, Violation};
+use crate::base::property::reported::{Violation, rule_in};
+use crate::base::property::{Property, PropertyRule};
 use crate::base::time::{Span, Time};
 use crate::engine::panic_place::{cause_of_panic, place_of_panic};
 pub(crate) use json::check_schema_version;
@@ -164,7 +165,7 @@ impl FoundViolation {
     }
 
     pub(crate) fn broken_rule(&self) -> Option<&'static PropertyRule> {
-        PropertyRule::of(self.property, &self.detail)
+        rule_in(self.property, &self.detail)
     }
 }
 

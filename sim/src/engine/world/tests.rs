@@ -3,7 +3,7 @@ use super::*;
 use crate::base::fault::FAULT_KINDS;
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
-use crate::base::property::Violation;
+use crate::base::property::reported::Violation;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;

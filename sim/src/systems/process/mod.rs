@@ -216,7 +216,7 @@ impl ProcessSystem {
         let mut connection = connection.borrow_mut();
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
-            let found = FoundViolation::new(violation, Time::ZERO + report.virtual_time, report.steps);
+            let found = FoundViolation::new(violation.into(), Time::ZERO + report.virtual_time, report.steps);
             let verdict =
                 if scenario.expects_violation_of(found.property) { Verdict::Ok } else { Verdict::Violation };
             report = RunReport { verdict, violation: Some(found), missed: None, cutoff: None, ..report };

@@ -1,0 +1,47 @@
+//! A violation as users and files have it. The released structs have no field for the rule, so the detail ends with its name
+//! in brackets, as the message of a linter does.
+
+use super::{Property, PropertyRule};
+use seaworthy_core::types::NodeId;
+
+/// The violation of a property, as a checker reports it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Violation {
+    /// The property that does not hold.
+    pub property: Property,
+    /// The node that broke it; `None` if it was not a single one.
+    pub node: Option<NodeId>,
+    /// The facts that contradict each other, in one or two sentences in the notation (`n1@3`, `7@2`).
+    pub detail: String,
+}
+
+impl From<super::Violation> for Violation {
+    #[cold]
+    fn from(super::Violation { property, rule, node, detail, .. }: super::Violation) -> Self {
+        let detail = match rule {
+            Some(rule) if !rule.is_whole_property() => format!("{detail} [{}]", rule.name),
+            _ => detail,
+        };
+        Self { property, node, detail }
+    }
+}
+
+/// The rule that the detail of a reported violation names.
+pub(crate) fn rule_in(property: Property, detail: &str) -> Option<&'static PropertyRule> {
+    let name = detail.strip_suffix(']').and_then(|text| text.rsplit_once(" [")).map(|(_, name)| name);
+    PropertyRule::all_of(property).find(|rule| rule.is_whole_property() || Some(rule.name) == name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::property::rule::RULES;
+
+    #[test]
+    fn a_reported_violation_names_its_rule_whatever_else_its_text_has() {
+        for rule in RULES {
+            let reported = Violation::from(rule.violation(None, "a text with [order.indices]".into()));
+            assert_eq!(rule_in(reported.property, &reported.detail), Some(*rule));
+        }
+    }
+}
