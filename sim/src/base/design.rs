@@ -158,6 +158,15 @@ impl Design {
         self.with_mistake(result.err())
     }
 
+    /// Whether it has a declaration that a rule names. Only those count whose checkers cannot tell that themselves.
+    pub(crate) fn has(&self, declaration: &str) -> bool {
+        match declaration {
+            "timeouts" => self.timeouts.is_some(),
+            "blocking_sync" => self.blocking_sync,
+            _ => false,
+        }
+    }
+
     fn demand(self, condition: bool, mistake: &str) -> Self {
         self.with_mistake((!condition).then(|| mistake.to_owned()))
     }

@@ -65,6 +65,24 @@ impl Quorums {
         })
     }
 
+    /// Whether other sizes could be declared, with which the voters that count are enough. `other` gives the largest possible
+    /// size of the other quorum, for a set of voters.
+    pub(crate) fn could_be_declared(
+        &self,
+        quorum: Quorum,
+        voters: &JointMajority,
+        counts: impl Fn(NodeId) -> bool,
+        other: impl Fn(&[NodeId]) -> usize,
+    ) -> bool {
+        [&voters.incoming, &voters.outgoing].map(Majority::voters).iter().all(|half| {
+            let count = half.iter().filter(|voter| counts(**voter)).count();
+            let is_open = self.0.get(half.len()).is_some_and(Option::is_none);
+            half.is_empty()
+                || self.size(quorum, half.len()) <= count
+                || is_open && half.len() < count + other(half).min(half.len())
+        })
+    }
+
     /// Whether a node commits without any other.
     pub(crate) fn commits_alone(&self, node: NodeId, voters: &JointMajority) -> bool {
         voters.contains(node) && self.is_reached(Quorum::Commit, voters, |voter| voter == node)

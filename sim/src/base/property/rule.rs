@@ -152,7 +152,7 @@ rules! {
     MATCH_WITHIN_LOG = Order, "order.match_within_log",
         "A match index lies within the log of the leader.", or(LOST_ENTRY);
     DURABLE_VOTE = PersistBeforeSend, "persist_before_send.vote",
-        "A vote is durable before it is sent.", or(TWO_LEADERS);
+        "A vote is durable before it is sent.", or(TWO_LEADERS), unless("early_vote_requests");
     DURABLE_CAMPAIGN_LOG = PersistBeforeSend, "persist_before_send.campaign_log",
         "A candidate names only a durable log.", or("it can win with entries that it then loses");
     DURABLE_TERM = PersistBeforeSend, "persist_before_send.term",

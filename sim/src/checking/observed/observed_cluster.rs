@@ -11,10 +11,11 @@ use super::view_summary::ViewSummary;
 use crate::base::design::Design;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::property::Unchecked;
-use crate::base::quorums::Quorum;
+use crate::base::quorums::{MAX_NODES, Quorum};
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
+use seaworthy_core::quorum::JointMajority;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::sync::Arc;
@@ -32,6 +33,8 @@ pub(crate) struct ObservedCluster {
     pub(crate) snapshots: ObservedSnapshots,
     /// The leader of each term since the start of the run, except terms that no node can enter any more.
     pub(crate) leaders: NodesByTerm,
+    /// For each number of voters, the fewest votes with which a leader was elected.
+    fewest_votes: [u8; MAX_NODES as usize + 1],
     /// The terms of the entries with which the run started, ascending.
     initial_terms: Vec<Term>,
     pub(crate) environment: ObservedEnvironment,
@@ -60,6 +63,7 @@ impl ObservedCluster {
             committed_log: CommittedLog::new(membership),
             snapshots: ObservedSnapshots::default(),
             leaders: NodesByTerm::default(),
+            fewest_votes: [u8::MAX; _],
             initial_terms: Vec::new(),
             environment: ObservedEnvironment::new(nodes.len()),
             unchecked: Unchecked::default(),
@@ -144,10 +148,19 @@ impl ObservedCluster {
         may_decide && *node.membership == *latest && has_quorum(previous) && !has_quorum(latest)
     }
 
-    /// Whether the design lets a node change its vote in `term` to this one. That cannot elect a second leader.
-    pub(crate) fn may_replace_vote(&self, term: Term, vote: Option<NodeId>) -> bool {
-        self.design.leader_replaces_vote
-            && self.leaders.of(term).is_some_and(|leader| vote.is_none_or(|vote| vote == leader))
+    /// Whether a commit quorum could be declared that these holders reach, and that overlaps the elections so far.
+    pub(crate) fn could_declare_commit_quorum(
+        &self,
+        voters: &JointMajority,
+        holds: impl Fn(NodeId) -> bool,
+    ) -> bool {
+        let votes = |half: &[NodeId]| usize::from(self.fewest_votes[half.len()]);
+        self.design.quorums.could_be_declared(Quorum::Commit, voters, holds, votes)
+    }
+
+    /// Whether `term` has a leader, and the vote is for that one or for none. Such a vote cannot elect a second leader.
+    pub(crate) fn yields_to_leader(&self, term: Term, vote: Option<NodeId>) -> bool {
+        self.leaders.of(term).is_some_and(|leader| vote.is_none_or(|vote| vote == leader))
     }
 
     /// A node has sent a message as leader.
@@ -364,6 +377,17 @@ impl ObservedCluster {
     /// Records the leader of `term`. It is kept while a node could still become leader of that term; a blank node
     /// cannot.
     fn record_leader(&mut self, term: Term, leader: NodeId) {
+        let voters = &self.nodes[position(leader)].membership.voters;
+        for half in [voters.incoming.voters(), voters.outgoing.voters()] {
+            let has_voted = |voter: &&NodeId| {
+                **voter == leader
+                    || self.nodes.get(position(**voter)).is_some_and(|it| it.vote_in(term) == Some(leader))
+            };
+            let votes = half.iter().filter(has_voted).count() as u8;
+            if let Some(fewest) = self.fewest_votes.get_mut(half.len()) {
+                *fewest = votes.min(*fewest);
+            }
+        }
         self.leaders.insert(term, leader);
         if self.leaders.is_long() {
             let disks = self.nodes.iter().filter(|node| node.disk_snapshot.is_some());

@@ -59,5 +59,11 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     let detail = format!(
         "{me} committed {entry}, but the nodes that have it on disk ({holders}) are no quorum of {all}"
     );
-    Err(rule::COMMIT_ON_QUORUM.violation(view.node, detail))
+    Err(rule::COMMIT_ON_QUORUM
+        .violation(view.node, detail)
+        .allowed_if_declared(observed.could_declare_commit_quorum(voters, holds))
+        .or_allowed_by(
+            "blocking_sync",
+            observed.design.quorums.commits_alone(view.node, &view.membership.voters),
+        ))
 }

@@ -33,7 +33,8 @@ pub(crate) fn on_loss(observed: &ObservedCluster, node: NodeId) -> Result<(), Vi
         "the disk of {node} lost {lost}, which was committed, \
          and the nodes that still have it on disk ({holders}) are no quorum"
     );
-    Err(rule::COMMITTED_IS_KEPT.violation(node, detail))
+    let is_other_quorum = observed.could_declare_commit_quorum(voters, holds);
+    Err(rule::COMMITTED_IS_KEPT.violation(node, detail).allowed_if_declared(is_other_quorum))
 }
 
 /// `from` sends a vote or an acknowledgement to `to`, or votes for itself in a campaign.

@@ -13,8 +13,8 @@ use crate::checking::observed::observed_cluster::ObservedCluster;
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let me = NodeAtTerm(view.node, view.term);
     // The node has crashed while it waited for its disk, before the first election had any effect.
-    let has_crashed_in_sync =
-        observed.design.blocking_sync && observed.node(view.node).unused_leadership == Some(view.term);
+    let was_unused = observed.node(view.node).unused_leadership == Some(view.term);
+    let has_crashed_in_sync = observed.design.blocking_sync && was_unused;
     let detail = match observed.leaders.of(view.term) {
         None => return Ok(()),
         Some(leader) if leader == view.node && has_crashed_in_sync => return Ok(()),
@@ -34,5 +34,5 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
     };
     let rule =
         if observed.leaders.of(view.term) == Some(view.node) { rule::ELECTED_ONCE } else { rule::ONE_LEADER };
-    Err(rule.violation(view.node, detail))
+    Err(rule.violation(view.node, detail).allowed_if_declared(was_unused))
 }

@@ -21,11 +21,19 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
     if observed.design.quorums.is_reached(Quorum::Election, voters, granted) {
         return Ok(());
     }
+    let end = observed.committed_log.end();
+    let holds = |voter: &&NodeId| observed.committed_log.is_held_by(&observed.node(**voter).disk_log, end);
+    let holders = |half: &[NodeId]| half.iter().filter(holds).count();
+    let is_other_quorum =
+        observed.design.quorums.could_be_declared(Quorum::Election, voters, granted, holders);
+    let is_alone = observed.design.quorums.commits_alone(view.node, &view.membership.voters)
+        && observed.design.quorums.is_reached(Quorum::Election, voters, |voter| voter == view.node);
     let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
     let me = NodeAtTerm(view.node, view.term);
     let detail =
         format!("{me} became leader, but the nodes that voted for it ({granted}) are no quorum of {all}");
-    Err(rule::VOTES_OF_QUORUM.violation(view.node, detail))
+    let violation = rule::VOTES_OF_QUORUM.violation(view.node, detail);
+    Err(violation.allowed_if_declared(is_other_quorum).or_allowed_by("blocking_sync", is_alone))
 }
 
 /// A message that only a leader may send has left its sender.

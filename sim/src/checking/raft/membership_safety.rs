@@ -41,14 +41,12 @@ pub(crate) fn on_step(
     // The configuration in the previous view was compared then.
     let known = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
     if !known && *view.membership != *node.configurations.at(view.last.index) && !may_lag(node, view) {
-        failure(
-            rule::CONFIGURATION_IN_USE,
-            format!(
-                "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
-                MembershipText(&view.membership),
-                MembershipText(latest)
-            ),
-        )?;
+        let detail = format!(
+            "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
+            MembershipText(&view.membership),
+            MembershipText(latest)
+        );
+        wrong_configuration(observed, view, view.applied, detail)?;
     }
     if node.appended_from.is_some_and(|first| first <= index) {
         on_change(observed, view, activation)?;
@@ -75,18 +73,31 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
         on_change(observed, view, Activation::WhenApplied)?;
     }
     let applied = node.configurations.at(view.applied);
-    let failure = |rule, mistake: &str| {
+    let detail = |mistake: &str| {
         let (me, applied) = (NodeAtTerm(view.node, view.term), MembershipText(applied));
-        let detail = format!("{me} {mistake}: the last configuration that it has applied is {applied}");
-        observed.unchecked.report(rule, view.node, detail)
+        format!("{me} {mistake}: the last configuration that it has applied is {applied}")
     };
     if *view.membership != *applied && !may_lag(node, view) {
-        failure(rule::CONFIGURATION_IN_USE, &format!("uses {}", MembershipText(&view.membership)))?;
+        let detail = detail(&format!("uses {}", MembershipText(&view.membership)));
+        wrong_configuration(observed, view, view.last.index, detail)?;
     }
     if view.role == Role::Leader && !applied.voters.contains(view.node) {
-        failure(rule::REMOVED_STEPS_DOWN, "is leader without a vote")?;
+        observed.unchecked.report(rule::REMOVED_STEPS_DOWN, view.node, detail("is leader without a vote"))?;
     }
     Ok(())
+}
+
+/// A node uses a wrong configuration. With the other activation, that at the index `other` would be right.
+#[cold]
+fn wrong_configuration(
+    observed: &ObservedCluster,
+    view: &View,
+    other: LogIndex,
+    detail: String,
+) -> Result<(), Violation> {
+    let fits_other = *view.membership == *observed.node(view.node).configurations.at(other);
+    let violation = rule::CONFIGURATION_IN_USE.violation(view.node, detail);
+    observed.unchecked.filter(Err(violation.allowed_if_declared(fits_other)))
 }
 
 /// Whether a node still uses its former configuration, because it has not loaded the snapshot that replaced its log.

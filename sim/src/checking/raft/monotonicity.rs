@@ -25,12 +25,13 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         failure(rule::TERM_GROWS, went_back(&format!("term of {}", view.node), before.term, view.term))?;
     }
     if view.term == before.term {
-        let is_replaced = || {
-            observed.may_replace_vote(view.term, view.vote)
-                || observed.design.leader_replaces_vote && view.role == Role::Leader
-        };
-        if before.vote.is_some() && view.vote != before.vote && !is_replaced() {
-            failure(rule::VOTE_STAYS, changed(view, "vote", before.vote, view.vote))?;
+        if before.vote.is_some() && view.vote != before.vote {
+            let yields = observed.yields_to_leader(view.term, view.vote) || view.role == Role::Leader;
+            if !(yields && observed.design.leader_replaces_vote) {
+                let violation =
+                    rule::VOTE_STAYS.violation(view.node, changed(view, "vote", before.vote, view.vote));
+                observed.unchecked.filter(Err(violation.allowed_if_declared(yields)))?;
+            }
         }
         let was_hint =
             || !observed.design.names_current_leader && before.leader != observed.leaders.of(view.term);

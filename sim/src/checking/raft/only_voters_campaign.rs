@@ -21,7 +21,7 @@ pub(crate) struct OnlyVotersCampaign {
 impl OnlyVotersCampaign {
     /// A candidate whose log ends with `last` asks a node for its vote or pre-vote.
     pub(crate) fn on_vote_request(&mut self, observed: &ObservedCluster, voter: NodeId, last: EntryId) {
-        if observed.design.learners_campaign && last < observed.node(voter).last_view.last {
+        if last < observed.node(voter).last_view.last {
             self.blocking |= only(voter);
         }
     }
@@ -49,13 +49,14 @@ impl OnlyVotersCampaign {
         let later = node.configurations.since(applied).iter().map(|(_, membership)| membership);
         let is_blocking = self.blocking & only(node.id) != 0;
         let mut possible = later.chain([node.configurations.at(applied)]);
-        if possible
-            .any(|members| members.voters.contains(node.id) || is_blocking && members.contains(node.id))
+        let is_needed = is_blocking && possible.clone().any(|members| members.contains(node.id));
+        if possible.any(|members| members.voters.contains(node.id))
+            || is_needed && observed.design.learners_campaign
         {
             return Ok(());
         }
         let detail =
             format!("{me} campaigns, but has no vote in its configuration: {}", MembershipText(latest));
-        Err(rule::ONLY_VOTERS_CAMPAIGN.violation(node.id, detail))
+        Err(rule::ONLY_VOTERS_CAMPAIGN.violation(node.id, detail).allowed_if_declared(is_needed))
     }
 }

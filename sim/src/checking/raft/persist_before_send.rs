@@ -22,7 +22,10 @@ pub(crate) fn on_campaign(
     last: EntryId,
 ) -> Result<(), Violation> {
     if !observed.design.early_vote_requests {
-        observed.unchecked.filter(on_vote(observed, from, from, term))?;
+        let voted = on_vote(observed, from, from, term);
+        observed
+            .unchecked
+            .filter(voted.map_err(|violation| violation.or_allowed_by("early_vote_requests", true)))?;
     }
     let node = observed.node(from);
     // A snapshot from the leader of this term can become durable in the same sync as the vote.
@@ -55,7 +58,7 @@ pub(crate) fn on_vote(
     let candidate = if from == to { "itself".into() } else { to.to_string() };
     let vote = durable.vote.map_or("no vote".into(), |vote| format!("a vote for {vote}"));
     let detail = format!("{me} voted for {candidate}, but its disk held term {} and {vote}", durable.term);
-    Err(rule::DURABLE_VOTE.violation(from, detail))
+    Err(rule::DURABLE_VOTE.violation(from, detail).allowed_if_declared(false))
 }
 
 /// `from` acknowledges to the leader `to` that it has the leader's log up to `matched`.

@@ -18,12 +18,16 @@ pub(crate) fn on_grant(
     candidate: NodeId,
 ) -> Result<(), Violation> {
     match observed.node(voter).vote_in(term) {
-        Some(earlier) if earlier != candidate && !observed.may_replace_vote(term, Some(candidate)) => {
+        Some(earlier) if earlier != candidate => {
+            let yields = observed.yields_to_leader(term, Some(candidate));
+            if yields && observed.design.leader_replaces_vote {
+                return Ok(());
+            }
             let detail = format!(
                 "{} granted its vote to {candidate}, but had granted it to {earlier} at an earlier step",
                 NodeAtTerm(voter, term)
             );
-            Err(rule::ONE_GRANT.violation(voter, detail))
+            Err(rule::ONE_GRANT.violation(voter, detail).allowed_if_declared(yields))
         }
         _ => Ok(()),
     }
@@ -37,14 +41,17 @@ pub(crate) fn on_durable(
 ) -> Result<(), Violation> {
     let held = observed.node(node).disk_hard_state;
     match held.vote {
-        Some(_) if observed.may_replace_vote(hard_state.term, hard_state.vote) => Ok(()),
         Some(vote) if held.term == hard_state.term && hard_state.vote != held.vote => {
+            let yields = observed.yields_to_leader(hard_state.term, hard_state.vote);
+            if yields && observed.design.leader_replaces_vote {
+                return Ok(());
+            }
             let now = hard_state.vote.map_or("none".into(), |vote| format!("one for {vote}"));
             let detail = format!(
                 "the disk of {} held a vote for {vote}, but now holds {now}",
                 NodeAtTerm(node, held.term)
             );
-            Err(rule::STORED_VOTE.violation(node, detail))
+            Err(rule::STORED_VOTE.violation(node, detail).allowed_if_declared(yields))
         }
         _ => Ok(()),
     }

@@ -13,6 +13,75 @@ fn broken(design: Design, steps: impl Fn(&mut ScriptedCluster)) -> Option<&'stat
     cluster.found().map(|found| found.rule.unwrap().name)
 }
 
+/// The declaration that is offered for the violation of so many nodes.
+fn offered(nodes: u64, steps: impl Fn(&mut ScriptedCluster)) -> Option<&'static str> {
+    let mut cluster = ScriptedCluster::new(nodes);
+    steps(&mut cluster);
+    cluster.found().expect("the steps break a rule").declaration
+}
+
+#[test]
+fn other_quorums_are_offered_only_if_they_would_overlap() {
+    let commits_on_two = |voters: &'static [u64]| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.elect(1, voters);
+            cluster.sync(1);
+            cluster.catch_up(1, 2);
+            cluster.commit(1, 1);
+        }
+    };
+    assert_eq!(offered(5, commits_on_two(&[2, 3, 4])), Some("quorums"));
+    assert_eq!(offered(5, commits_on_two(&[2, 3])), None);
+    let wins_with_two = |holders| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.elect(1, &[2, 3]);
+            cluster.sync(1);
+            (2..=holders).for_each(|follower| cluster.catch_up(1, follower));
+            cluster.commit(1, 1);
+            cluster.elect(2, &[3]);
+        }
+    };
+    assert_eq!(offered(5, wins_with_two(4)), Some("quorums"));
+    assert_eq!(offered(5, wins_with_two(3)), None);
+}
+
+#[test]
+fn a_declaration_is_offered_only_if_it_would_allow_the_step() {
+    let changes_vote = |vote| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.campaign(3);
+            cluster.elect(1, &[2]);
+            cluster.adopt(3, 1, Some(vote));
+        }
+    };
+    assert_eq!(offered(3, changes_vote(1)), Some("leader_replaces_vote"));
+    assert_eq!(offered(3, changes_vote(2)), None);
+    let asks_early = |cluster: &mut ScriptedCluster| {
+        cluster.campaign(1);
+        cluster.request_votes(1);
+    };
+    assert_eq!(offered(3, asks_early), Some("early_vote_requests"));
+    let votes_early = |cluster: &mut ScriptedCluster| {
+        cluster.adopt(2, 1, Some(1));
+        cluster.send_vote(2, 1);
+    };
+    assert_eq!(offered(3, votes_early), None);
+    let commits_before_sync = |cluster: &mut ScriptedCluster| {
+        cluster.elect(1, &[]);
+        cluster.commit(1, 1);
+    };
+    assert_eq!(offered(1, commits_before_sync), Some("blocking_sync"));
+    let uses = |voters| {
+        move |cluster: &mut ScriptedCluster| {
+            cluster.elect(1, &[2]);
+            cluster.node(1).wrong_membership = Some(Membership::new((1..=voters).map(NodeId::new)));
+            cluster.reconfigure(1, &Membership::new((1..=2).map(NodeId::new)));
+        }
+    };
+    assert_eq!(offered(3, uses(3)), Some("activation"));
+    assert_eq!(offered(3, uses(1)), None);
+}
+
 #[test]
 fn half_of_the_voters_commit_if_that_is_declared() {
     let commits_with = |followers: &'static [u64]| {

@@ -27,7 +27,7 @@ pub(crate) use verdict::until_panic;
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, Completion, HistoryEvent};
 use crate::base::observation::Fact;
-use crate::base::property::Violation;
+use crate::base::property::{PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::{Checkers, Disagreement, FactsAgree, Observation, Statement, Visibility};
@@ -64,6 +64,8 @@ pub(crate) struct Judge<R: Replica> {
     /// Whether a client has begun an operation.
     was_asked: bool,
     text: TextForm<R::Application>,
+    /// The declaration that would allow the last violation of a checker, and the rule of that violation.
+    advice: Option<(&'static PropertyRule, &'static str)>,
     /// By node.
     timeouts: Vec<RepeatedTimeouts>,
     grading: Grading,
@@ -94,6 +96,7 @@ impl<R: Replica> Judge<R> {
             last_completions: SortedMap::new(),
             was_asked: false,
             text: specification.text.clone(),
+            advice: None,
             timeouts: vec![RepeatedTimeouts::default(); nodes],
             grading: Grading::new(scenario),
             calm_since: None,
@@ -108,7 +111,9 @@ impl<R: Replica> Judge<R> {
     #[inline(always)]
     pub(crate) fn observe(&mut self, observation: Observation<'_>) -> Result<(), Stop> {
         match &mut self.checkers {
-            Some(checkers) => Ok(checkers.check(observation)?),
+            Some(checkers) => {
+                checkers.check(observation).map_err(|violation| self.note_advice(violation).into())
+            }
             None => Ok(()),
         }
     }

@@ -37,10 +37,8 @@ impl<R: Replica> Judge<R> {
             .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))
             .map_err(|violation| {
                 let within = run.scenario.liveness.within;
-                Violation {
-                    detail: format!("{within} after the last fault: {}", violation.detail),
-                    ..violation
-                }
+                let detail = format!("{within} after the last fault: {}", violation.detail);
+                self.note_advice(Violation { detail, ..violation })
             })
     }
 

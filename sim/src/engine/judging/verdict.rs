@@ -2,10 +2,11 @@
 
 use super::{Judge, Situation};
 use crate::base::catch_panic::catch_panic;
+use crate::base::design::Design;
 use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation, reported};
 use crate::checking::Observation;
-use crate::engine::report::{Cutoff, Verdict};
+use crate::engine::report::{Cutoff, FoundViolation, Verdict};
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
 use crate::scenario::model::Scenario;
@@ -65,6 +66,23 @@ impl<R: Replica> Judge<R> {
         self.observe(Observation::Fact(&Fact::Ended))?;
         self.operations.on_end(None)?;
         Ok(self.check_custom(run, When::AtEnd)?)
+    }
+
+    /// Keeps what the reported form of a violation has no field for.
+    #[cold]
+    pub(super) fn note_advice(&mut self, violation: Violation) -> Violation {
+        self.advice = violation.rule.zip(violation.declaration);
+        violation
+    }
+
+    /// The declaration that the design lacks, and with which this would be no violation.
+    pub(crate) fn missing_declaration(
+        &self,
+        found: &FoundViolation,
+        design: &Design,
+    ) -> Option<&'static str> {
+        let (rule, declaration) = self.advice?;
+        (found.broken_rule() == Some(rule) && !design.has(declaration)).then_some(declaration)
     }
 
     /// How a run ends in which nothing has failed.

@@ -28,6 +28,8 @@ pub struct Recording {
     pub(crate) lacks_sessions: bool,
     /// Whether it is known to be the run of a shrunk scenario.
     pub(crate) is_shrunk: bool,
+    /// The declaration with which its violation would be none.
+    pub(crate) missing_declaration: Option<&'static str>,
     /// The operations for which a search has found no order.
     pub(crate) contradiction: Option<Contradiction>,
     /// The records of the trace, of a run that keeps nothing else.

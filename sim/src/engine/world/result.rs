@@ -97,6 +97,10 @@ impl<R: Replica> World<'_, R> {
             omitted: self.observers.omitted,
             firings: self.observers.firings,
             details: self.observers.details.unwrap_or_default(),
+            missing_declaration: report
+                .violation
+                .as_ref()
+                .and_then(|found| judge.missing_declaration(found, &self.declaration.design)),
             contradiction: judge
                 .operations
                 .contradiction()

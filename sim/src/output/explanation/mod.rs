@@ -104,7 +104,8 @@ impl Explanation {
             None => format!("Property: {}", statement_for(property, !recording.has_own_words)),
         };
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
-        let mut notes = Vec::from_iter(report.violation.as_ref().and_then(property_text::harm_or_rule));
+        let harm_or_rule = |found| property_text::harm_or_rule(found, recording.missing_declaration);
+        let mut notes = Vec::from_iter(report.violation.as_ref().and_then(harm_or_rule));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {

@@ -18,12 +18,12 @@ pub(crate) fn statement_for(property: Property, is_raft: bool) -> String {
 }
 
 /// Says whether a violation is a harm or a broken rule. `None` for a custom property, whose author knows that.
-pub(super) fn harm_or_rule(found: &FoundViolation) -> Option<String> {
+/// With the `declaration`, the same events would be no violation.
+pub(super) fn harm_or_rule(found: &FoundViolation, declaration: Option<&str>) -> Option<String> {
     found.property.definition()?;
     match found.broken_rule() {
-        Some(rule) if !found.is_harm() => Some(format!("Broken rule: {}", rule_text(rule))),
-        rule => found.is_harm().then(|| {
-            let declaration = rule.and_then(|rule| rule.declaration);
+        Some(rule) if !found.is_harm() => Some(format!("Broken rule: {}", rule_text(rule, declaration))),
+        _ => found.is_harm().then(|| {
             let advice =
                 declaration.map(|name| format!(" If the system has its own `{name}`, declare them."));
             format!("This violation can affect the users of the system.{}", advice.unwrap_or_default())
@@ -32,12 +32,12 @@ pub(super) fn harm_or_rule(found: &FoundViolation) -> Option<String> {
 }
 
 /// What a rule demands, what can go wrong without it, and what a system that differs can do.
-pub(crate) fn rule_text(rule: &PropertyRule) -> String {
+pub(crate) fn rule_text(rule: &PropertyRule, declaration: Option<&str>) -> String {
     let PropertyRule { name, statement, .. } = rule;
     let risk = rule.risk.map_or("A violation can affect the users of the system.".into(), |risk| {
         format!("Otherwise {risk}.")
     });
-    let advice = match rule.declaration {
+    let advice = match declaration {
         _ if rule.is_essential => "It cannot be switched off.".into(),
         Some(declaration) => {
             format!("If your design differs, declare `{declaration}`, or use `--without {name}`.")

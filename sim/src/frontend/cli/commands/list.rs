@@ -116,5 +116,11 @@ pub(super) fn properties(system: &SystemDescription) -> Vec<Entry> {
 pub(super) fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
     let checked = rules.filter(|rule| !system.declaration.unchecked.names(rule));
-    checked.map(|rule| Entry { kind: "rule", name: rule.name.into(), description: rule_text(rule) }).collect()
+    checked
+        .map(|rule| Entry {
+            kind: "rule",
+            name: rule.name.into(),
+            description: rule_text(rule, rule.declaration),
+        })
+        .collect()
 }
