@@ -115,9 +115,6 @@ fn the_checkers_go_on_after_a_violation_that_is_switched_off() {
     for bundled in seaworthy_sim::scenario::bundled().iter().filter(|bundled| bundled.topic() == "injected") {
         let scenario = parse(bundled.path, bundled.text).unwrap();
         let Some(first) = seaworthy_sim::run::run(&scenario, 0).violated() else { continue };
-        if matches!(first, Property::Order | Property::StateMachineSafety) {
-            continue;
-        }
         if let Some(next) = System::<Raft>::new().without(first).simulator().run(&scenario, 0).violation {
             assert!(next.property != first && !next.detail.contains("sim/src"), "{}: {next}", bundled.path);
         }

@@ -64,7 +64,7 @@ impl Property {
         }
     }
 
-    /// Whether the other checkers can go on after a violation.
+    /// Whether a run can go on after a violation.
     pub(crate) fn can_be_switched_off(self) -> bool {
         self.definition().is_none_or(|row| !row.is_essential)
     }
@@ -102,6 +102,11 @@ impl Unchecked {
         self.rules.contains(&rule)
     }
 
+    /// Whether a rule is switched off, by its name or with its property.
+    pub(crate) fn excuses(&self, rule: &PropertyRule) -> bool {
+        !rule.is_essential && (self.names(rule) || self.contains(rule.property))
+    }
+
     /// The violation of a rule, unless that is switched off. Then its checker goes on to the next rule.
     #[cold]
     pub(crate) fn report(
@@ -113,7 +118,7 @@ impl Unchecked {
         self.filter_violation(rule.violation(node, detail))
     }
 
-    /// Drops a violation of one of them.
+    /// Drops a violation of one of them. If other checkers rely on its rule, it stays, so that they can be stopped.
     #[inline(always)]
     pub(crate) fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
         match verdict {
@@ -125,7 +130,10 @@ impl Unchecked {
     #[cold]
     #[inline(never)]
     fn filter_violation(&self, violation: Violation) -> Result<(), Violation> {
-        let is_named = violation.rule.is_some_and(|rule| self.names(rule));
-        if is_named || self.contains(violation.property) { Ok(()) } else { Err(violation) }
+        let is_dropped = match violation.rule {
+            Some(rule) => rule.leaves.is_none() && self.excuses(rule),
+            None => self.contains(violation.property),
+        };
+        if is_dropped { Ok(()) } else { Err(violation) }
     }
 }

@@ -29,6 +29,7 @@ mod what_checkers_see;
 mod step_checks;
 mod sent_message_checks;
 mod progress_checks;
+mod abandoned_checks;
 
 #[cfg(test)]
 mod tests;
@@ -46,7 +47,7 @@ pub use progress::Patience;
 pub(crate) use progress::{ClientRequest, ProgressSettings};
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::base::capabilities::Activation;
+use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
 use crate::base::property::{Property, PropertyRule, Violation, reported, rule};
@@ -76,9 +77,11 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, Token};
 #[derive(Debug)]
 pub struct Checkers {
     visibility: Visibility,
-    /// Replaces the checkers of nodes if the system shows no Raft state.
+    /// Replaces the checkers of nodes if the system shows no Raft state, or that state cannot be trusted any more.
     without_raft_state: Option<WithoutRaftState>,
-    activation: Activation,
+    /// The first broken rule that is switched off, and that other checkers rely on.
+    abandoned_after: Option<&'static PropertyRule>,
+    system: Capabilities,
     limits: Limits,
     observed: ObservedCluster,
     requests: OpenRequests,
@@ -107,7 +110,8 @@ impl Checkers {
         Self {
             visibility: Visibility::All,
             without_raft_state: None,
-            activation: Activation::WhenAppended,
+            abandoned_after: None,
+            system: Capabilities::FULL_RAFT,
             limits,
             requests: OpenRequests::new(count),
             inflight_messages: InflightMessages::new(count),
@@ -135,7 +139,7 @@ impl Checkers {
         }
         self.observed.design = declaration.design.clone();
         self.observed.unchecked = declaration.unchecked.clone();
-        Self { activation: system.activation, ..self }
+        Self { system: *system, ..self }
     }
 
     /// Also checks when sessions expire. `limits` are those with which the cluster starts.
@@ -183,7 +187,11 @@ impl Checkers {
     #[inline(always)]
     pub(crate) fn check(&mut self, observation: Observation<'_>) -> Result<(), Violation> {
         match observation {
-            Observation::Fact(fact) => return self.check_fact(fact),
+            Observation::Fact(fact) => {
+                if let Err(violation) = self.check_fact(fact) {
+                    return self.go_on_with(fact, violation);
+                }
+            }
             Observation::Request(request) => self.on_client_request(request),
             Observation::Reply { at, node, token, refusal } => {
                 self.on_client_reply(at, node, token, refusal)?

@@ -80,7 +80,7 @@ impl Checkers {
             observed.unchecked.filter(stability.on_step(observed, view, at))?;
         }
         observed.unchecked.filter(self.only_voters_campaign.on_step(observed, view))?;
-        self.if_checked(membership_safety::on_step(observed, view, self.activation))?;
+        self.if_checked(membership_safety::on_step(observed, view, self.system.activation))?;
         self.if_checked(snapshot_matches_log::on_step(observed, &self.replicas_agree, view))?;
         self.observed.unchecked.filter(self.replicas_agree.on_step(observed, view))?;
         let outside = bounded_resources::Outside {
@@ -94,7 +94,7 @@ impl Checkers {
         self.snapshot_progress.on_step(view);
         self.appends_in_term.on_step(observed, view, at);
         if let Some(progress) = self.progress.while_faults_last() {
-            progress.on_step(observed, view, at, self.activation)?;
+            progress.on_step(observed, view, at, self.system.activation)?;
         }
         self.observed.step(view, at);
         Ok(())

@@ -141,16 +141,16 @@ impl<S: Simulated> System<S> {
         self.with(CustomProperty::new(name, When::AtEnd, check))
     }
 
-    /// Switches a property off. Logs with gaps and conflicting entries still end a run, because nothing after them can be
-    /// judged.
+    /// Switches a property off. If other checkers rely on one of its rules, a run goes on without them once that rule is
+    /// broken.
     ///
     /// # Panics
-    /// For `Order`, `StateMachineSafety` and `NoPanic`, on which all other checkers rely.
+    /// For `NoPanic` and `ProcessProtocol`, after whose violation a run cannot go on.
     #[track_caller]
     pub fn without(mut self, property: Property) -> Self {
         assert!(
             property.can_be_switched_off(),
-            "{property:?} cannot be switched off: other checkers rely on it"
+            "{property:?} cannot be switched off: a run cannot go on after its violation"
         );
         self.switched_off.push(property);
         self
@@ -159,7 +159,7 @@ impl<S: Simulated> System<S> {
     /// Switches one rule of a property off, such as `"monotonicity.vote"`. The other rules of that property stay on.
     ///
     /// # Panics
-    /// If there is no such rule, or other checkers rely on it.
+    /// If there is no such rule, or a run cannot go on after its violation.
     #[track_caller]
     pub fn without_rule(mut self, name: &str) -> Self {
         match PropertyRule::to_switch_off(name) {

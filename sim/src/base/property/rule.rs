@@ -4,6 +4,7 @@
 
 use super::Property::{self, *};
 use crate::base::nearest_name::nearest;
+use Evidence::{Answers, AppliedEntries};
 
 /// A row of the table.
 #[derive(Debug, PartialEq, Eq)]
@@ -17,13 +18,22 @@ pub(crate) struct PropertyRule {
     pub(crate) risk: Option<&'static str>,
     /// The part of a [`Design`](crate::Design) with which a correct system may behave differently.
     pub(crate) declaration: Option<&'static str>,
-    /// Whether the other checkers cannot go on after a violation. Then it cannot be switched off.
+    /// If other checkers rely on it: what they can still trust of a node after a violation.
+    pub(crate) leaves: Option<Evidence>,
+    /// Whether a run cannot go on after a violation, because a node has no next step. Then it cannot be switched off.
     pub(crate) is_essential: bool,
+}
+
+/// What checkers can judge a node by, without its terms, votes and logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Evidence {
+    AppliedEntries,
+    Answers,
 }
 
 impl PropertyRule {
     const fn harm(property: Property, name: &'static str, statement: &'static str) -> Self {
-        Self { property, name, statement, risk: None, declaration: None, is_essential: false }
+        Self { property, name, statement, risk: None, declaration: None, leaves: None, is_essential: false }
     }
 
     const fn or(self, risk: &'static str) -> Self {
@@ -34,6 +44,10 @@ impl PropertyRule {
         Self { declaration: Some(declaration), ..self }
     }
 
+    const fn leaves(self, evidence: Evidence) -> Self {
+        Self { leaves: Some(evidence), ..self }
+    }
+
     const fn essential(self) -> Self {
         Self { is_essential: true, ..self }
     }
@@ -42,7 +56,7 @@ impl PropertyRule {
     pub(crate) fn to_switch_off(name: &str) -> Result<&'static Self, String> {
         match RULES.iter().find(|rule| rule.name == name) {
             Some(rule) if rule.is_essential => {
-                Err(format!("{name} cannot be switched off: other checkers rely on it"))
+                Err(format!("{name} cannot be switched off: a run cannot go on after its violation"))
             }
             Some(rule) => Ok(rule),
             None => Err(match nearest(name, RULES.iter().map(|rule| rule.name)) {
@@ -104,19 +118,19 @@ rules! {
     NO_LATER_TERM = LogMatching, "log_matching.no_later_term",
         "A log has no entry of a later term than that of its node.", or(LOST_ENTRY);
     LOG_WITHOUT_GAP = LogMatching, "log_matching.no_gap",
-        "An append continues the log.", or(OTHER_ENTRIES), essential();
+        "An append continues the log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
     COMPLETE_LEADER = LeaderCompleteness, "leader_completeness.leader",
         "A leader has every entry that is committed in an earlier term.", or(LOST_ENTRY);
     COMPLETE_LOG = LeaderCompleteness, "leader_completeness.log",
         "A log has every entry that is committed before the term of its last entry.", or(LOST_ENTRY);
     SAME_APPLIED = StateMachineSafety, "state_machine_safety.applied",
-        "All nodes apply the same entry at an index.", essential();
+        "All nodes apply the same entry at an index.", leaves(Answers);
     SAME_COMMITTED = StateMachineSafety, "state_machine_safety.committed",
-        "All nodes commit the same entry at an index.", essential();
+        "All nodes commit the same entry at an index.", leaves(AppliedEntries);
     APPLIED_FROM_LOG = StateMachineSafety, "state_machine_safety.from_log",
-        "A node applies only entries of its log.", or(OTHER_ENTRIES), essential();
+        "A node applies only entries of its log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
     LEADER_COMMITS_FIRST = StateMachineSafety, "state_machine_safety.leader_first",
-        "A leader is the first node to commit an entry.", or(LOST_ENTRY), essential();
+        "A leader is the first node to commit an entry.", or(LOST_ENTRY), leaves(AppliedEntries);
     COMMIT_OWN_TERM = CommitJustified, "commit_justified.own_term",
         "A leader counts replicas only for entries of its own term.", or(LOST_ENTRY);
     COMMIT_LATEST_TERM = CommitJustified, "commit_justified.latest_term",
@@ -140,13 +154,13 @@ rules! {
     SNAPSHOT_GROWS = Monotonicity, "monotonicity.snapshot",
         "An older snapshot never replaces a newer one.", or(LOST_ENTRY);
     APPLIED_IN_ORDER = Order, "order.applied_in_order",
-        "A node applies entries one by one, and reports each.", or(OTHER_STATES), essential();
+        "A node applies entries one by one, and reports each.", or(OTHER_STATES), leaves(Answers);
     LOG_IS_WRITTEN = Order, "order.log_written",
-        "The log of a node is the result of its writes.", or(LOST_ENTRY), essential();
+        "The log of a node is the result of its writes.", or(LOST_ENTRY), leaves(AppliedEntries);
     TRUNCATION_IS_WRITTEN = Order, "order.truncation_written",
         "A node that removes entries from the end of its log writes that.", or("a restart brings them back");
     INDICES_ASCEND = Order, "order.indices",
-        "On each node snapshot ≤ applied ≤ commit ≤ last index.", or(OTHER_STATES), essential();
+        "On each node snapshot ≤ applied ≤ commit ≤ last index.", or(OTHER_STATES), leaves(AppliedEntries);
     MATCH_BELOW_NEXT = Order, "order.match_below_next",
         "The match index of a follower is below its next index.", or("replication can repeat itself without end");
     MATCH_WITHIN_LOG = Order, "order.match_within_log",
@@ -164,7 +178,7 @@ rules! {
     WRITES_IN_ORDER = CrashConsistency, "crash_consistency.in_order",
         "Writes become durable in their order.", or(LOST_ENTRY);
     DISK_WITHOUT_GAP = CrashConsistency, "crash_consistency.no_gap",
-        "The log on a disk has no gap.", essential();
+        "The log on a disk has no gap.", leaves(AppliedEntries);
     DISK_IS_READABLE = CrashConsistency, "crash_consistency.readable",
         "A node can start from a disk that has had no fault but crashes.", essential();
     RESTART_KEEPS_WRITES = CrashConsistency, "crash_consistency.restart",
@@ -172,7 +186,7 @@ rules! {
     COMMITTED_IS_KEPT = Durability, "durability.committed",
         "The disks of a commit quorum keep each committed entry.", unless("quorums");
     ANSWERED_IS_KEPT = Durability, "durability.answered",
-        "An entry whose client has its answer is never replaced.", essential();
+        "An entry whose client has its answer is never replaced.", leaves(Answers);
     ANSWER_AFTER_COMMIT = Durability, "durability.commit_first",
         "A client is answered only after its request is committed.", or("an acknowledged write can be lost");
     LOST_DISK_ABSTAINS = Durability, "durability.lost_disk",
@@ -196,7 +210,7 @@ rules! {
     ONLY_VOTERS_CAMPAIGN = MembershipSafety, "membership_safety.only_voters",
         "Only a node that may be a voter campaigns.", or("a node without a vote can become the leader"), unless("learners_campaign");
     SNAPSHOT_IS_COMMITTED = SnapshotMatchesLog, "snapshot_matches_log.committed",
-        "The last entry of a snapshot is committed.", or(OTHER_STATES), essential();
+        "The last entry of a snapshot is committed.", or(OTHER_STATES), leaves(AppliedEntries);
     SNAPSHOT_IS_APPLIED = SnapshotMatchesLog, "snapshot_matches_log.applied",
         "A node takes a snapshot only of entries that it has applied.", or(OTHER_STATES);
     SNAPSHOT_MEMBERS = SnapshotMatchesLog, "snapshot_matches_log.members",
@@ -272,10 +286,16 @@ mod tests {
         for off in RULES {
             assert_eq!(off.name.split('.').next(), Some(off.property.name()));
             assert_eq!(PropertyRule::to_switch_off(off.name).is_err(), off.is_essential);
+            assert!(
+                !off.is_essential || off.risk.is_none() || *off == VALID_OUTPUT,
+                "{} needs a switch",
+                off.name
+            );
             let unchecked = Unchecked { rules: vec![off], ..Unchecked::default() };
             for rule in RULES {
                 let violation = rule.violation(None, format!("a text with [{}]", off.name));
-                assert_eq!(unchecked.filter(Err(violation)).is_ok(), rule == off, "{}", rule.name);
+                let is_dropped = rule == off && rule.leaves.is_none() && !rule.is_essential;
+                assert_eq!(unchecked.filter(Err(violation)).is_ok(), is_dropped, "{}", rule.name);
             }
         }
     }

@@ -13,7 +13,7 @@ pub(crate) struct Definition {
     text: &'static str,
     /// It applies to a system that has all of these.
     pub(crate) needs: &'static [Need],
-    /// Whether the other checkers cannot go on after a violation. Then it cannot be switched off.
+    /// Whether a run cannot go on after a violation. Then it cannot be switched off.
     pub(crate) is_essential: bool,
     /// Whether it is shrunk like a property of [`System::eventually`](crate::System::eventually).
     pub(crate) is_eventual: bool,
@@ -124,13 +124,13 @@ properties! {
         /// A leader's log holds every entry committed in an earlier term (Raft §5.4).
         LeaderCompleteness = "leader_completeness", needs [RaftState];
         /// No two nodes commit or apply different entries at one index (Raft §5.4.3).
-        StateMachineSafety = "state_machine_safety", needs [AppliedEntries], is_essential: true;
+        StateMachineSafety = "state_machine_safety", needs [AppliedEntries];
         /// A leader advances its commit index only to an entry of its own term that is durable on a quorum (Raft §5.4.2).
         CommitJustified = "commit_justified", needs [RaftState];
         /// Term, commit index, applied index and match index never decrease, and a vote does not change within its term.
         Monotonicity = "monotonicity", needs [RaftState];
         /// On each node snapshot ≤ applied ≤ commit ≤ last index, and match < next for each follower (Raft Figure 2).
-        Order = "order", needs [AppliedEntries], is_essential: true,
+        Order = "order", needs [AppliedEntries],
             without_raft: Some("A node applies entries one by one, without gaps.");
         /// Votes and acknowledgements are sent only after the state behind them is durable (thesis §3.8).
         PersistBeforeSend = "persist_before_send", needs [RaftState];

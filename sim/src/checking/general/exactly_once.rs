@@ -35,6 +35,12 @@ pub(crate) enum Execution {
 /// The number of sessions kept whose requests are all older than the logs.
 const IDLE_SESSIONS: usize = 10_000;
 
+impl Default for ExactlyOnce {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
 impl ExactlyOnce {
     pub(crate) fn new() -> Self {
         Self { ran: PerIndex::new(LogIndex(1)), sessions: SortedMap::new() }

@@ -18,6 +18,12 @@ pub(crate) struct ReplicasAgree {
     states: PerIndex<Option<(u64, NodeId)>>,
 }
 
+impl Default for ReplicasAgree {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
 impl ReplicasAgree {
     pub(crate) fn new() -> Self {
         Self { states: PerIndex::new(LogIndex::ZERO) }

@@ -5,9 +5,12 @@ use super::exactly_once::{ExactlyOnce, Execution};
 use super::replicas_agree::ReplicasAgree;
 use crate::base::capabilities::Shows;
 use crate::base::node_role::NodeRoles;
+use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{Fact, View};
 use crate::base::property::{Unchecked, Violation, rule};
 use crate::base::sorted_map::SortedMap;
+use crate::checking::observed::observed_cluster::ObservedCluster;
+use crate::checking::observed::per_index::PerIndex;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId};
 use std::sync::Arc;
@@ -20,8 +23,12 @@ type RequestId = (SessionId, u64);
 pub(crate) struct WithoutRaftState {
     shows: Shows,
     roles: NodeRoles,
-    /// From index 1 on: the request of the entry, and the first node that applied it.
-    entries: Vec<(Option<RequestId>, NodeId)>,
+    /// The request of each entry, and the first node that applied it.
+    entries: PerIndex<(Option<RequestId>, NodeId)>,
+    /// Whether these checks have taken over from those of a Raft. Its figures have other limits, and it need not bring back a
+    /// node that has lost its disk.
+    is_raft: bool,
+    lost_disks: Nodes,
     /// The highest index of a request whose client has its answer.
     acknowledged: LogIndex,
     /// The applied index and the membership of each node that runs.
@@ -35,12 +42,49 @@ impl WithoutRaftState {
         Self {
             shows,
             roles,
-            entries: Vec::new(),
+            entries: PerIndex::new(LogIndex(1)),
+            is_raft: false,
+            lost_disks: 0,
             acknowledged: LogIndex::ZERO,
             running: SortedMap::new(),
             replicas_agree: ReplicasAgree::new(),
             exactly_once: ExactlyOnce::new(),
         }
+    }
+
+    /// Continues a run of a Raft. The entries that were committed until now are compared only by the states to which they lead.
+    pub(crate) fn take_over(
+        observed: &ObservedCluster,
+        replicas_agree: ReplicasAgree,
+        exactly_once: ExactlyOnce,
+    ) -> Self {
+        let known =
+            observed.nodes().map(|node| node.state.applied).fold(observed.committed_log.end(), Ord::max);
+        let mut checks = Self {
+            entries: PerIndex::new(known.next()),
+            is_raft: true,
+            replicas_agree,
+            exactly_once,
+            ..Self::new(Shows::AppliedEntries, NodeRoles::default())
+        };
+        for node in observed.nodes() {
+            if node.up {
+                checks.running.insert(node.id, (node.last_view.applied, Arc::clone(&node.membership)));
+            }
+            if node.has_ever_lost_disk {
+                checks.lost_disks |= only(node.id);
+            }
+        }
+        checks
+    }
+
+    /// What the checks see of a node.
+    pub(crate) fn shows(&self) -> Shows {
+        self.shows
+    }
+
+    pub(crate) fn ignore_applied_entries(&mut self) {
+        (self.shows, self.running) = (Shows::Answers, SortedMap::new());
     }
 
     pub(crate) fn observe(
@@ -49,7 +93,9 @@ impl WithoutRaftState {
         limits: &Limits,
         unchecked: &Unchecked,
     ) -> Result<(), Violation> {
-        if let Fact::Stepped { view, .. } = fact {
+        if let Fact::Stepped { view, .. } = fact
+            && !self.is_raft
+        {
             bounded_resources::check_reported(limits, view, unchecked)?;
         }
         match *fact {
@@ -70,6 +116,10 @@ impl WithoutRaftState {
                 self.running.remove(&node);
                 Ok(())
             }
+            Fact::Wiped { node } | Fact::BackupRestored { node } if self.is_raft => {
+                self.lost_disks |= only(node);
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -83,7 +133,10 @@ impl WithoutRaftState {
                 self.acknowledged
             ));
         }
-        let mut running = self.running.iter().filter(|(node, _)| members.contains(**node));
+        let mut running = self
+            .running
+            .iter()
+            .filter(|(node, _)| members.contains(**node) && self.lost_disks & only(**node) == 0);
         let (behind, (applied, _)) = running.find(|(_, (applied, _))| applied < last)?;
         Some(format!("{behind} has applied up to index {applied}, but {ahead} up to index {last}"))
     }
@@ -94,10 +147,10 @@ impl WithoutRaftState {
         index: LogIndex,
         request: Option<RequestId>,
     ) -> Result<(), Violation> {
-        if index.0 == self.entries.len() as u64 + 1 {
+        if index == self.entries.next() {
             self.entries.push((request, node));
         }
-        let (first, first_node) = self.entry(node, index)?;
+        let Some((first, first_node)) = self.entry(node, index)? else { return Ok(()) };
         if first == request {
             return Ok(());
         }
@@ -112,15 +165,15 @@ impl WithoutRaftState {
         })
     }
 
-    /// The entry at an index that `node` claims to have applied.
-    fn entry(&self, node: NodeId, index: LogIndex) -> Result<(Option<RequestId>, NodeId), Violation> {
-        let position = usize::try_from(index.0).ok().and_then(|index| index.checked_sub(1));
-        position.and_then(|position| self.entries.get(position)).copied().ok_or_else(|| {
-            let next = self.entries.len() + 1;
-            let detail =
-                format!("{node} has applied index {index}, but no node has reported index {next} as applied");
-            rule::APPLIED_IN_ORDER.violation(node, detail)
-        })
+    /// The entry at an index that `node` claims to have applied; `None` if it is from before these checks took over.
+    fn entry(&self, node: NodeId, index: LogIndex) -> Result<Option<(Option<RequestId>, NodeId)>, Violation> {
+        let next = self.entries.next();
+        if LogIndex::ZERO < index && index < next {
+            return Ok(self.entries.get(index).copied());
+        }
+        let detail =
+            format!("{node} has applied index {index}, but no node has reported index {next} as applied");
+        Err(rule::APPLIED_IN_ORDER.violation(node, detail))
     }
 
     fn on_step(&mut self, view: &View) -> Result<(), Violation> {
@@ -133,7 +186,11 @@ impl WithoutRaftState {
     }
 
     fn on_acknowledged(&mut self, request: RequestId) -> Result<(), Violation> {
-        let Execution::AtIndex(index) = self.exactly_once.find(request.0, request.1) else {
+        let execution = self.exactly_once.find(request.0, request.1);
+        if execution == Execution::Forgotten {
+            return Ok(());
+        }
+        let Execution::AtIndex(index) = execution else {
             let detail = format!(
                 "{} was acknowledged to its client, but no node had reported it as applied. \
                  A system without a log declares `Shows::Answers`",

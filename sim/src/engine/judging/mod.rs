@@ -118,6 +118,15 @@ impl<R: Replica> Judge<R> {
         }
     }
 
+    /// The code around a node has found a violation in the node's step.
+    #[cold]
+    pub(crate) fn on_violation(&mut self, violation: Violation) -> Result<(), Stop> {
+        match &mut self.checkers {
+            Some(checkers) => Ok(checkers.go_on_after(violation)?),
+            None => Err(violation.into()),
+        }
+    }
+
     /// Whether [`Judge::before_event`] has anything to do.
     #[inline(always)]
     pub(crate) fn watches_time(&self, now: Time) -> bool {

@@ -79,17 +79,9 @@ impl<A: Application> StartOfRun<A> {
     /// Keeps `property` from ending the next run. Returns false if that is not possible.
     fn switch_off(&mut self, property: Property) -> bool {
         let unchecked = &mut self.declaration.unchecked.by_user;
-        match property {
-            // The other checkers of nodes rely on these two. Those of clients and of the user do not.
-            Property::Order | Property::StateMachineSafety => {
-                self.visibility.replace(Visibility::Clients) != Some(Visibility::Clients)
-            }
-            _ if property.can_be_switched_off() && !unchecked.contains(&property) => {
-                unchecked.push(property);
-                true
-            }
-            _ => false,
-        }
+        let is_possible = property.can_be_switched_off() && !unchecked.contains(&property);
+        unchecked.extend(is_possible.then_some(property));
+        is_possible
     }
 }
 

@@ -44,7 +44,7 @@ impl<R: Replica> World<'_, R> {
                 &line,
             );
         }
-        self.effects.violation.take().map_or(Ok(()), |violation| Err(violation.into()))
+        self.effects.violation.take().map_or(Ok(()), |violation| self.observers.judge.on_violation(violation))
     }
 
     /// Reports a range of the writes, one of the applied entries, and one of the replies.

@@ -150,7 +150,7 @@ impl Hello {
         } else if let Some(property) =
             self.unchecked.0.iter().find(|property| !property.can_be_switched_off())
         {
-            Err(format!("`{property}` cannot be unchecked: other checkers rely on it"))
+            Err(format!("`{property}` cannot be unchecked: a run cannot go on after its violation"))
         } else {
             Ok(())
         }

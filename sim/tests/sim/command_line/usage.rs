@@ -395,9 +395,7 @@ fn a_property_can_be_switched_off() {
     assert!(listed.contains("\nelection_safety\n") && !listed.contains("\nvote_once\n"), "{listed}");
     assert!(!listed.contains("injected/votes-twice\n"), "it expects that violation: {listed}");
 
-    for (name, reason) in
-        [("order", "other checkers rely on it"), ("vote_one", "did you mean \"vote_once\"?")]
-    {
+    for (name, reason) in [("no_panic", "a run cannot go on"), ("vote_one", "did you mean \"vote_once\"?")] {
         let text = as_text(&in_empty_dir(&["run", "swarm", "--without", name]));
         assert!(text.starts_with("exit 2") && text.contains(reason), "{text}");
     }

@@ -19,7 +19,7 @@ fn a_wrong_declaration_is_refused_with_its_cause() {
         (r#""cluster_sizes":[2,4]"#, "does not support 3 voters"),
         (r#""timeouts":{"heartbeat_interval":5,"election_timeout_min":9,"election_timeout_max":9}"#, "1 ms"),
         (r#""unchecked":["monotonicity.votes"]"#, r#"did you mean "monotonicity.vote"?"#),
-        (r#""unchecked":["order.indices"]"#, "cannot be switched off"),
+        (r#""unchecked":["liveness.no_loop"]"#, "cannot be switched off"),
     ] {
         seaworthy.expect(&declaring(fields, ""), "run calm.json", 2, &[cause]);
     }

@@ -45,7 +45,7 @@ impl WithoutArguments {
             };
             if !property.can_be_switched_off() {
                 return Err(Error::Input(format!(
-                    "{property} cannot be switched off: other checkers rely on it"
+                    "{property} cannot be switched off: a run cannot go on after its violation"
                 )));
             }
             Ok(simulator.without(property))

@@ -217,8 +217,10 @@ impl ProcessReplica {
     fn finish_step(&mut self, received: Option<&Message>, effects: &mut Effects<Self>) {
         let result = self.take_outputs(received, effects).and_then(|()| self.offer_snapshot_if_due(effects));
         effects.logged.append(&mut self.node.connection.borrow_mut().stderr);
-        effects.violation =
-            result.err().map(|violation| Violation { node: Some(self.config.id), ..violation });
+        effects.violation = result
+            .err()
+            .or(effects.violation.take())
+            .map(|violation| Violation { node: Some(self.config.id), ..violation });
         self.service.answer_reads(self.node.now, &mut effects.replies);
     }
 

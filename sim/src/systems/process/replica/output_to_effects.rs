@@ -135,7 +135,7 @@ impl ProcessReplica {
                     commit: LogIndex(commit.unwrap_or_default().0),
                 })
             }
-            Record::Append { index, entries } => self.append(LogIndex(index.0), entries)?,
+            Record::Append { index, entries } => self.append(LogIndex(index.0), entries, effects)?,
             Record::Snapshot { index, term, data, compacted, membership } => {
                 let membership = match membership {
                     Some(json) => {
@@ -161,14 +161,28 @@ impl ProcessReplica {
         Ok(ProcessWrite::Raft(write))
     }
 
-    fn append(&self, index: LogIndex, entries: Vec<EntryJson>) -> Result<Write, Violation> {
+    /// Of an append that does not continue the log, a disk can hold only the entries that do. The step goes on with these,
+    /// because the rule may be switched off.
+    fn append(
+        &self,
+        mut index: LogIndex,
+        mut entries: Vec<EntryJson>,
+        effects: &mut Effects<Self>,
+    ) -> Result<Write, Violation> {
         let (first, end) = (self.stored_snapshot().last.index.next(), self.node.disk.last().index.next());
         if !(first..=end).contains(&index) {
             let detail = format!(
                 "{} appended at index {index}, but after its earlier records only the indices {first} to {end} are possible",
                 self.config.id
             );
-            return Err(rule::LOG_IS_WRITTEN.violation(None, detail));
+            effects.violation.get_or_insert(rule::LOG_IS_WRITTEN.violation(None, detail));
+            let unfit = if index < first {
+                usize::try_from(first.0 - index.0).unwrap_or(usize::MAX)
+            } else {
+                usize::MAX
+            };
+            entries.drain(..unfit.min(entries.len()));
+            index = index.clamp(first, end);
         }
         if entries.is_empty() {
             return Ok(Write::Truncate { after: index.previous() });

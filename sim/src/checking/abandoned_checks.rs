@@ -1,0 +1,68 @@
+//! Goes on after a broken rule that is switched off, without the checkers that rely on it.
+//!
+//! The record of terms, votes and logs is of no use after a log with a gap, for example. From then on the system is judged like
+//! one that shows less: by the entries that its nodes apply, or by its answers alone.
+
+use super::general::without_raft_state::WithoutRaftState;
+use super::{Checkers, Visibility};
+use crate::base::capabilities::{Capabilities, Shows};
+use crate::base::declaration::Declaration;
+use crate::base::observation::Fact;
+use crate::base::property::rule::Evidence;
+use crate::base::property::{Property, PropertyRule, TABLE, Violation};
+use std::mem::take;
+
+impl Checkers {
+    /// Returns a violation, unless its rule is switched off. Then it stops the checkers that rely on that rule.
+    #[cold]
+    pub(crate) fn go_on_after(&mut self, violation: Violation) -> Result<(), Violation> {
+        let excused = violation.rule.filter(|rule| self.observed.unchecked.excuses(rule));
+        let Some((rule, Some(evidence))) = excused.map(|rule| (rule, rule.leaves)) else {
+            return Err(violation);
+        };
+        self.abandoned_after.get_or_insert(rule);
+        self.visibility = Visibility::Clients;
+        let remaining = self.without_raft_state.get_or_insert_with(|| {
+            WithoutRaftState::take_over(
+                &self.observed,
+                take(&mut self.replicas_agree),
+                take(&mut self.exactly_once),
+            )
+        });
+        if evidence == Evidence::Answers {
+            remaining.ignore_applied_entries();
+            // A node that shows only answers may be catching up for any time.
+            if let Some(checkers) = &mut self.progress.while_faults_last {
+                checkers.node_availability = None;
+            }
+        }
+        Ok(())
+    }
+
+    /// The same for the violation that a fact has caused. The remaining checkers have not seen that fact yet.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn go_on_with(&mut self, fact: &Fact<'_>, violation: Violation) -> Result<(), Violation> {
+        self.go_on_after(violation)?;
+        let remaining = self.without_raft_state.as_mut().expect("they have taken over");
+        remaining.observe(fact, &self.limits, &self.observed.unchecked).or_else(|next| self.go_on_after(next))
+    }
+
+    /// The first switched-off rule whose violation has stopped checkers, and the properties that were not judged from then on.
+    #[cfg_attr(not(test), expect(dead_code, reason = "the report does not ask yet"))]
+    pub(crate) fn abandoned(&self) -> Option<(&'static PropertyRule, Vec<Property>)> {
+        let (rule, remaining) = self.abandoned_after.zip(self.without_raft_state.as_ref())?;
+        let [before, after] = [self.system.shows, remaining.shows()].map(|shows| Declaration {
+            unchecked: self.observed.unchecked.clone(),
+            ..Declaration::new(Capabilities { shows, ..self.system })
+        });
+        let has_stopped = |property: &Property| match *property {
+            // The engine checks it.
+            Property::ProcessProtocol => false,
+            Property::BoundedResources => self.system.shows == Shows::RaftState,
+            _ => !after.checks(*property),
+        };
+        let checked = TABLE.iter().map(|row| row.property).filter(|property| before.checks(*property));
+        Some((rule, checked.filter(has_stopped).collect()))
+    }
+}
