@@ -18,8 +18,10 @@ use seaworthy_sim::raft_replica::RaftReplica;
 use seaworthy_sim::randomness::Randomness;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::run;
+use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::scalar::Ppm;
 use seaworthy_sim::world::{Options, World};
+use seaworthy_sim::{Raft, System};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
@@ -149,6 +151,21 @@ fn every_scenario_with_a_bug_violates_its_property_only_because_of_the_bug() {
         let report = run(&scenario, 0);
         assert!(report.verdict == Verdict::Ok, "{path} without its bug: {:?}", report.violation);
     }
+}
+
+/// The core may panic on the consequences of a bug, but the checkers must not.
+#[test]
+fn with_harms_only_a_run_goes_on_after_every_broken_rule() {
+    let simulator = System::<Raft>::new().harms_only().simulator();
+    let mut harms = 0;
+    for (path, scenario) in topic("injected") {
+        let Some(found) = simulator.run(&Scenario { expect: Vec::new(), ..scenario }, 0).violation else {
+            continue;
+        };
+        assert!(found.is_harm() && !found.detail.contains("sim/src"), "{path}: {found}");
+        harms += 1;
+    }
+    assert!(20 <= harms, "{harms}");
 }
 
 #[test]

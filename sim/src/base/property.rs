@@ -89,20 +89,28 @@ pub(crate) struct Unchecked {
     pub(crate) by_user: Vec<Property>,
     /// Single rules, of the system and of the user. None is essential.
     pub(crate) rules: Vec<&'static PropertyRule>,
+    /// Whether all rules are off whose violation is no harm.
+    pub(crate) harms_only: bool,
 }
 
 impl Unchecked {
     pub(crate) fn contains(&self, property: Property) -> bool {
-        (self.by_system.contains(&property) || self.by_user.contains(&property))
+        let has_no_harm = || {
+            let mut rules = PropertyRule::all_of(property).peekable();
+            rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
+        };
+        (self.by_system.contains(&property)
+            || self.by_user.contains(&property)
+            || self.harms_only && has_no_harm())
             && property.can_be_switched_off()
     }
 
-    /// Whether a rule is switched off by its own name.
+    /// Whether a rule is switched off by its own name, or because it is no harm.
     pub(crate) fn names(&self, rule: &PropertyRule) -> bool {
-        self.rules.contains(&rule)
+        self.rules.contains(&rule) || self.harms_only && rule.risk.is_some() && !rule.is_essential
     }
 
-    /// Whether a rule is switched off, by its name or with its property.
+    /// Whether a rule is switched off, alone or with its property.
     pub(crate) fn excuses(&self, rule: &PropertyRule) -> bool {
         !rule.is_essential && (self.names(rule) || self.contains(rule.property))
     }

@@ -110,6 +110,13 @@ impl Simulator {
         self
     }
 
+    /// The same without all rules whose violation is no harm.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn harms_only(mut self) -> Self {
+        self.system.declaration.unchecked.harms_only = true;
+        self
+    }
+
     fn settings(&self, options: Options) -> Settings<'_> {
         Settings { options, visibility: self.visibility, ..Settings::of(&self.system) }
     }

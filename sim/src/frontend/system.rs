@@ -77,6 +77,7 @@ pub struct System<S: Simulated> {
     pub(crate) switched_off: Vec<Property>,
     /// The arguments of [`System::without_rule`].
     pub(crate) switched_off_rules: Vec<&'static PropertyRule>,
+    pub(crate) harms_only: bool,
 }
 
 impl<S: Simulated> Default for System<S> {
@@ -98,6 +99,7 @@ impl<S: Simulated> System<S> {
             specification: S::Application::specification(),
             switched_off: Vec::new(),
             switched_off_rules: Vec::new(),
+            harms_only: false,
         }
     }
 
@@ -169,6 +171,11 @@ impl<S: Simulated> System<S> {
         self
     }
 
+    /// Switches off all rules whose violation is no [harm](crate::report::FoundViolation::is_harm).
+    pub fn harms_only(self) -> Self {
+        Self { harms_only: true, ..self }
+    }
+
     /// Replaces the commands from `Arbitrary`. `generate` gets random bytes and the latest answers to all clients, the
     /// newest last, so that a command can use an id from an answer. After an error it is called again with other bytes.
     pub fn commands(
@@ -208,6 +215,7 @@ impl<S: Simulated> System<S> {
         let mut declaration = Declaration::of::<S::Replica>();
         declaration.unchecked.by_user.clone_from(&self.switched_off);
         declaration.unchecked.rules.extend(&self.switched_off_rules);
+        declaration.unchecked.harms_only = self.harms_only;
         declaration
     }
 

@@ -9,6 +9,7 @@ use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::Property;
+use crate::base::property::rule::RULES;
 use crate::interface::custom_property::When;
 use crate::interface::replica::InjectedBug;
 use std::fmt;
@@ -104,9 +105,9 @@ impl SystemDescription {
             self.declaration.unchecked.by_user.iter().collect();
         let text =
             unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));
-        let rules =
-            crate::base::property::rule::RULES.iter().filter(|rule| self.declaration.unchecked.names(rule));
-        rules.fold(text, |text, rule| format!("{text} without {}", rule.name))
+        let rules = RULES.iter().filter(|rule| self.declaration.unchecked.rules.contains(rule));
+        let text = rules.fold(text, |text, rule| format!("{text} without {}", rule.name));
+        if self.declaration.unchecked.harms_only { format!("{text}, harms only") } else { text }
     }
 
     /// When a custom property or one of convergence is checked; `None` for all others.
@@ -198,7 +199,12 @@ impl SystemDescription {
                 .unchecked
                 .by_user
                 .iter()
-                .chain(self.declaration.unchecked.rules.iter().map(|rule| &rule.property))
+                .chain(
+                    RULES
+                        .iter()
+                        .filter(|rule| self.declaration.unchecked.names(rule))
+                        .map(|rule| &rule.property),
+                )
                 .any(|property| scenario.expects_violation_of(*property))
     }
 

@@ -137,6 +137,7 @@ impl<S: Simulated> Sweep<S> {
         system.specification.properties.append(&mut self.system.specification.properties);
         system.switched_off.append(&mut self.system.switched_off);
         system.switched_off_rules.append(&mut self.system.switched_off_rules);
+        system.harms_only |= self.system.harms_only;
         Self { system, ..self }
     }
 
@@ -186,6 +187,11 @@ impl<S: Simulated> Sweep<S> {
     #[track_caller]
     pub fn without_rule(self, name: &str) -> Self {
         Self { system: self.system.without_rule(name), ..self }
+    }
+
+    /// See [`System::harms_only`].
+    pub fn harms_only(self) -> Self {
+        Self { system: self.system.harms_only(), ..self }
     }
 
     /// Demands of [`assert_holds`](Self::assert_holds) that at least one run reaches a [mark](crate::replica::Effects::mark).

@@ -384,6 +384,18 @@ fn an_injected_bug_is_part_of_the_argument_that_repeats_its_run() {
 }
 
 #[test]
+fn a_system_can_be_judged_by_harms_alone() {
+    let sweep = ["sweep", "message-orders", "--inject", "no_up_to_date_check", "--max-failures", "1"];
+    assert!(as_text(&in_empty_dir(&sweep)).contains("Broken rule"));
+    let text = as_text(&in_empty_dir(&[&sweep[..], &["--harms-only"]].concat()));
+    assert!(text.contains("VIOLATION") && !text.contains("Broken rule"), "{text}");
+    assert!(text.contains("Replay:  seaworthy --harms-only replay "), "{text}");
+
+    let listed = as_text(&in_empty_dir(&["--harms-only", "list", "rules", "--quiet"]));
+    assert!(listed.contains("durability.committed\n") && !listed.contains("order."), "{listed}");
+}
+
+#[test]
 fn a_property_can_be_switched_off() {
     let sweep = ["sweep", "message-orders", "--inject", "votes_twice", "--max-failures", "1"];
     assert!(as_text(&in_empty_dir(&sweep)).contains("VIOLATION vote_once"));

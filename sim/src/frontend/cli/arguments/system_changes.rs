@@ -1,4 +1,4 @@
-//! `--inject` and `--without`: the options that add a bug to the system under test, or switch a property off.
+//! `--inject`, `--without` and `--harms-only`: the options that add a bug to the system under test, or switch checks off.
 
 use crate::base::nearest_name::nearest;
 use crate::base::property::{Property, PropertyRule};
@@ -22,6 +22,9 @@ pub(crate) struct WithoutArguments {
     /// Do not check this property or rule; `list properties rules` shows the names
     #[arg(long = "without", value_name = "PROPERTY", global = true, display_order = 99)]
     properties: Vec<String>,
+    /// Report only harms, such as wrong answers and lost data, and no broken rules
+    #[arg(long, global = true, display_order = 99)]
+    harms_only: bool,
 }
 
 impl InjectArguments {
@@ -34,6 +37,7 @@ impl InjectArguments {
 impl WithoutArguments {
     /// The simulator without these properties.
     pub(crate) fn apply(&self, simulator: Simulator) -> Result<Simulator, Error> {
+        let simulator = if self.harms_only { simulator.harms_only() } else { simulator };
         self.properties.iter().try_fold(simulator, |simulator, name| {
             let property = match find_property(simulator.system(), name) {
                 Err(_) if name.contains('.') => {
@@ -54,7 +58,8 @@ impl WithoutArguments {
 
     /// These options as a part of the commands that reports suggest.
     pub(crate) fn as_options(&self) -> String {
-        self.properties.iter().map(|name| format!(" --without {}", shell_quoted(name))).collect()
+        let without = self.properties.iter().map(|name| format!(" --without {}", shell_quoted(name)));
+        without.chain(self.harms_only.then(|| " --harms-only".to_owned())).collect()
     }
 }
 
