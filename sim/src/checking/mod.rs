@@ -382,6 +382,15 @@ impl Checkers {
             && self.lagging_node_without_raft_state().is_none()
     }
 
+    /// The properties that were not judged, because leaders with peers have never shown their followers.
+    #[cfg_attr(not(test), expect(dead_code, reason = "the report does not ask yet"))]
+    pub(crate) fn lacks_followers(&self) -> Vec<Property> {
+        let is_missed = |property: &Property| {
+            self.observed.shows_followers == Some(false) && !self.observed.unchecked.contains(*property)
+        };
+        [Property::MatchSoundness, Property::LostDisks].into_iter().filter(is_missed).collect()
+    }
+
     /// The number of items that the checkers keep about the nodes. If every node compacts its log, the length of the
     /// logs bounds it, not the length of the run.
     pub fn memory(&self) -> usize {

@@ -33,6 +33,8 @@ pub(crate) struct ObservedCluster {
     pub(crate) snapshots: ObservedSnapshots,
     /// The leader of each term since the start of the run, except terms that no node can enter any more.
     pub(crate) leaders: NodesByTerm,
+    /// Whether leaders show their followers; `None` until one with peers has committed an entry.
+    pub(crate) shows_followers: Option<bool>,
     /// For each number of voters, the fewest votes with which a leader was elected.
     fewest_votes: [u8; MAX_NODES as usize + 1],
     /// The terms of the entries with which the run started, ascending.
@@ -63,6 +65,7 @@ impl ObservedCluster {
             committed_log: CommittedLog::new(membership),
             snapshots: ObservedSnapshots::default(),
             leaders: NodesByTerm::default(),
+            shows_followers: None,
             fewest_votes: [u8::MAX; _],
             initial_terms: Vec::new(),
             environment: ObservedEnvironment::new(nodes.len()),
@@ -460,6 +463,10 @@ impl ObservedCluster {
     /// The step to `view` committed new entries, as a rule by the configuration from before the step.
     fn commit(&mut self, view: &View) {
         let term = self.leading_term(view).expect("only a leader commits new entries");
+        let has_peers = || view.role == Role::Leader && view.membership.nodes().any(|node| node != view.node);
+        if self.shows_followers != Some(true) && has_peers() {
+            self.shows_followers = Some(!view.followers.is_empty());
+        }
         let node = &self.nodes[position(view.node)];
         let first = self.committed_log.end().next();
         let is_new = self.decides_alone(view) || self.commits_by_new_configuration(view);

@@ -324,6 +324,25 @@ fn a_leader_may_forget_a_match_index_unless_the_follower_has_lost_its_disk() {
 }
 
 #[test]
+fn a_leader_that_commits_with_peers_and_shows_none_leaves_two_properties_unjudged() {
+    let unjudged = |nodes, shows_followers: bool| {
+        let mut cluster = ScriptedCluster::new(nodes);
+        cluster.elect(1, &Vec::from_iter(2..=nodes));
+        cluster.sync(1);
+        (2..=nodes).for_each(|follower| cluster.catch_up(1, follower));
+        if !shows_followers {
+            cluster.node(1).matched.clear();
+        }
+        cluster.commit(1, 1);
+        cluster.assert_no_violation();
+        cluster.checkers.lacks_followers()
+    };
+    assert_eq!(unjudged(3, false), [MatchSoundness, LostDisks]);
+    assert_eq!(unjudged(3, true), []);
+    assert_eq!(unjudged(1, false), []);
+}
+
+#[test]
 fn a_committed_entry_stays_on_a_quorum_of_disks() {
     let mut cluster = divergent();
     cluster.commit(1, 1);
