@@ -3,6 +3,8 @@
 
 #[path = "../amount.rs"]
 mod amount;
+#[path = "../small_systems.rs"]
+mod small_systems;
 
 use Property as P;
 use amount::short_or_full;
@@ -23,6 +25,7 @@ use seaworthy_sim::scenario::scalar::Ppm;
 use seaworthy_sim::world::{Options, World};
 use seaworthy_sim::{Raft, System};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
+use small_systems::Mistake;
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
 
@@ -168,19 +171,6 @@ fn with_harms_only_a_run_goes_on_after_every_broken_rule() {
     assert!(20 <= harms, "{harms}");
 }
 
-#[test]
-fn each_of_these_rules_finds_the_bug_of_its_scenario() {
-    for (name, rule) in [
-        ("new-leader-drops-reads", "[requests_answered.reply]"),
-        ("retry-cache-outlives-leader", "[requests_answered.refusals]"),
-        ("learner-promotes-itself", "[membership_safety.only_voters]"),
-        ("snapshot-restarts-after-loss", "[catch_up.lossy_link]"),
-    ] {
-        let found = run_bounded(&scenario(&format!("injected/{name}.json")), 0).violation.unwrap();
-        assert!(found.detail.ends_with(rule), "{name}: {}", found.detail);
-    }
-}
-
 /// A rule, a loss or a delay that touches no message changes neither the run nor its verdict.
 #[test]
 fn a_fault_that_touches_nothing_excuses_no_lack_of_progress() {
@@ -277,19 +267,17 @@ enum Proof {
     Scenario(&'static str),
     /// With this bug, in the swarm.
     Swarm(&'static str),
-    /// In this test file of `examples/`: it takes a system other than the built-in one.
-    Example(&'static str),
-    /// A test of a broken process.
+    /// With this bug of a small convergent counter.
+    Counter(&'static str),
+    /// With this command of an application.
+    Application(Mistake),
+    /// With a process whose output is not valid.
     Process,
-    /// An injected bug of the example `gossip_set`.
-    GossipSet,
-    /// An injected bug of the failure detector in the tests of the simulator.
-    Detector,
 }
 
 /// For each property, a proof that its checker can find a bug. A new property fails here without one.
 fn proof(property: Property) -> Proof {
-    use Proof::{Example, Scenario, Swarm};
+    use Proof::{Application, Counter, Scenario, Swarm};
     match property {
         P::ElectionSafety => Swarm("elected_twice"),
         P::VoteOnce => Scenario("votes-twice"),
@@ -318,18 +306,22 @@ fn proof(property: Property) -> Proof {
         P::Liveness => Scenario("no-backtracking"),
         P::Availability => Swarm("quorum_not_checked"),
         P::LeaderStability => Swarm("contact_needs_new_entries"),
-        P::NoPanic => Example("replica_without_raft_state.rs"),
+        P::NoPanic => Counter("panics"),
         P::ProcessProtocol => Proof::Process,
-        P::DeterministicApplication | P::CompleteEncoding => Example("application_mistakes.rs"),
+        P::DeterministicApplication => Application(Mistake::AnswersFromOutside),
+        P::CompleteEncoding => Application(Mistake::ChangesSkippedField),
         P::NODE_AVAILABILITY => Scenario("sole-voter-ignores-read-index"),
         P::CATCH_UP => Scenario("compacts-past-sent-snapshot"),
         P::ELECTION_PROGRESS => Scenario("unknown-candidate-refused"),
         P::SESSION_REFUSALS => Scenario("deposed-leader-ends-session"),
         P::ANSWER_RATE => Scenario("backoff-never-cleared"),
         P::APPENDS_IN_TERM => Scenario("replicates-in-old-term"),
-        P::CONVERGENCE | P::NO_LOST_UPDATES | P::READ_YOUR_WRITES | P::MONOTONIC_READS => Proof::GossipSet,
+        P::CONVERGENCE => Counter("never_gossips"),
+        P::NO_LOST_UPDATES => Counter("never_writes"),
+        P::READ_YOUR_WRITES => Counter("reads_nothing"),
+        P::MONOTONIC_READS => Counter("every_second_read_is_empty"),
         P::REQUESTS_ANSWERED => Scenario("new-leader-drops-reads"),
-        P::FACTS_AGREE => Proof::Detector,
+        P::FACTS_AGREE => Counter("states_own_id"),
         P::Custom(_) => panic!("{property} has no proof"),
     }
 }
@@ -359,26 +351,14 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
                     "{name}"
                 );
             }
-            Proof::Example(file) => {
-                let tests = std::fs::read_to_string(
-                    seaworthy_tests::root().join("examples/tests/examples").join(file),
-                );
-                assert!(
-                    tests.unwrap().contains(&format!("Property::{property:?}")),
-                    "{file} lacks {property:?}"
-                );
+            Proof::Counter(bug) => {
+                assert_eq!(small_systems::counter_violates(property, Some(bug)), Some(property), "{bug}");
+                assert_eq!(small_systems::counter_violates(property, None), None, "without {bug}");
             }
-            Proof::Process => assert!(
-                include_str!("../../sim/tests/sim/process/mod.rs").contains(&format!("VIOLATION {property}"))
-            ),
-            Proof::Detector => assert!(
-                include_str!("../../sim/tests/sim/without_clients/mod.rs")
-                    .contains(&format!("Property::{}", property.to_string().to_uppercase()))
-            ),
-            Proof::GossipSet => assert!(
-                include_str!("../../examples/tests/examples/command_line.rs")
-                    .contains(&format!("\"{property}\""))
-            ),
+            Proof::Application(mistake) => {
+                assert_eq!(small_systems::application_violates(mistake), Some(property))
+            }
+            Proof::Process => assert_eq!(small_systems::garbled_process_violates(), Some(property)),
             Proof::Swarm(name) => {
                 assert!(finds(find(name), property), "{property:?} did not find {name} in {SEEDS} seeds");
             }

@@ -6,6 +6,8 @@ mod scripted_cluster;
 mod crashes;
 mod elections;
 mod designs;
+mod every_rule;
+mod abandoned_checks;
 mod leases;
 mod leader_stability;
 mod availability;

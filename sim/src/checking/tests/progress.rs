@@ -245,7 +245,7 @@ fn a_property_counts_as_judged_once_a_standstill_would_have_been_reported() {
 }
 
 /// n3 has the log up to index 2 of n1, which has so many `entries` and goes back by one in each timeout.
-fn searches(entries: u64, is_elected_again: bool) -> Option<String> {
+fn searches(entries: u64, is_elected_again: bool) -> Option<&'static str> {
     let mut cluster = led(cluster(SETTINGS, healthy()));
     let offer = |cluster: &mut ScriptedCluster, previous| {
         let (from, to, term) = (NodeId::new(1), NodeId::new(3), cluster.last(1).term);
@@ -261,12 +261,12 @@ fn searches(entries: u64, is_elected_again: bool) -> Option<String> {
         write(&mut cluster, 100 * step);
         offer(&mut cluster, 2 + entries - step);
     }
-    cluster.found().map(|found| found.detail.clone())
+    cluster.found().map(|found| found.rule.unwrap().name)
 }
 
 #[test]
 fn a_search_may_go_back_one_by_one_only_through_the_entries_that_the_leader_began_with() {
     assert_eq!(searches(40, true), None);
     assert_eq!(searches(15, false), None);
-    assert!(searches(40, false).unwrap().ends_with("[catch_up.search]"));
+    assert_eq!(searches(40, false), Some("catch_up.search"));
 }

@@ -36,6 +36,32 @@ fn a_vote_may_be_left_out_of_all_outputs_but_not_of_some() {
 }
 
 #[test]
+fn a_run_goes_on_after_an_append_that_the_disk_cannot_hold_if_that_rule_is_off() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let system =
+        broken("event['type'] == 'start' and output['writes'].append(dict(type='append', index=99))");
+    seaworthy.expect(&system, "run calm.json --seed 0", 1, &["[order.log_written]"]);
+    seaworthy.expect(&system, "run calm.json --seed 0 --without order.log_written", 0, &[]);
+}
+
+#[test]
+fn an_old_hint_and_an_early_request_for_votes_are_judged_by_their_declarations() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let sweep = "sweep leader-changes --seeds 10 --max-failures 1";
+    let keeps_hint = "node.hint = output['leader'] = output.get('leader') or vars(node).get('hint')";
+    seaworthy.expect(&broken(keeps_hint), sweep, 0, &[]);
+    let strict = declaring(r#""names_current_leader":true"#, keeps_hint);
+    seaworthy.expect(&strict, sweep, 1, &["[monotonicity.leader]"]);
+
+    // Without `persisted`, this Raft cannot know when its own vote is durable.
+    let asks_early = "for it in output['sends']: it['early'] = it['type'] == 'RequestVote'";
+    let run = "run calm.json --seed 0";
+    seaworthy.expect(&broken(asks_early), run, 1, &["`early_vote_requests`"]);
+    let declared = declaring(r#""early_vote_requests":true,"blocking_sync":true"#, asks_early);
+    seaworthy.expect(&declared, run, 0, &[]);
+}
+
+#[test]
 fn late_proposals_are_answered_if_they_are_declared_and_named_otherwise() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     // Each timeout of a leader appends the proposals since the last one, in reverse order.
