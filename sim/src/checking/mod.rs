@@ -28,6 +28,7 @@ pub(crate) mod convergent;
 mod what_checkers_see;
 mod step_checks;
 mod sent_message_checks;
+mod disk_checks;
 mod progress_checks;
 mod abandoned_checks;
 
@@ -49,16 +50,15 @@ pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
-use crate::base::observation::{Fact, HardStateFact, LogFacts, SnapshotFact};
+use crate::base::observation::{Fact, SnapshotFact};
 use crate::base::property::{Property, PropertyRule, Violation, reported, rule};
-use general::crash_consistency;
-use general::crash_consistency::{CrashConsistency, DiskState};
+use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
 use general::replicas_agree::ReplicasAgree;
 use general::session_lifetime::SessionLifetime;
 use general::without_raft_state::WithoutRaftState;
 use observed::inflight_messages::InflightMessages;
-use observed::observed_cluster::{BootState, ObservedCluster};
+use observed::observed_cluster::ObservedCluster;
 use observed::open_requests::OpenRequests;
 use progress::ProgressCheckers;
 use progress::liveness::Liveness;
@@ -67,11 +67,11 @@ use raft::log_matching::LogMatching;
 use raft::log_size_after_snapshots::LogCompaction;
 use raft::only_voters_campaign::OnlyVotersCampaign;
 use raft::state_machine_safety::StateMachineSafety;
-use raft::{durability, leader_completeness, log_matching, monotonicity, snapshot_matches_log, vote_once};
+use raft::{durability, log_matching, snapshot_matches_log};
 use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::AppliedEntry;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId, Token};
+use seaworthy_core::types::{LogIndex, NodeId, Token};
 
 /// All checkers of one run.
 #[derive(Debug)]
@@ -98,9 +98,6 @@ pub struct Checkers {
     progress: ProgressCheckers,
     appends_in_term: AppendsInTerm,
 }
-
-/// Old entries are forgotten only when there are at least this many.
-const FORGET_MIN: u64 = 256;
 
 impl Checkers {
     /// Creates the checkers of a run that starts with this membership. `nodes` must be numbered from 1 without gaps.
@@ -406,89 +403,6 @@ impl Checkers {
             + self.replicas_agree.len()
             + self.exactly_once.len()
             + self.session_lifetime.len()
-    }
-
-    fn on_boot(
-        &mut self,
-        node: NodeId,
-        hard_state: HardStateFact,
-        snapshot: Option<SnapshotFact<'_>>,
-        log: &LogFacts,
-        initial: bool,
-    ) -> Result<(), Violation> {
-        let known = DiskState::of(self.observed.node(node));
-        let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
-        self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
-        if let Some(snapshot) = &snapshot {
-            let link = snapshot_matches_log::on_boot(&self.observed, node, snapshot)?;
-            self.observed.snapshots.insert(node, snapshot, link);
-        }
-        let booted = self.observed.boot(node, &BootState { hard_state, snapshot, log, base });
-        booted.map_err(|gap| crash_consistency::gap(node, gap))?;
-        if initial {
-            self.observed.record_initial_terms(log);
-            return self.log_matching.on_initial(&self.observed, node);
-        }
-        let consistent = self.crash_consistency.on_boot(&self.observed, node, known);
-        self.if_disks_are_visible(consistent)?;
-        self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        self.if_disks_are_visible(durability::on_loss(&self.observed, node))
-    }
-
-    fn on_durable_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) -> Result<(), Violation> {
-        self.if_disks_are_visible(monotonicity::on_durable(&self.observed, node, hard_state))?;
-        self.if_disks_are_visible(vote_once::on_durable(&self.observed, node, hard_state))?;
-        self.observed.persist_hard_state(node, hard_state);
-        let consistent = self.crash_consistency.on_durable(&self.observed, node);
-        self.if_disks_are_visible(consistent)
-    }
-
-    fn on_durable_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Violation> {
-        let end = self.observed.node(node).disk_log.end();
-        self.observed.persist_append(node, log).map_err(|gap| crash_consistency::gap(node, gap))?;
-        let consistent = self.crash_consistency.on_durable(&self.observed, node);
-        self.if_disks_are_visible(consistent)?;
-        self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-        if log.first_index() <= end.min(self.observed.committed_log.end()) {
-            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
-        }
-        Ok(())
-    }
-
-    fn on_durable_snapshot(
-        &mut self,
-        node: NodeId,
-        last: EntryId,
-        compacted: LogIndex,
-    ) -> Result<(), Violation> {
-        self.if_disks_are_visible(monotonicity::on_durable_snapshot(&self.observed, node, last))?;
-        let link = snapshot_matches_log::committed_base(&self.observed, node, last)?;
-        let replaced = self.observed.persist_snapshot(node, last, compacted, link);
-        let consistent = self.crash_consistency.on_durable(&self.observed, node);
-        self.if_disks_are_visible(consistent)?;
-        if replaced {
-            self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
-            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
-        }
-        self.forget();
-        Ok(())
-    }
-
-    /// Forgets the entries that no log contains any more, once they are more than the rest: so each entry is moved once
-    /// on average.
-    fn forget(&mut self) {
-        let (base, end, floor) =
-            (self.observed.committed_log.base(), self.observed.committed_log.end(), self.observed.floor());
-        if floor.0 < base.0 + FORGET_MIN.max(end.0.saturating_sub(floor.0)) {
-            return;
-        }
-        self.observed.snapshots.forget_before(floor, |index| self.replicas_agree.at(index));
-        self.observed.forget_before(floor);
-        self.log_matching.forget_before(floor);
-        self.state_machine_safety.forget_before(floor);
-        self.replicas_agree.forget_before(floor);
-        self.exactly_once.forget_before(floor);
-        self.session_lifetime.forget_before(floor);
     }
 }
 

@@ -6,6 +6,7 @@ pub(super) mod hash_chain;
 pub(super) mod observed_configurations;
 pub(super) mod observed_snapshots;
 pub(super) mod observed_cluster;
+mod commit_quorums;
 mod observed_node;
 mod observed_state;
 pub(super) mod observed_committed_log;

@@ -11,11 +11,10 @@ use super::view_summary::ViewSummary;
 use crate::base::design::Design;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::property::Unchecked;
-use crate::base::quorums::{MAX_NODES, Quorum};
+use crate::base::quorums::MAX_NODES;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
-use seaworthy_core::quorum::JointMajority;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::sync::Arc;
@@ -36,7 +35,7 @@ pub(crate) struct ObservedCluster {
     /// Whether leaders show their followers; `None` until one with peers has committed an entry.
     pub(crate) shows_followers: Option<bool>,
     /// For each number of voters, the fewest votes with which a leader was elected.
-    fewest_votes: [u8; MAX_NODES as usize + 1],
+    pub(super) fewest_votes: [u8; MAX_NODES as usize + 1],
     /// The terms of the entries with which the run started, ascending.
     initial_terms: Vec<Term>,
     pub(crate) environment: ObservedEnvironment,
@@ -106,59 +105,6 @@ impl ObservedCluster {
         } else {
             None
         }
-    }
-
-    /// Whether the node has waited for its disk within the step to `view`, and needs no other node to commit.
-    pub(crate) fn decides_alone(&self, view: &View) -> bool {
-        self.design.blocking_sync && self.design.quorums.commits_alone(view.node, &view.membership.voters)
-    }
-
-    /// Whether the step to `view` first appends a configuration, and then commits older entries by its quorum alone. The leader
-    /// must have been free to make that change before the step, so that the commit cannot be what allows it.
-    pub(crate) fn commits_by_new_configuration(&self, view: &View) -> bool {
-        let node = self.node(view.node);
-        let (index, latest) = node.configurations.latest();
-        if node.appended_from.is_none_or(|first| index < first) || *view.membership != *latest {
-            return false;
-        }
-        let committed = node.last_view.commit;
-        let was_free = node.configurations.previous().is_some_and(|(before, _)| before <= committed)
-            && node.log.get(committed).map(|link| link.term) == self.leading_term(view);
-        let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
-        let holds = |voter| self.node(voter).has_held(view.commit, hash);
-        let has_quorum = |membership: &Membership| {
-            self.design.quorums.is_reached(Quorum::Commit, &membership.voters, holds)
-        };
-        was_free && has_quorum(latest) && !has_quorum(&node.membership)
-    }
-
-    /// Whether the step to `view` commits by the quorum of the configuration before the latest one alone. That may decide on the entries
-    /// before the change, as it could have done before the change was appended. A node that committed alone may also commit the
-    /// change, because each new quorum contains that node.
-    pub(crate) fn commits_by_old_configuration(&self, view: &View) -> bool {
-        let node = self.node(view.node);
-        let (index, latest) = node.configurations.latest();
-        let Some((before, previous)) = node.configurations.previous().filter(|_| view.commit <= index) else {
-            return false;
-        };
-        let quorums = &self.design.quorums;
-        let may_decide = (before..index).contains(&view.commit)
-            || index == view.commit && quorums.commits_alone(view.node, &previous.voters);
-        let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
-        let holds = |voter| self.node(voter).has_held(view.commit, hash);
-        let has_quorum =
-            |membership: &Membership| quorums.is_reached(Quorum::Commit, &membership.voters, holds);
-        may_decide && *node.membership == *latest && has_quorum(previous) && !has_quorum(latest)
-    }
-
-    /// Whether a commit quorum could be declared that these holders reach, and that overlaps the elections so far.
-    pub(crate) fn could_declare_commit_quorum(
-        &self,
-        voters: &JointMajority,
-        holds: impl Fn(NodeId) -> bool,
-    ) -> bool {
-        let votes = |half: &[NodeId]| usize::from(self.fewest_votes[half.len()]);
-        self.design.quorums.could_be_declared(Quorum::Commit, voters, holds, votes)
     }
 
     /// Whether `term` has a leader, and the vote is for that one or for none. Such a vote cannot elect a second leader.

@@ -1,0 +1,101 @@
+//! What is checked when a write becomes durable, and when a node starts from its disk.
+
+use super::Checkers;
+use super::general::crash_consistency::{self, DiskState};
+use super::observed::observed_cluster::BootState;
+use super::raft::{durability, leader_completeness, monotonicity, snapshot_matches_log, vote_once};
+use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact};
+use crate::base::property::Violation;
+use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+
+/// Old entries are forgotten only when there are at least this many.
+const FORGET_MIN: u64 = 256;
+
+impl Checkers {
+    pub(super) fn on_boot(
+        &mut self,
+        node: NodeId,
+        hard_state: HardStateFact,
+        snapshot: Option<SnapshotFact<'_>>,
+        log: &LogFacts,
+        initial: bool,
+    ) -> Result<(), Violation> {
+        let known = DiskState::of(self.observed.node(node));
+        let base = snapshot_matches_log::committed_base(&self.observed, node, log.base)?;
+        self.snapshot_progress.on_boot(&self.limits, node, snapshot.as_ref(), log);
+        if let Some(snapshot) = &snapshot {
+            let link = snapshot_matches_log::on_boot(&self.observed, node, snapshot)?;
+            self.observed.snapshots.insert(node, snapshot, link);
+        }
+        let booted = self.observed.boot(node, &BootState { hard_state, snapshot, log, base });
+        booted.map_err(|gap| crash_consistency::gap(node, gap))?;
+        if initial {
+            self.observed.record_initial_terms(log);
+            return self.log_matching.on_initial(&self.observed, node);
+        }
+        let consistent = self.crash_consistency.on_boot(&self.observed, node, known);
+        self.if_disks_are_visible(consistent)?;
+        self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
+        self.if_disks_are_visible(durability::on_loss(&self.observed, node))
+    }
+
+    pub(super) fn on_durable_hard_state(
+        &mut self,
+        node: NodeId,
+        hard_state: HardStateFact,
+    ) -> Result<(), Violation> {
+        self.if_disks_are_visible(monotonicity::on_durable(&self.observed, node, hard_state))?;
+        self.if_disks_are_visible(vote_once::on_durable(&self.observed, node, hard_state))?;
+        self.observed.persist_hard_state(node, hard_state);
+        let consistent = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistent)
+    }
+
+    pub(super) fn on_durable_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Violation> {
+        let end = self.observed.node(node).disk_log.end();
+        self.observed.persist_append(node, log).map_err(|gap| crash_consistency::gap(node, gap))?;
+        let consistent = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistent)?;
+        self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
+        if log.first_index() <= end.min(self.observed.committed_log.end()) {
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn on_durable_snapshot(
+        &mut self,
+        node: NodeId,
+        last: EntryId,
+        compacted: LogIndex,
+    ) -> Result<(), Violation> {
+        self.if_disks_are_visible(monotonicity::on_durable_snapshot(&self.observed, node, last))?;
+        let link = snapshot_matches_log::committed_base(&self.observed, node, last)?;
+        let replaced = self.observed.persist_snapshot(node, last, compacted, link);
+        let consistent = self.crash_consistency.on_durable(&self.observed, node);
+        self.if_disks_are_visible(consistent)?;
+        if replaced {
+            self.if_disks_are_visible(leader_completeness::on_disk(&self.observed, node))?;
+            self.if_disks_are_visible(durability::on_loss(&self.observed, node))?;
+        }
+        self.forget();
+        Ok(())
+    }
+
+    /// Forgets the entries that no log contains any more, once they are more than the rest: so each entry is moved once
+    /// on average.
+    fn forget(&mut self) {
+        let (base, end, floor) =
+            (self.observed.committed_log.base(), self.observed.committed_log.end(), self.observed.floor());
+        if floor.0 < base.0 + FORGET_MIN.max(end.0.saturating_sub(floor.0)) {
+            return;
+        }
+        self.observed.snapshots.forget_before(floor, |index| self.replicas_agree.at(index));
+        self.observed.forget_before(floor);
+        self.log_matching.forget_before(floor);
+        self.state_machine_safety.forget_before(floor);
+        self.replicas_agree.forget_before(floor);
+        self.exactly_once.forget_before(floor);
+        self.session_lifetime.forget_before(floor);
+    }
+}
