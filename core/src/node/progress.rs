@@ -168,6 +168,13 @@ impl Inflight {
         self.bytes += bytes;
     }
 
+    /// Removes the messages with entries after `last`. Only an injected bug takes any back.
+    pub(super) fn take_back(&mut self, last: LogIndex) {
+        while let Some((_, bytes)) = self.messages.pop_back_if(|(end, _)| last < *end) {
+            self.bytes -= bytes;
+        }
+    }
+
     /// Removes the messages whose entries have all arrived.
     fn acknowledge(&mut self, matched: LogIndex) {
         while let Some((_, bytes)) = self.messages.pop_front_if(|(last, _)| *last <= matched) {

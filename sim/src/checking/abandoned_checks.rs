@@ -49,7 +49,6 @@ impl Checkers {
     }
 
     /// The first switched-off rule whose violation has stopped checkers, and the properties that were not judged from then on.
-    #[cfg_attr(not(test), expect(dead_code, reason = "the report does not ask yet"))]
     pub(crate) fn abandoned(&self) -> Option<(&'static PropertyRule, Vec<Property>)> {
         let (rule, remaining) = self.abandoned_after.zip(self.without_raft_state.as_ref())?;
         let [before, after] = [self.system.shows, remaining.shows()].map(|shows| Declaration {

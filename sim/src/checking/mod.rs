@@ -380,7 +380,6 @@ impl Checkers {
     }
 
     /// The properties that were not judged, because leaders with peers have never shown their followers.
-    #[cfg_attr(not(test), expect(dead_code, reason = "the report does not ask yet"))]
     pub(crate) fn lacks_followers(&self) -> Vec<Property> {
         let is_missed = |property: &Property| {
             self.observed.shows_followers == Some(false) && !self.observed.unchecked.contains(*property)

@@ -3,7 +3,7 @@
 use super::super::Node;
 use super::super::progress::ProgressState;
 use super::super::role_state::State;
-use crate::effect::Effects;
+use crate::effect::{Effects, Send};
 use crate::injected_bug::{Bugs, NamedBug};
 use crate::message::{AppendOutcome, Body, Message};
 use crate::types::{EntryId, Instant, LogIndex, NodeId, Term};
@@ -30,7 +30,7 @@ impl<B: Bugs> Node<B> {
     /// After a step of a leader.
     pub(super) fn slow_down_followers(&mut self, now: Instant, effects: &mut Effects) {
         let backs_off = NamedBug::BackoffNeverCleared.is_in(self.bugs);
-        let State::Leader(leadership) = &self.state else { return };
+        let State::Leader(leadership) = &mut self.state else { return };
         if !backs_off && !NamedBug::SlowInstallationIgnored.is_in(self.bugs) {
             return;
         }
@@ -48,17 +48,27 @@ impl<B: Bugs> Node<B> {
                 slow.transfers.remove(&follower.node);
             }
         }
-        effects.sends.retain(|send| {
-            let has_entries =
-                matches!(&send.message.body, Body::AppendEntries { entries, .. } if !entries.is_empty());
-            let Some(next) = slow.backoffs.get_mut(&send.message.to).filter(|_| has_entries) else {
+        effects.sends.retain(|Send { message, .. }| {
+            let (Body::AppendEntries { prev, entries, .. }, Some(due_at), Some(follower)) =
+                (&message.body, slow.backoffs.get_mut(&message.to), leadership.follower_mut(message.to))
+            else {
                 return true;
             };
-            let is_due = *next <= now;
-            if is_due {
-                *next = now + BACKOFF;
+            if entries.is_empty() {
+                return true;
             }
-            is_due
+            if *due_at <= now {
+                *due_at = now + BACKOFF;
+                return true;
+            }
+            // As if the leader had not tried to send it.
+            follower.next = follower.next.min(prev.index.next());
+            match &mut follower.state {
+                ProgressState::Replicate { inflight } => inflight.take_back(prev.index),
+                ProgressState::Probe { sent, .. } => *sent = None,
+                ProgressState::Snapshot(_) | ProgressState::LostState => {}
+            }
+            false
         });
     }
 

@@ -31,9 +31,13 @@ impl<R: Replica> Judge<R> {
         let custom = switched_off
             .map(|property| (*property, Excuse::SwitchedOff))
             .chain(eventual.filter_map(|property| Some((*property, recovery.err()?))));
+        let abandoned = checkers.abandoned().into_iter().flat_map(|(_, properties)| properties);
+        let lacking = abandoned
+            .map(|property| (property, Excuse::BrokenRule))
+            .chain(checkers.lacks_followers().into_iter().map(|property| (property, Excuse::NoFollowers)));
         let is_violated =
             |property| matches!(stop, Stop::Violation(violation) if violation.property == property);
-        let excuses = built_in.chain(custom).filter(|(property, _)| !is_violated(*property));
+        let excuses = lacking.chain(built_in).chain(custom).filter(|(property, _)| !is_violated(*property));
         NotJudged::of_run(excuses, self.was_asked && !has_answer)
     }
 }
