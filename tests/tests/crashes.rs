@@ -80,5 +80,7 @@ fn a_test_names_the_run_that_crashed() {
         text.contains("overflow seed 7: CRASH") && text.ends_with("SEAWORTHY_SEED=7 cargo test\n"),
         "{text}"
     );
-    assert_eq!(shell(&folder, r#""$0" test calm.json 2>&1"#), (Some(0), String::new()));
+    let (code, text) = shell(&folder, r#""$0" test calm.json 2>&1"#);
+    assert_eq!((code, text.lines().count()), (Some(0), 1), "{text}");
+    assert!(text.starts_with("never judged: "), "{text}");
 }

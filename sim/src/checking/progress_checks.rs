@@ -67,7 +67,7 @@ impl Checkers {
         if environment.health.regrade(at, grades) {
             environment.on_change();
             if let Some(checker) = self.progress.answer_rate() {
-                checker.on_change(at);
+                checker.on_change(at, Excuse::FrequentFaults);
             }
             if let Some(checker) = &mut self.progress.requests_answered {
                 checker.on_change(at, &environment.health);
@@ -78,7 +78,7 @@ impl Checkers {
     pub(super) fn on_mishap(&mut self, mishap: Mishap, until: Time) {
         self.observed.environment.health.note(mishap, until);
         if let Some(checker) = self.progress.answer_rate().filter(|_| mishap.hosts().is_some()) {
-            checker.on_change(until);
+            checker.on_change(until, mishap.excuse());
         }
         if let Some(checker) = &mut self.progress.requests_answered {
             checker.on_mishap(mishap, until);

@@ -81,9 +81,13 @@ impl LastFault {
         self.until == Self::LASTS
     }
 
-    /// Whether it has been over for so long by `now`.
+    /// Whether it has been over for so long by `now`. No fault is to blame while the run is shorter than that.
     pub(crate) fn is_over_for(self, span: Span, now: Time) -> Result<(), Excuse> {
-        if self.until + span <= now { Ok(()) } else { Err(self.excuse) }
+        match now {
+            _ if self.until + span <= now => Ok(()),
+            _ if now < Time::ZERO + span => Err(Excuse::ShortRun),
+            _ => Err(self.excuse),
+        }
     }
 }
 

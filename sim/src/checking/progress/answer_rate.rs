@@ -66,7 +66,10 @@ impl AnswerRate {
     }
 
     /// A fault has begun or ended, or there was a mishap.
-    pub(crate) fn on_change(&mut self, at: Time) {
+    pub(crate) fn on_change(&mut self, at: Time, excuse: Excuse) {
+        if self.current.is_some() {
+            self.attempts.count(Err(excuse));
+        }
         self.before = self.before.or(self.current.filter(|period| WRITES <= period.writes));
         (self.current, self.changed_at) = (None, self.changed_at.max(at));
     }
@@ -153,7 +156,7 @@ mod tests {
             [(&Grades::healthy(), 0..200, 10, 4), (&down, 200..300, 10, 4), (after, 300..end, interval, wait)]
         {
             health.regrade(Time(times.start), grades);
-            checker.on_change(Time(times.start));
+            checker.on_change(Time(times.start), Excuse::FrequentFaults);
             for at in times.step_by(interval as usize) {
                 let (node, token, client) = (NodeId::new(1), Token(at), ClientId(1));
                 checker.on_request(ClientRequest {

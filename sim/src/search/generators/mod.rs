@@ -22,6 +22,7 @@ pub(crate) mod tests;
 
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::declaration::Declaration;
+use crate::base::design::Design;
 use crate::base::fault::FaultKind;
 use crate::engine::specification::TestedApplication;
 use crate::scenario::{Scenario, SystemDescription};
@@ -225,7 +226,10 @@ static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     let commands = Arc::new(Store::specification());
     SystemDescription::new(
         "a Raft with all features".into(),
-        Declaration::new(Capabilities::FULL_RAFT),
+        Declaration {
+            design: Design::new().recovers_answer_rate(),
+            ..Declaration::new(Capabilities::FULL_RAFT)
+        },
         Vec::new(),
         commands,
     )

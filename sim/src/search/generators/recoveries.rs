@@ -11,8 +11,6 @@ use crate::scenario::model::{Action, CommandName, Distribution, ReadModeName, Wo
 use crate::scenario::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
-    // Most variations begin a fault that lasts.
-    script.variations = None;
     let nodes = script.draw.of(&[(3, 5), (5, 1)]);
     script.cluster_of(nodes, 100);
     script.choose(&[PreVote(OneIn(2)), HeartbeatMillis(&[(20, 1), (30, 2)])]);

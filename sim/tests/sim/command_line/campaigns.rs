@@ -39,7 +39,7 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     // A round has one seed of each file and one of the mix.
     let order = Vec::from_iter(order);
     assert_eq!(order[..4], ["fai0", "mes0", "fai0", "tra0"]);
-    assert_eq!(order[100..], ["sta34", "sta35", "fai1", "fai1"]);
+    assert_eq!(order[100..], ["sta33", "sta34", "fai1", "fai1"]);
     assert_eq!(summary(&in_turns), summary(&directory.run(sweep)));
 }
 

@@ -33,8 +33,12 @@ fn a_sweep_names_what_none_of_its_runs_has_judged_and_counts_the_rest() {
     );
     let line =
         "answer_rate, catch_up, election_progress, leader_stability, node_availability (lost messages)";
-    directory.run("run lossy.json --seed 0").expect(0, &format!("  not judged {line}\n"));
-    directory.run("sweep lossy.json --seeds 2").expect(0, &format!("never judged: {line}\n"));
+    for (command, title) in
+        [("run lossy.json --seed 0", "not judged"), ("sweep lossy.json --seeds 2", "never judged:")]
+    {
+        let text = Vec::from_iter(directory.run(command).stdout.split_whitespace()).join(" ");
+        assert!(text.contains(&format!("{title} {line}")), "{text}");
+    }
     directory
         .run("sweep lossy.json --seeds 2 --format junit")
         .expect(0, r#"<property name="catch_up.lost_messages" value="2"/>"#)

@@ -164,7 +164,7 @@ fn a_program_that_does_not_answer_hello_is_refused_with_the_reason() {
         (hello(r#""protocol":1,"features":["snapshot"]"#), "features[0]: unknown variant `snapshot`"),
         (hello(r#""protocol":1,"min_voters":0"#), "from 1 to 15"),
         (hello(r#""protocol":1,"min_voters":16"#), "from 1 to 15"),
-        (hello(r#""protocol":1,"unchecked":["order"]"#), "cannot be unchecked"),
+        (hello(r#""protocol":1,"unchecked":["no_panic"]"#), "cannot be unchecked"),
         (hello(r#""protocol":1,"unsupported_faults":["rain"]"#), "unknown fault `rain`"),
     ] {
         Seaworthy::new().expect(&system, "sweep", 2, &[reason]);

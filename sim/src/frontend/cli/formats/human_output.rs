@@ -120,12 +120,27 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
 
 /// Prints a title and a list of items, in lines of at most 80 columns.
 pub(crate) fn list(output: &mut Output, style: Style, title: &str, items: &[String]) -> io::Result<()> {
+    let comma = |position: usize| if position + 1 < items.len() { "," } else { "" };
+    wrapped_row(
+        output,
+        style,
+        title,
+        items.iter().enumerate().map(|(position, item)| format!("{item}{}", comma(position))),
+    )
+}
+
+/// Prints a title and the parts of a text, with a space or a line break before each.
+pub(crate) fn wrapped_row(
+    output: &mut Output,
+    style: Style,
+    title: &str,
+    parts: impl Iterator<Item = impl std::fmt::Display>,
+) -> io::Result<()> {
     let indent = title.len();
     let mut line = format!("{style}{title}{style:#}");
     let mut width = indent;
-    for (position, item) in items.iter().enumerate() {
-        let comma = if position + 1 < items.len() { "," } else { "" };
-        let item = format!(" {item}{comma}");
+    for part in parts {
+        let item = format!(" {part}");
         if width + item.len() > 80 {
             output.line(&line)?;
             line = " ".repeat(indent);

@@ -250,7 +250,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[],
         "a follower that was silent once gets one message with entries in 200 ms, for the rest of the term",
         "openraft#1723",
-        NO_PROGRESS,
+        &[P::ANSWER_RATE, P::Liveness, P::Availability, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP],
         3,
     ),
 ];
