@@ -57,7 +57,8 @@ impl File {
 
 /// Parses sixteen hexadecimal digits.
 fn parse_number(digits: &str) -> Option<u64> {
-    let canonical = digits.len() == 16 && digits.bytes().all(|digit| b"0123456789abcdef".contains(&digit));
+    let canonical =
+        digits.len() == 16 && digits.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'));
     u64::from_str_radix(digits, 16).ok().filter(|_| canonical)
 }
 

@@ -83,7 +83,8 @@ impl ElectionTimer {
 /// The shortest timeout for a disk whose writes take `write_time`, and by how much a timeout may exceed it.
 fn timeouts(write_time: Duration, config: &Config) -> (Duration, Duration) {
     // The disk may be fast again, and an idle cluster has no write that would show it.
-    let write_time = write_time.min(4 * config.election_timeout_max);
-    let spread = config.election_timeout_max.saturating_sub(config.election_timeout_min);
+    let longest = config.election_timeout_max;
+    let write_time = if write_time <= longest { write_time } else { write_time.min(4 * longest) };
+    let spread = longest.saturating_sub(config.election_timeout_min);
     (config.election_timeout_min + write_time, spread + 4 * write_time)
 }

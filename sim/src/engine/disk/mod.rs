@@ -115,7 +115,7 @@ impl Settings {
     fn storage<R: Replica>(&self, durable: &R::DurableState) -> Option<FaultyStorage<R>> {
         let Self { identity, journal_config, bugs, .. } = *self;
         let sector_size = usize::try_from(journal_config.sector_size).expect("a sector fits into memory");
-        let format = R::format(identity, journal_config, bugs, durable).filter(|_| self.files)?;
+        let format = self.files.then(|| R::format(identity, journal_config, bugs, durable))??;
         Some(FaultyStorage::new(format, sector_size))
     }
 }
