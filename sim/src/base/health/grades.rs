@@ -41,6 +41,8 @@ pub(crate) struct Grades {
     pub(crate) hosts: Vec<(HostGrade, Span)>,
     /// Each with the usual longest time of a message; by sender, then receiver.
     pub(crate) links: Vec<(LinkGrade, Span)>,
+    /// Whether `links` is known to be as it was in the last grades.
+    pub(crate) has_same_links: bool,
     /// The hosts at which something has just happened that no grade shows, such as a jump of the clock.
     pub(crate) touched: Nodes,
     /// Whether a leader has no lasting reason to lose its leadership.
@@ -127,6 +129,7 @@ impl Grades {
         Self {
             hosts: (0..nodes).map(|place| (host(place), Span::ZERO)).collect(),
             links: (0..nodes * nodes).map(|place| (link(place / nodes, place % nodes), Span::ZERO)).collect(),
+            has_same_links: false,
             touched: Nodes::MAX,
             is_calm: environment.undisturbed_since.is_some(),
         }

@@ -135,7 +135,8 @@ impl Health {
             self.were_slow |= Nodes::from(grade.excuse() == Some(Excuse::SlowHost)) << place;
             any |= has_changed;
         }
-        for (link, &(grade, latency)) in self.links.iter_mut().zip(&grades.links) {
+        let links = if grades.has_same_links { &[][..] } else { &grades.links };
+        for (link, &(grade, latency)) in self.links.iter_mut().zip(links) {
             let has_changed = (link.grade.excuse(), link.duration) != (grade.excuse(), latency);
             link.regrade(at, (grade, latency), grade.excuse(), has_changed);
             any |= has_changed;
@@ -216,6 +217,13 @@ impl Health {
         let of_end =
             |from, to| self.hosts[position(from)].changed_at.max(self.links[self.place(from, to)].changed_at);
         of_end(one, other).max(of_end(other, one))
+    }
+
+    /// Whether the [last event](Health::last_event) of these nodes has been over for so long by `now`.
+    pub(crate) fn is_steady_for(&self, set: Nodes, span: Span, now: Time) -> Result<(), Excuse> {
+        // Most runs are too short, and need no look at their links.
+        LastFault::default().is_over_for(span, now)?;
+        self.last_event(set).is_over_for(span, now)
     }
 
     /// The last fault, mishap or change of these hosts and the links between them.

@@ -6,6 +6,7 @@ impl Grades {
         Self {
             hosts: vec![(HostGrade::Reliable, Span(1)); 3],
             links: vec![(LinkGrade::Reliable, Span(1)); 9],
+            has_same_links: false,
             touched: 0,
             is_calm: true,
         }

@@ -121,14 +121,16 @@ impl AnswerRate {
 
     fn begin_period(&mut self, at: Time, health: &Health) {
         let recovery = if self.before.is_some() { self.settings.timeouts(TIMEOUTS) } else { Span::ZERO };
-        let round_trip = health.round_trip(health.nodes());
-        let is_comparable = self.before.is_none_or(|before| round_trip <= before.round_trip);
-        let is_steady = health.last_event(health.nodes()).is_over_for(recovery, at);
-        if let Err(excuse) = is_steady.and(if is_comparable { Ok(()) } else { Err(Excuse::SlowLink) }) {
-            self.attempts.count(Err(excuse));
+        let round_trip = health.is_steady_for(health.nodes(), recovery, at).and_then(|()| {
+            let round_trip = health.round_trip(health.nodes());
+            let is_comparable = self.before.is_none_or(|before| round_trip <= before.round_trip);
+            if is_comparable { Ok(round_trip) } else { Err(Excuse::SlowLink) }
+        });
+        let Ok(round_trip) = round_trip else {
+            self.attempts.count(round_trip.map(drop));
             self.next_attempt = at + self.settings.timeout;
             return;
-        }
+        };
         // Each write may wait for a round trip of every other client.
         let explained = round_trip.0.saturating_mul(u64::from(self.settings.clients) + 2);
         let usual = self.before.map_or(0, |before| SLOWDOWN * (before.waits / before.writes));

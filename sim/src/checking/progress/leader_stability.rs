@@ -39,7 +39,9 @@ impl LeaderStability {
     ) -> Result<(), Violation> {
         if self.next_attempt <= at && view.role == Role::Leader && self.attempts.are_needed() {
             self.next_attempt = at + Span(self.settling.0 / 10);
-            self.attempts.count(last_disturbance(observed).is_over_for(self.settling, at));
+            let is_long = LastFault::default().is_over_for(self.settling, at);
+            self.attempts
+                .count(is_long.and_then(|()| last_disturbance(observed).is_over_for(self.settling, at)));
         }
         check(observed, view, at, self.settling)
     }

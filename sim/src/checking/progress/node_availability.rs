@@ -181,17 +181,19 @@ impl NodeAvailability {
         if !self.is_member(id, health) {
             return Err(Excuse::NoOccasion);
         }
-        let everywhere = health.last_event(health.responding).max(LastFault::change(health.changed_at));
-        let Some(leader) = self.leader_with_quorum(&self.nodes[position(id)], health) else {
-            return everywhere.is_over_for(span, at);
+        let everywhere = || {
+            health.is_steady_for(health.responding, span, at)?;
+            LastFault::change(health.changed_at).is_over_for(span, at)
         };
-        let is_steady =
-            |other| health.last_event(only(id) | only(leader) | only(other)).is_over_for(span, at);
+        let Some(leader) = self.leader_with_quorum(&self.nodes[position(id)], health) else {
+            return everywhere();
+        };
+        let is_steady = |other| health.is_steady_for(only(id) | only(leader) | only(other), span, at);
         is_steady(leader)?;
         let steady = those_of(self.followers_of(leader, health), |other| is_steady(other).is_ok());
         let has_quorum =
             is_quorum(&self.quorums, Quorum::Both, &self.nodes[position(leader)].membership, steady);
-        if has_quorum { Ok(()) } else { everywhere.is_over_for(span, at) }
+        if has_quorum { Ok(()) } else { everywhere() }
     }
 
     fn followers_of(&self, leader: NodeId, health: &Health) -> Nodes {

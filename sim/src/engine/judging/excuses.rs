@@ -23,7 +23,7 @@ impl<R: Replica> Judge<R> {
                 property if row.is_eventual || property == Property::Liveness => recovery,
                 property => checkers.was_judged(property)?,
             };
-            Some((row.property, result.err()?))
+            Some((row.name, result.err()?))
         });
         let switched_off =
             declaration.unchecked.by_user.iter().filter(|property| property.custom_name().is_some());
@@ -35,9 +35,14 @@ impl<R: Replica> Judge<R> {
         let lacking = abandoned
             .map(|property| (property, Excuse::BrokenRule))
             .chain(checkers.lacks_followers().into_iter().map(|property| (property, Excuse::NoFollowers)));
-        let is_violated =
-            |property| matches!(stop, Stop::Violation(violation) if violation.property == property);
-        let excuses = lacking.chain(built_in).chain(custom).filter(|(property, _)| !is_violated(*property));
+        let named = |(property, excuse): (Property, Excuse)| (property.name(), excuse);
+        let violated =
+            if let Stop::Violation(violation) = stop { Some(violation.property.name()) } else { None };
+        let excuses = lacking
+            .map(named)
+            .chain(built_in)
+            .chain(custom.map(named))
+            .filter(|(name, _)| Some(*name) != violated);
         NotJudged::of_run(excuses, self.was_asked && !has_answer)
     }
 }

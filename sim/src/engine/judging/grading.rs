@@ -60,7 +60,8 @@ impl Grading {
     /// Grades all hosts and links as they are at `at`.
     fn grade<R: Replica>(&mut self, run: &Situation<'_, R>, at: Time) {
         // A blocking sync also holds up the links to its host.
-        if self.links_due_at <= at || run.declaration.design.blocking_sync {
+        self.grades.has_same_links = at < self.links_due_at && !run.declaration.design.blocking_sync;
+        if !self.grades.has_same_links {
             self.grade_links(run, at);
         }
         let point_ends = run.effects.fault_points.triggers.iter().map(|trigger| trigger.times.end);
@@ -265,6 +266,7 @@ impl<R: Replica> Situation<'_, R> {
     }
 
     /// Whether a message may wait too long behind the blocking syncs of a node: one for each client, and a few more.
+    #[inline]
     fn is_held_up_by_disk(&self, host: &Host<R>, limits: &Thresholds) -> bool {
         if !self.declaration.design.blocking_sync {
             return false;

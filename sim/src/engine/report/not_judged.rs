@@ -1,22 +1,25 @@
 //! The properties that a run or a sweep has not judged, and why.
 
 use crate::base::excuse::Excuse;
-use crate::base::property::Property;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most names that a line has for one excuse.
 const NAMES_MAX: usize = 8;
+
+/// The name of a property.
+type Name = Cow<'static, str>;
 
 /// The excuses of one run, or their sums. Properties that do not apply to the system are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct NotJudged {
     /// For each property, the number of runs that have not judged it, by excuse.
     #[serde(rename = "not_judged", default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) excuses: BTreeMap<String, BTreeMap<Excuse, u64>>,
+    pub(crate) excuses: BTreeMap<Name, BTreeMap<Excuse, u64>>,
     /// The properties that no run has judged; `None` without any run.
     #[serde(rename = "never_judged", default, skip_serializing_if = "Option::is_none")]
-    never: Option<BTreeSet<String>>,
+    never: Option<BTreeSet<Name>>,
     /// The runs in which clients have asked, and none got an answer.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub(crate) runs_without_answer: u64,
@@ -28,11 +31,11 @@ fn is_zero(count: &u64) -> bool {
 
 impl NotJudged {
     /// Those of one run. Of several excuses for a property, the first counts.
-    pub(crate) fn of_run(excuses: impl Iterator<Item = (Property, Excuse)>, lacks_answer: bool) -> Self {
+    pub(crate) fn of_run(excuses: impl Iterator<Item = (&'static str, Excuse)>, lacks_answer: bool) -> Self {
         let (mut all, mut never) = (BTreeMap::new(), BTreeSet::new());
-        for (property, excuse) in excuses {
-            if never.insert(property.name().to_owned()) {
-                all.entry(property.name().to_owned()).or_insert_with(BTreeMap::new).insert(excuse, 1);
+        for (name, excuse) in excuses {
+            if never.insert(Cow::Borrowed(name)) {
+                all.entry(Cow::Borrowed(name)).or_insert_with(BTreeMap::new).insert(excuse, 1);
             }
         }
         Self { excuses: all, never: Some(never), runs_without_answer: lacks_answer.into() }
@@ -57,7 +60,7 @@ impl NotJudged {
     fn never(&self) -> impl Iterator<Item = (&str, Excuse)> {
         self.never.iter().flatten().filter_map(|name| {
             let (excuse, _) = self.excuses.get(name)?.iter().max_by_key(|(_, count)| **count)?;
-            Some((name.as_str(), *excuse))
+            Some((name.as_ref(), *excuse))
         })
     }
 
@@ -82,12 +85,12 @@ mod tests {
 
     #[test]
     fn a_sweep_names_what_no_run_has_judged_and_counts_every_excuse() {
-        let run = |excuses: &[(Property, Excuse)]| NotJudged::of_run(excuses.iter().copied(), false);
+        let run = |excuses: &[(&'static str, Excuse)]| NotJudged::of_run(excuses.iter().copied(), false);
         let mut sweep = NotJudged::default();
-        sweep.add(&run(&[(Property::CATCH_UP, Excuse::CutLink), (Property::Availability, Excuse::NoQuorum)]));
+        sweep.add(&run(&[("catch_up", Excuse::CutLink), ("availability", Excuse::NoQuorum)]));
         assert_eq!(sweep.text().unwrap(), "catch_up (a cut link); availability (no working quorum)");
         sweep.add(&NotJudged::default());
-        (0..2).for_each(|_| sweep.add(&run(&[(Property::CATCH_UP, Excuse::ShortRun)])));
+        (0..2).for_each(|_| sweep.add(&run(&[("catch_up", Excuse::ShortRun)])));
         assert_eq!(sweep.text().unwrap(), "catch_up (too short a run)");
         assert_eq!(
             serde_json::to_string(&sweep).unwrap(),
