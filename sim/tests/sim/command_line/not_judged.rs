@@ -54,6 +54,19 @@ fn a_property_that_is_switched_off_or_ruled_out_is_not_judged() {
 }
 
 #[test]
+fn the_checkers_that_rely_on_a_broken_rule_are_not_judged() {
+    let directory = TestDirectory::new();
+    let bundled =
+        seaworthy_sim::scenario::bundled().iter().find(|file| file.stem() == "read-index-raises-commit");
+    let mut scenario: Value = serde_json::from_str(bundled.unwrap().text).unwrap();
+    scenario["expect"] = json!([]);
+    std::fs::write(directory.path("broken.json"), scenario.to_string()).unwrap();
+    let run = result(&directory, "run broken.json --seed 0 --harms-only --without state_machine_safety");
+    assert_eq!(run["not_judged"]["durability"], json!({"broken_rule": 1}));
+    assert_eq!(run["not_judged"]["election_safety"], json!({"switched_off": 1}));
+}
+
+#[test]
 fn a_run_in_which_no_client_got_an_answer_says_so() {
     let directory = TestDirectory::new();
     scenario(&directory, "deaf", json!({"network": {"client_loss": 1}, "liveness": {"check": false}}));

@@ -109,3 +109,10 @@ fn the_scenario_of_new_passes_with_what_the_system_declares() {
         assert!(!text.contains("warning"), "{text}");
     }
 }
+
+#[test]
+fn a_raft_that_shows_no_followers_is_told_what_goes_unjudged() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let excuses = [r#""lost_disks":{"no_followers":1}"#, r#""match_soundness":{"no_followers":1}"#];
+    seaworthy.expect(&broken(""), "run elections/first-election --seed 0 --format json", 0, &excuses);
+}
