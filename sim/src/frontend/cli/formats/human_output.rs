@@ -1,5 +1,6 @@
 //! Text for people, in at most 80 columns.
 
+use super::rows::list;
 pub(crate) use crate::base::short_text::grouped;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, headline, run_identity};
@@ -116,40 +117,6 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
         0 => Ok(()),
         more => output.line(format_args!("{UNSURE}undecided:{UNSURE:#} and {}", counted(more, "other"))),
     }
-}
-
-/// Prints a title and a list of items, in lines of at most 80 columns.
-pub(crate) fn list(output: &mut Output, style: Style, title: &str, items: &[String]) -> io::Result<()> {
-    let comma = |position: usize| if position + 1 < items.len() { "," } else { "" };
-    wrapped_row(
-        output,
-        style,
-        title,
-        items.iter().enumerate().map(|(position, item)| format!("{item}{}", comma(position))),
-    )
-}
-
-/// Prints a title and the parts of a text, with a space or a line break before each.
-pub(crate) fn wrapped_row(
-    output: &mut Output,
-    style: Style,
-    title: &str,
-    parts: impl Iterator<Item = impl std::fmt::Display>,
-) -> io::Result<()> {
-    let indent = title.len();
-    let mut line = format!("{style}{title}{style:#}");
-    let mut width = indent;
-    for part in parts {
-        let item = format!(" {part}");
-        if width + item.len() > 80 {
-            output.line(&line)?;
-            line = " ".repeat(indent);
-            width = indent;
-        }
-        width += item.len();
-        line.push_str(&item);
-    }
-    output.line(line)
 }
 
 /// One line of the trace. Changes of role are in colour.

@@ -1,6 +1,7 @@
 //! Marks and fault points for people, and the warnings about parts of a scenario that had no effect.
 
-use super::human_output::{grouped, list};
+use super::human_output::grouped;
+use super::rows::list;
 use crate::base::short_text::printable;
 use crate::engine::report::Reached;
 use crate::frontend::cli::terminal::output::{FAINT, Output, Style, UNSURE, is_quiet, print_diagnostics};

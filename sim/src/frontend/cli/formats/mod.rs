@@ -3,6 +3,7 @@
 pub(super) mod human_output;
 pub(super) mod marks_output;
 pub(super) mod not_judged_output;
+mod rows;
 pub(super) mod sweep_coverage;
 pub(super) mod failure;
 #[cfg(feature = "cli")]

@@ -1,6 +1,7 @@
 //! What an "ok" does not cover, for people.
 
-use super::human_output::{counted, wrapped_row};
+use super::human_output::counted;
+use super::rows::wrapped_row;
 use crate::engine::report::{RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet};
 use crate::search::sweep::Summary;

@@ -1,6 +1,7 @@
 //! `seaworthy sweep --coverage`: what the runs covered, as a table and lists.
 
-use super::human_output::{grouped, list};
+use super::human_output::grouped;
+use super::rows::list;
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_raft};
 use crate::search::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
 use comfy_table::presets::NOTHING;
