@@ -31,6 +31,7 @@ use seaworthy_core::Application;
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::state_machine::{Outcome, Request};
 use seaworthy_core::types::{Bytes, NodeId, Token};
+use std::sync::LazyLock;
 
 /// An effect that a client asks for.
 pub(crate) enum ClientEffect<A: Application> {
@@ -111,12 +112,17 @@ struct Context<'a, A: Application> {
 /// The shortest time between two requests of one client, so that virtual time advances even if replies take no time.
 const MIN_PAUSE: Span = Span::micros(1);
 
+/// The workload of a scenario. Without one, the clients of the timeline have the default settings.
+fn workload_of(scenario: &Scenario) -> &Workload {
+    static DEFAULT: LazyLock<Workload> = LazyLock::new(Workload::default);
+    scenario.workload.as_ref().unwrap_or_else(|| &DEFAULT)
+}
+
 impl<A: Application> Clients<A> {
     /// The clients of the scenario's workload: first the ordinary ones, then sticky writers, then sticky readers.
     /// Clients that only the timeline uses are created at their first operation.
     pub(crate) fn new(scenario: &Scenario, commands: Box<dyn CommandSource<A>>) -> Self {
-        let idle = Workload::default();
-        let workload = scenario.workload.as_ref().unwrap_or(&idle);
+        let workload = workload_of(scenario);
         let shared = Shared {
             nodes: (1..=scenario.cluster.servers()).map(NodeId::new).collect(),
             has_sessions: true,

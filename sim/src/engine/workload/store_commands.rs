@@ -6,7 +6,7 @@ use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::SortedMap;
-use crate::scenario::model::{Action, Scenario, TimelineEvent, Workload};
+use crate::scenario::model::{Action, Scenario, TimelineEvent};
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::types::Bytes;
 use std::collections::BTreeSet;
@@ -29,7 +29,7 @@ impl StoreCommands {
             _ => None,
         };
         Self {
-            generator: Generator::new(scenario.workload.as_ref().unwrap_or(&Workload::default())),
+            generator: Generator::new(super::workload_of(scenario)),
             open: SortedMap::new(),
             timeline_keys: tree_of(scenario.timeline.iter().filter_map(key_of)),
         }
