@@ -14,22 +14,25 @@ impl ObservedCluster {
     }
 
     /// Whether the step to `view` first appends a configuration, and then commits older entries by its quorum alone. The leader
-    /// must have been free to make that change before the step, so that the commit cannot be what allows it.
+    /// must have been free to make that change without this quorum: before the step, or once the old quorum has committed the
+    /// configuration before it.
     pub(crate) fn commits_by_new_configuration(&self, view: &View) -> bool {
         let node = self.node(view.node);
         let (index, latest) = node.configurations.latest();
         if node.appended_from.is_none_or(|first| index < first) || *view.membership != *latest {
             return false;
         }
-        let committed = node.last_view.commit;
-        let was_free = node.configurations.previous().is_some_and(|(before, _)| before <= committed)
-            && node.log.get(committed).map(|link| link.term) == self.leading_term(view);
-        let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
-        let holds = |voter| self.node(voter).has_held(view.commit, hash);
-        let has_quorum = |membership: &Membership| {
+        let has_quorum = |membership: &Membership, index| {
+            let holds =
+                |voter| node.log.get(index).is_some_and(|link| self.node(voter).has_held(index, link.hash));
             self.design.quorums.is_reached(Quorum::Commit, &membership.voters, holds)
         };
-        was_free && has_quorum(latest) && !has_quorum(&node.membership)
+        let Some((before, _)) = node.configurations.previous() else { return false };
+        let committed = before.max(node.last_view.commit);
+        let was_free = node.log.get(committed).map(|link| link.term) == self.leading_term(view)
+            && (committed == node.last_view.commit
+                || before < view.commit && has_quorum(&node.membership, before));
+        was_free && has_quorum(latest, view.commit) && !has_quorum(&node.membership, view.commit)
     }
 
     /// Whether the step to `view` commits by the quorum of the configuration before the latest one alone. That may decide on the entries

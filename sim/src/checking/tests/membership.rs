@@ -254,6 +254,32 @@ fn a_follower_may_keep_its_configuration_until_it_has_loaded_a_snapshot() {
     cluster.assert_violation(MembershipSafety, "n3@1 uses voters n1, n2, n3");
 }
 
+/// The joint configuration is at index 2. Entry 3 is only on a quorum of the next configuration.
+#[test]
+fn one_step_may_commit_a_joint_configuration_leave_it_and_commit_by_the_new_quorum() {
+    let found = |has_joint_quorum: bool| {
+        let mut cluster = ScriptedCluster::new(4);
+        cluster.elect(1, &[2, 3]);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.catch_up(1, 3);
+        cluster.commit(1, 1);
+        cluster.reconfigure(1, &joint([1, 2, 3], [1, 2, 3, 4]));
+        if has_joint_quorum {
+            cluster.catch_up(1, 3);
+        }
+        cluster.propose(1);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.node(1).commit = 3;
+        cluster.reconfigure(1, &voters([1, 2, 3]));
+        cluster.crash(1, 0);
+        cluster.boot(1);
+        cluster.found().map(|found| found.property)
+    };
+    assert_eq!([true, false].map(found), [None, Some(CommitJustified)]);
+}
+
 #[test]
 fn a_configuration_counts_in_the_step_that_appends_it_if_the_change_was_allowed_before() {
     let changes_and_commits = |has_own_commit: bool, is_changing: bool, next: Membership| {
