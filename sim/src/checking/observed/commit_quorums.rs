@@ -5,7 +5,7 @@ use crate::base::observation::View;
 use crate::base::quorums::Quorum;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::JointMajority;
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{LogIndex, NodeId};
 
 impl ObservedCluster {
     /// Whether the node has waited for its disk within the step to `view`, and needs no other node to commit.
@@ -22,10 +22,8 @@ impl ObservedCluster {
         if node.appended_from.is_none_or(|first| index < first) || *view.membership != *latest {
             return false;
         }
-        let has_quorum = |membership: &Membership, index| {
-            let holds =
-                |voter| node.log.get(index).is_some_and(|link| self.node(voter).has_held(index, link.hash));
-            self.design.quorums.is_reached(Quorum::Commit, &membership.voters, holds)
+        let has_quorum = |membership, index| {
+            self.has_commit_quorum(membership, index, node.log.get(index).map(|link| link.hash))
         };
         let Some((before, _)) = node.configurations.previous() else { return false };
         let committed = before.max(node.last_view.commit);
@@ -48,10 +46,14 @@ impl ObservedCluster {
         let may_decide = (before..index).contains(&view.commit)
             || index == view.commit && quorums.commits_alone(view.node, &previous.voters);
         let hash = node.log.get(view.commit).expect("a commit index lies within the log").hash;
-        let holds = |voter| self.node(voter).has_held(view.commit, hash);
-        let has_quorum =
-            |membership: &Membership| quorums.is_reached(Quorum::Commit, &membership.voters, holds);
+        let has_quorum = |membership| self.has_commit_quorum(membership, view.commit, Some(hash));
         may_decide && *node.membership == *latest && has_quorum(previous) && !has_quorum(latest)
+    }
+
+    /// Whether a commit quorum of `membership` has held the log up to `index` with this hash. Nobody holds a log without one.
+    fn has_commit_quorum(&self, membership: &Membership, index: LogIndex, hash: Option<u64>) -> bool {
+        let holds = |voter| hash.is_some_and(|hash| self.node(voter).has_held(index, hash));
+        self.design.quorums.is_reached(Quorum::Commit, &membership.voters, holds)
     }
 
     /// Whether a commit quorum could be declared that these holders reach, and that overlaps the elections so far.
