@@ -7,6 +7,12 @@ use seaworthy_core::types::NodeId;
 /// A set of nodes: bit n - 1 stands for node n.
 pub(crate) type Nodes = u32;
 
+/// The place of a node in a list of all nodes, which is also its bit in a set.
+#[inline]
+pub(crate) fn position(node: NodeId) -> usize {
+    usize::try_from(node.get() - 1).expect("a cluster is small")
+}
+
 /// The set of this node alone.
 pub(crate) fn only(node: NodeId) -> Nodes {
     1 << (node.get() - 1)

@@ -1,6 +1,7 @@
 //! The simulated machine of one node: its disk, clock and timer, and the messages that wait for the disk.
 
 use crate::base::history::ClientId;
+pub(crate) use crate::base::node_sets::position;
 use crate::base::observation::{EntryFact, LogFacts, View};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
@@ -167,12 +168,6 @@ impl Timer {
 pub(crate) fn base_sync(scenario: &Scenario, node: NodeId) -> Sampler {
     let own = scenario.disk.nodes.iter().find(|disk| disk.node == node.get());
     Sampler::from(own.map_or(&scenario.disk.sync, |disk| &disk.sync))
-}
-
-/// The index of a node in a list of all nodes: nodes are numbered from 1.
-#[inline]
-pub(crate) fn position(node: NodeId) -> usize {
-    usize::try_from(node.get() - 1).expect("a cluster is small")
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ pub(crate) use grades::{Grades, HostGrade, LinkGrade, Mishap};
 pub(crate) use thresholds::Thresholds;
 
 use crate::base::excuse::Excuse;
-use crate::base::node_sets::{Nodes, members, only};
+use crate::base::node_sets::{Nodes, members, only, position};
 use crate::base::observation::Environment;
 use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
@@ -289,8 +289,4 @@ impl Health {
     fn place(&self, from: NodeId, to: NodeId) -> usize {
         position(from) * self.hosts.len() + position(to)
     }
-}
-
-fn position(node: NodeId) -> usize {
-    node.get() as usize - 1
 }

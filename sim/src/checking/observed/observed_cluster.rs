@@ -19,7 +19,8 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::sync::Arc;
 
-pub(crate) use super::observed_node::{ObservedNode, position};
+pub(crate) use super::observed_node::ObservedNode;
+pub(crate) use crate::base::node_sets::position;
 
 /// The cluster as the facts describe it.
 #[derive(Clone, Debug)]

@@ -5,6 +5,7 @@ use super::nodes_by_term::NodesByTerm;
 use super::observed_configurations::MembershipHistory;
 use super::observed_state::ObservedState;
 use super::view_summary::ViewSummary;
+use crate::base::node_sets::position;
 use crate::base::observation::{HardStateFact, knows_of_removal};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
@@ -164,9 +165,4 @@ impl ObservedNode {
     pub(crate) fn matched(&self, follower: NodeId) -> LogIndex {
         self.matched[position(follower)]
     }
-}
-
-/// The position of a node in a `Vec` with one item per node.
-pub(crate) fn position(node: NodeId) -> usize {
-    usize::try_from(node.get() - 1).expect("a cluster is small")
 }
