@@ -137,7 +137,7 @@
 mod base;
 mod interface;
 mod checking;
-pub mod scenario;
+mod scenarios;
 mod engine;
 mod systems;
 mod output;
@@ -154,7 +154,7 @@ pub use interface::{custom_property, replica};
 pub use output::link;
 pub use output::{explanation, viewer};
 pub use released::documented_modules::{
-    artifact, fault, observation, property, report, run, shrink, swarm, sweep,
+    artifact, fault, observation, property, report, run, scenario, shrink, swarm, sweep,
 };
 pub use systems::builtin::raft_replica;
 #[cfg(feature = "process")]

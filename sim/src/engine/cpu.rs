@@ -6,7 +6,7 @@
 
 use crate::base::time::Span;
 use crate::interface::replica::Work;
-use crate::scenario::model::Cpus;
+use crate::scenarios::model::Cpus;
 use seaworthy_core::types::NodeId;
 
 /// The speed of one host.
@@ -60,7 +60,7 @@ fn nanos(work: Work) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::model::CpuOfNode;
+    use crate::scenarios::model::CpuOfNode;
 
     #[test]
     fn a_step_takes_longer_with_more_work_and_on_a_slower_host() {

@@ -3,7 +3,7 @@
 
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
-use crate::scenario::model::Distribution;
+use crate::scenarios::model::Distribution;
 
 /// A [`Distribution`] in a form that is fast to draw from. A random number of 0 gives the shortest duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -245,7 +245,7 @@ mod tests {
                 min: Span(7),
                 max: Span(70),
                 tail,
-                probability: crate::scenario::scalar::Ppm::new(999_999),
+                probability: crate::scenarios::scalar::Ppm::new(999_999),
             },
         ];
         for distribution in all {
@@ -266,7 +266,7 @@ mod tests {
 
     #[test]
     fn a_heavy_tail_is_as_rare_as_it_says() {
-        let probability = crate::scenario::scalar::Ppm::new(100_000);
+        let probability = crate::scenarios::scalar::Ppm::new(100_000);
         let draws = draws(Distribution::HeavyTail {
             min: Span(1),
             max: Span(10),

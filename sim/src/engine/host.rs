@@ -12,7 +12,7 @@ use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
 use crate::engine::node_clock::Clock;
 use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
 use std::collections::VecDeque;
 

@@ -6,7 +6,7 @@
     allow(dead_code, reason = "only the command line reads the notes")
 )]
 
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;

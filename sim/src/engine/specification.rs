@@ -12,7 +12,7 @@ use crate::engine::workload::{
     ApplicationCommands, CommandSource, Generate, StoreCommands, Wanted, mostly_small,
 };
 use crate::interface::custom_property::CustomProperty;
-use crate::scenario::{CommandText, Scenario, json_text, shown};
+use crate::scenarios::{CommandText, Scenario, json_text, shown};
 use arbitrary::{Arbitrary, Unstructured};
 use seaworthy_core::Application;
 use seaworthy_core::encoding::{ByHand, BySerde, Encoding};

@@ -6,7 +6,7 @@ use crate::engine::run::{Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::Replica;
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::systems::builtin::{self, raft_replica::RaftReplica};
 use arbitrary::Unstructured;
 use seaworthy_core::injected_bug::InjectedBugs;

@@ -71,3 +71,8 @@ pub mod shrink {
     pub use crate::released::items::shrink::*;
     pub use crate::search::shrink::*;
 }
+
+/// Scenario files: a cluster, its faults and operations, and what must hold, in JSON.
+pub mod scenario {
+    pub use crate::scenarios::*;
+}

@@ -17,7 +17,7 @@ pub mod disk {
     pub use crate::engine::disk::*;
     pub use crate::engine::disk::{DiskFailure as Failure, StartFailure as Trouble};
     pub use crate::replica::StorageFormat as Format;
-    pub use crate::scenario::model::{CRASH_POINTS, CrashPoint};
+    pub use crate::scenarios::model::{CRASH_POINTS, CrashPoint};
     #[deprecated = "use `CrashLosses`"]
     pub type Losses = CrashLosses;
 }

@@ -11,7 +11,7 @@ pub(crate) mod observation {
 
 pub(crate) mod fault {
     use crate::base::fault::{FAULT_KINDS, FaultKind};
-    use crate::scenario::Scenario;
+    use crate::scenarios::Scenario;
     use std::collections::BTreeSet;
 
     #[deprecated = "use `FAULT_KINDS`"]
@@ -25,7 +25,7 @@ pub(crate) mod fault {
 
 pub(crate) mod swarm {
     #[deprecated = "use `generate`"]
-    pub fn draw(seed: u64) -> crate::scenario::Scenario {
+    pub fn draw(seed: u64) -> crate::scenarios::Scenario {
         crate::search::swarm::generate(seed)
     }
 }
@@ -34,7 +34,7 @@ pub(crate) mod run {
     use crate::frontend::built_in_shortcuts::run::{Recording, RunReport, Simulator};
     use crate::randomness::Randomness;
     use crate::replica::Replica;
-    use crate::scenario::Scenario;
+    use crate::scenarios::Scenario;
     use crate::specification::TestedApplication;
     use crate::world::{Options, World};
 
@@ -80,7 +80,7 @@ pub(crate) mod report {
 }
 
 pub(crate) mod sweep {
-    use crate::scenario::{Bundled, SystemDescription, bundled};
+    use crate::scenarios::{Bundled, SystemDescription, bundled};
     use crate::search::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
 
     pub use crate::search::sweep::{

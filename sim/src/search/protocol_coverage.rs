@@ -8,7 +8,7 @@ use crate::engine::run::Simulator;
 use crate::engine::trace::{Record, Recording};
 use crate::engine::world::Options;
 use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 use serde::{Deserialize, Serialize};

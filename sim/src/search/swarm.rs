@@ -3,7 +3,7 @@
 pub use super::generators::language::claim::describe;
 use super::generators::{GENERATORS, Generator, SWARM};
 use crate::base::capabilities::Capabilities;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 
 /// A generator of random scenarios.
 #[derive(Clone, Copy)]
@@ -42,7 +42,7 @@ pub fn generate(seed: u64) -> Scenario {
 
 /// Small scenarios in which messages arrive in any order.
 pub mod random_message_order {
-    use crate::scenario::Scenario;
+    use crate::scenarios::Scenario;
     use crate::search::generators::MESSAGE_ORDERS;
 
     /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
@@ -56,7 +56,7 @@ pub mod random_message_order {
 
 /// Small scenarios with faults while a node catches up or the leader changes.
 pub mod transitions {
-    use crate::scenario::Scenario;
+    use crate::scenarios::Scenario;
     use crate::search::generators::TRANSITIONS;
 
     /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.

@@ -9,12 +9,12 @@ const LAYERS: [(&str, &[&str]); 9] = [
     ("base", &[]),
     ("interface", &["base"]),
     ("checking", &["base"]),
-    ("scenario", &["base", "interface"]),
-    ("engine", &["base", "interface", "checking", "scenario"]),
-    ("systems", &["base", "interface", "checking", "scenario", "engine"]),
-    ("output", &["base", "interface", "checking", "scenario", "engine"]),
-    ("search", &["base", "interface", "checking", "scenario", "engine", "output"]),
-    ("frontend", &["base", "interface", "checking", "scenario", "engine", "systems", "output", "search"]),
+    ("scenarios", &["base", "interface"]),
+    ("engine", &["base", "interface", "checking", "scenarios"]),
+    ("systems", &["base", "interface", "checking", "scenarios", "engine"]),
+    ("output", &["base", "interface", "checking", "scenarios", "engine"]),
+    ("search", &["base", "interface", "checking", "scenarios", "engine", "output"]),
+    ("frontend", &["base", "interface", "checking", "scenarios", "engine", "systems", "output", "search"]),
 ];
 
 /// The module that leads former names to current ones. It imports from all layers, and only `lib.rs` names it.
@@ -72,7 +72,7 @@ fn an_import_from_above_or_through_the_root_is_found() {
 #[test]
 fn no_layer_below_the_frontend_assumes_our_raft() {
     // `parse`, `load` and `validate` are public shortcuts, whose path is that of their layer.
-    let allowed = ["sim/src/scenario/mod.rs", "sim/src/scenario/validation/mod.rs"];
+    let allowed = ["sim/src/scenarios/mod.rs", "sim/src/scenarios/validation/mod.rs"];
     let assumes =
         |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
     let found = sources(&["sim/src"]).into_iter().filter(|(_, text)| assumes(code(text)));

@@ -11,7 +11,7 @@ use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Time;
 use crate::checking::Limits;
 use crate::engine::report::RunReport;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::Source;
 use crate::{Raft, System};
 use seaworthy_core::journal::File;
@@ -224,7 +224,7 @@ fn outputs_of_a_process_break_their_rule() {
         );
         let system =
             crate::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60)).unwrap();
-        let scenario = crate::scenario::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
+        let scenario = crate::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
         assert_eq!(broken_in(&system.simulator().run(&scenario, 0)), Some(*name));
     }
 }

@@ -1,6 +1,6 @@
 //! The crash points of each disk operation.
 
-use crate::scenario::model::CrashPoint;
+use crate::scenarios::model::CrashPoint;
 use seaworthy_core::journal::{DiskOperation, File};
 
 /// The crash points before, within and after an operation; `None` where it has none.
@@ -35,7 +35,7 @@ impl Points {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::model::CRASH_POINTS;
+    use crate::scenarios::model::CRASH_POINTS;
     use seaworthy_core::journal::PaddedBytes;
     use std::collections::BTreeSet;
 

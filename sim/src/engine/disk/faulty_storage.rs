@@ -6,7 +6,7 @@ use super::file_system::{CrashLosses, Draw, FileSystem};
 use crate::base::fault::FaultKind;
 use crate::base::sorted_map::SortedMap;
 use crate::interface::replica::{Replica, StorageFormat};
-use crate::scenario::model::CrashPoint;
+use crate::scenarios::model::CrashPoint;
 use seaworthy_core::journal::{DiskOperation, File, RecoveryError};
 use seaworthy_core::types::WriteSeq;
 use std::fmt;

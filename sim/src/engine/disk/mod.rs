@@ -53,7 +53,7 @@ pub use file_system::CrashLosses;
 use crate::base::randomness::{Randomness, Stream};
 use crate::engine::duration_sampler::Sampler;
 use crate::interface::replica::Replica;
-use crate::scenario::model::{CrashPoint, Disks};
+use crate::scenarios::model::{CrashPoint, Disks};
 use damage::Damage;
 use faulty_storage::FaultyStorage;
 use seaworthy_core::injected_bug::InjectedBugs;

@@ -1,6 +1,6 @@
 use super::*;
 use crate::base::time::Span;
-use crate::scenario::model::CRASH_POINTS;
+use crate::scenarios::model::CRASH_POINTS;
 use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::durable_state::DurableState;
 use seaworthy_core::effect::{HardState, Record};

@@ -4,8 +4,8 @@ use super::time_limits::Waits;
 use super::{Judge, Situation, Stop};
 use crate::engine::host::position;
 use crate::interface::replica::Replica;
-use crate::scenario::evaluate_expectations::{RunState, holds};
-use crate::scenario::model::{Expectation, Predicate, Scenario};
+use crate::scenarios::evaluate_expectations::{RunState, holds};
+use crate::scenarios::model::{Expectation, Predicate, Scenario};
 
 /// How far the expectations of a scenario are checked.
 pub(super) struct Expectations {

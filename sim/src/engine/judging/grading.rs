@@ -8,8 +8,8 @@ use crate::checking::Observation;
 use crate::engine::host::{Host, position};
 use crate::engine::network::{LossCause, Route};
 use crate::interface::replica::{Replica, Work};
-use crate::scenario::Scenario;
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::Scenario;
+use crate::scenarios::scalar::Ppm;
 use seaworthy_core::types::NodeId;
 
 /// What the next grades depend on, besides the situation.

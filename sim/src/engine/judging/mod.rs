@@ -33,7 +33,7 @@ use crate::base::time::Time;
 use crate::checking::{Checkers, Disagreement, FactsAgree, Observation, Statement, Visibility};
 use crate::engine::specification::{Specification, TextForm};
 use crate::interface::replica::Replica;
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 use client_operations::ClientOperations;
 use convergence::Convergence;
 use custom_properties::CustomProperties;

@@ -10,10 +10,10 @@ use crate::base::property::Property;
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::interface::replica::{MessageKind, Replica, WriteFacts};
-use crate::scenario::diagnostic::message_wording::quoted;
-use crate::scenario::model::Workload;
-use crate::scenario::model::{Predicate, Scenario};
-use crate::scenario::{Unused, UnusedPart, instead_of};
+use crate::scenarios::diagnostic::message_wording::quoted;
+use crate::scenarios::model::Workload;
+use crate::scenarios::model::{Predicate, Scenario};
+use crate::scenarios::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
 
 /// What a run has used of its scenario so far.

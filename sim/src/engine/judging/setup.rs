@@ -7,7 +7,7 @@ use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::checking::{Checkers, Limits, Patience, ProgressSettings};
 use crate::engine::specification::Specification;
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::membership::Membership;

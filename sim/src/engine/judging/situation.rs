@@ -6,7 +6,7 @@ use crate::engine::counts::Counts;
 use crate::engine::host::Host;
 use crate::engine::network::Network;
 use crate::interface::replica::{Effects, Replica};
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 
 /// The state of a run at one moment.
 pub(crate) struct Situation<'a, R: Replica> {

@@ -7,7 +7,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::host::{Host, position};
 use crate::interface::replica::Replica;
-use crate::scenario::model::Predicate;
+use crate::scenarios::model::Predicate;
 use seaworthy_core::role::Role;
 
 /// The answers and the leader that are missing.
@@ -119,7 +119,7 @@ impl<R: Replica> Situation<'_, R> {
 #[cfg(test)]
 mod tests {
     use crate::run::run;
-    use crate::scenario::parse;
+    use crate::scenarios::parse;
 
     /// What is missed in a run with an action at 1 s, and a write to node 1, the leader, right after it.
     fn missed(action: &str, expectation: &str) -> Option<String> {

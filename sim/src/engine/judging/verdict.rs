@@ -9,7 +9,7 @@ use crate::checking::Observation;
 use crate::engine::report::{Cutoff, FoundViolation, Verdict};
 use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 
 /// Why a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]

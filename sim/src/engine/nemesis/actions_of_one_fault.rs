@@ -2,7 +2,7 @@
 
 use super::target::{ClusterStatus, targets};
 use crate::base::time::Span;
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use seaworthy_core::types::NodeId;
 
 /// The actions of one fault.

@@ -9,8 +9,8 @@ use super::normal_settings::Baseline;
 use super::target::{ClusterStatus, sample, targets};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 /// Cuts the link between the leader and one voter. After a while that voter campaigns, at the same time as another

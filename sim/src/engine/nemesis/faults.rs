@@ -7,8 +7,8 @@ use super::reconfigure;
 use super::target::{ClusterStatus, resolve, sample, targets, without};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
-use crate::scenario::model::{Action, CRASH_POINTS, CrashPoint, Distribution, Fault};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, CRASH_POINTS, CrashPoint, Distribution, Fault};
+use crate::scenarios::scalar::{Ppm, Target};
 use seaworthy_core::types::NodeId;
 
 impl Baseline {

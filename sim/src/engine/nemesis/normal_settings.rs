@@ -1,9 +1,9 @@
 //! The settings of a scenario without faults.
 
 use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Action, Disks, Distribution};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Action, Disks, Distribution};
+use crate::scenarios::scalar::{Ppm, Target};
 use seaworthy_core::types::NodeId;
 
 /// Settings that faults change for a while, or that determine how long a fault must last to matter.

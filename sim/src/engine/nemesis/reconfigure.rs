@@ -5,8 +5,8 @@
 
 use super::target::{ClusterStatus, sample, targets, without};
 use crate::base::randomness::{Randomness, Stream};
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 /// The largest number of voters after a change. More voters make runs slower and find no more bugs.

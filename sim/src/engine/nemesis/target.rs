@@ -1,7 +1,7 @@
 //! Resolves targets such as "leader" to nodes, at the time of an action.
 
 use crate::base::randomness::{Randomness, Stream};
-use crate::scenario::scalar::Target;
+use crate::scenarios::scalar::Target;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{NodeId, Term};
 

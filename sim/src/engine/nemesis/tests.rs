@@ -1,8 +1,8 @@
 use super::target::NodeStatus;
 use super::*;
 use crate::base::fault::FAULTS;
-use crate::scenario::model::{Distribution, Liveness};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Distribution, Liveness};
+use crate::scenarios::scalar::Target;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::types::{NodeId, Term};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,8 +3,8 @@
 use super::Network;
 use crate::base::health::Thresholds;
 use crate::base::time::{Span, Time};
-use crate::scenario::model::Verdict;
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::Verdict;
+use crate::scenarios::scalar::Ppm;
 use seaworthy_core::types::NodeId;
 
 impl Network {

@@ -11,8 +11,8 @@ use crate::base::time::{Span, Time};
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::host::position;
 use crate::interface::replica::MessageFacts;
-use crate::scenario::model::{self, Distribution, Scenario, Verdict};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{self, Distribution, Scenario, Verdict};
+use crate::scenarios::scalar::Ppm;
 use rule::Rules;
 use seaworthy_core::types::NodeId;
 

@@ -2,7 +2,7 @@
 
 use crate::base::time::{Span, Time};
 use crate::interface::replica::MessageFacts;
-use crate::scenario::model::{Rule, Verdict};
+use crate::scenarios::model::{Rule, Verdict};
 use seaworthy_core::types::NodeId;
 
 /// The rules, with the number of messages that each has matched.

@@ -2,7 +2,7 @@
 
 use super::NotJudged;
 use crate::base::shared_sort::tree_of;
-use crate::scenario::Unused;
+use crate::scenarios::Unused;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -7,7 +7,7 @@ use super::{Detail, NodeSoFar, PlacedDetail, Record, Recording, TraceLine};
 use crate::base::history::{HistoryEvent, RecordedEvent};
 use crate::base::sorted_map::SortedMap;
 use crate::engine::network::Owner;
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use std::mem::discriminant;
 
 /// The number of ended operations that are carried over. In a quiet run, the write that a read has missed can be very old.

@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::checking::linearizability::Contradiction;
 use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
-use crate::scenario::model::{Action, Expectation};
+use crate::scenarios::model::{Action, Expectation};
 
 /// All events of a run. Empty unless recording was requested.
 #[derive(Clone, Debug, Default)]

@@ -7,7 +7,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::disk::DiskFailure;
 use crate::engine::network::{LossCause, Owner};
 use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenario::model::CrashPoint;
+use crate::scenarios::model::CrashPoint;
 use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::role::Role;

@@ -13,7 +13,7 @@
 use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::scenario::model::{CommandName, Workload};
+use crate::scenarios::model::{CommandName, Workload};
 use seaworthy_core::kv::{Answer, Command, ValueType};
 use seaworthy_core::types::Bytes;
 

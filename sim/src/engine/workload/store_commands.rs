@@ -6,7 +6,7 @@ use crate::base::history::{ClientId, Completion};
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::SortedMap;
-use crate::scenario::model::{Action, Scenario, TimelineEvent};
+use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::types::Bytes;
 use std::collections::BTreeSet;

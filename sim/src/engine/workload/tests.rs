@@ -1,7 +1,7 @@
 use super::*;
 use crate::base::history::Completion;
-use crate::scenario::model::{Action, Distribution, ReadModeName, TimelineEvent};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{Action, Distribution, ReadModeName, TimelineEvent};
+use crate::scenarios::scalar::Ppm;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::kv::{Answer, Command, Store};
 use seaworthy_core::types::{Bytes, SessionId};

@@ -8,7 +8,7 @@ use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::{Settings, run_world};
 use crate::engine::specification::TestedApplication;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::tests::any_design;
 use crate::search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
 use crate::systems::builtin::raft_replica::RaftReplica;
@@ -24,7 +24,7 @@ fn system(design: Design) -> SystemDescription {
 }
 
 fn scenario(fields: &str) -> Scenario {
-    crate::scenario::parse("test", &format!(r#"{{"name": "design", "claim": "a test", {fields}}}"#)).unwrap()
+    crate::scenarios::parse("test", &format!(r#"{{"name": "design", "claim": "a test", {fields}}}"#)).unwrap()
 }
 
 fn run(design: Design, fields: &str) -> RunReport {

@@ -13,7 +13,7 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::specification::Specification;
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::interface::replica::Replica;
-use crate::scenario::model::{Expectation, Scenario};
+use crate::scenarios::model::{Expectation, Scenario};
 use seaworthy_core::Application;
 use std::any::Any;
 
@@ -95,8 +95,8 @@ mod tests {
     use crate::base::time::Span;
     use crate::engine::report::{RunReport, Verdict};
     use crate::run::{run, run_recorded};
-    use crate::scenario::model::{Expectation, Predicate, Scenario, TimelineEvent};
-    use crate::scenario::{bundled, parse};
+    use crate::scenarios::model::{Expectation, Predicate, Scenario, TimelineEvent};
+    use crate::scenarios::{bundled, parse};
 
     /// A scenario with a bug, which expects nothing but a violation of `property`, if any.
     fn expecting(name: &str, property: Option<Property>) -> Scenario {

@@ -5,7 +5,7 @@ use crate::base::history::{ClientId, Completion};
 use crate::base::time::Time;
 use crate::engine::network::Owner;
 use crate::interface::replica::Replica;
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use seaworthy_core::Application;
 
 impl<R: Replica> World<'_, R> {
@@ -50,8 +50,8 @@ mod tests {
     use crate::base::time::Span;
     use crate::engine::world::Options;
     use crate::run::{DEFAULT_MAX_STEPS, run};
-    use crate::scenario::model::{Scenario, TimelineEvent};
-    use crate::scenario::scalar::Target;
+    use crate::scenarios::model::{Scenario, TimelineEvent};
+    use crate::scenarios::scalar::Target;
     use crate::systems::builtin::raft_replica::RaftReplica;
 
     #[test]

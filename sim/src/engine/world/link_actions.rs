@@ -6,8 +6,8 @@ use crate::engine::event::Event;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {

@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::engine::report::Reached;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::scalar::Ppm;
 
 impl<R: Replica> World<'_, R> {
     /// Takes the rules for fault points from the scenario.

@@ -55,7 +55,7 @@ use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Record;
 use crate::engine::workload::{ClientEffect, Clients};
 use crate::interface::replica::{Effects, Replica, deviations};
-use crate::scenario::model::{Action, Scenario};
+use crate::scenarios::model::{Action, Scenario};
 use descriptions::Descriptions;
 use expected_violation::StartOfRun;
 use membership_operator::Operators;

@@ -12,7 +12,7 @@ use crate::engine::specification::{Specification, TextForm};
 use crate::engine::trace::{AppliedAction, Detail, Omitted, PlacedDetail, Record, RecordingLimit, Trace};
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Firing, Replica};
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 

@@ -13,7 +13,7 @@ use crate::engine::host::position;
 use crate::engine::nemesis::target::ClusterStatus;
 use crate::engine::network::Owner;
 use crate::interface::replica::Replica;
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, Term};

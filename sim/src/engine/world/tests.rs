@@ -7,7 +7,7 @@ use crate::base::property::reported::Violation;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
-use crate::scenario::model::TimelineEvent;
+use crate::scenarios::model::TimelineEvent;
 use crate::systems::builtin::raft_replica::RaftReplica;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,7 +3,7 @@
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::interface::replica::InjectedBug;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 pub use crate::search::injected_bug_search::*;
 use crate::search::sweep::{Mix, Source, SourceError};
 use detection_study::ControlRuns;

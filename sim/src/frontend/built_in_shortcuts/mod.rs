@@ -7,7 +7,7 @@ pub(crate) mod run;
 pub mod injected_bug_search;
 
 use crate::frontend::system::System;
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use seaworthy_core::Raft;
 
 impl Default for SystemDescription {

@@ -4,7 +4,7 @@ use crate::base::randomness::Randomness;
 pub use crate::engine::run::*;
 use crate::engine::world::Options;
 use crate::frontend::system::System;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use seaworthy_core::Raft;
 
 // A private import of these two would hide their former paths.

@@ -8,7 +8,7 @@ use crate::base::safe_text::safe_text;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::output::artifact::out_of_environment;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, Options, Outcome, RunsInTurns, Source, Summary, runs};
 use std::io::{self, Write};
 use std::num::NonZeroUsize;

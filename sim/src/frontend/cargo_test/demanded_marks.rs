@@ -2,7 +2,7 @@
 
 use crate::base::nearest_name::nearest;
 use crate::engine::report::Reached;
-use crate::scenario::diagnostic::message_wording::quoted;
+use crate::scenarios::diagnostic::message_wording::quoted;
 
 /// The marks that at least one run must reach.
 #[derive(Debug, Default)]

@@ -7,7 +7,7 @@ use crate::engine::run::Simulator;
 use crate::engine::trace::RecordingLimit;
 use crate::output::explanation::explain;
 use crate::output::viewer;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::shrink;
 use crate::search::sweep::{ExaminedRun, Outcome, Source, explanation};
 use std::fs;

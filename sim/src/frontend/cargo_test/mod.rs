@@ -32,7 +32,7 @@ use crate::engine::report::FoundViolation;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;

@@ -2,7 +2,7 @@
 
 use super::assertions::print_now;
 use crate::engine::run::Simulator;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{
     Batch, Mix, Seeds, Source, bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths,
 };

@@ -24,7 +24,7 @@ use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::{ArtifactError, shell_quoted};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
 use arguments::Arguments;
 use clap::error::{ContextKind, ContextValue, ErrorKind};

@@ -2,7 +2,7 @@
 //! libFuzzer's default of 4,096 bytes. The first of its `seeds` is that of the run. A plain scenario file is an input, too.
 
 use super::platform;
-use crate::scenario::{Diagnostics, Scenario, SystemDescription};
+use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
 
 /// The first bytes of all compressed data (RFC 8878 §3.1.1).
 const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];

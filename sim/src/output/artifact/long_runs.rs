@@ -58,7 +58,7 @@ mod tests {
     use crate::engine::run::Simulator;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
-    use crate::scenario::parse;
+    use crate::scenarios::parse;
     use crate::search::shrink::Size;
     use crate::search::swarm;
 

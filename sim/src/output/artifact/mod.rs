@@ -34,7 +34,7 @@ pub use crate::base::safe_text::shell_quoted;
 use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
 use crate::engine::trace::Recording;
 use crate::output::explanation::explain;
-use crate::scenario::{Diagnostics, Scenario};
+use crate::scenarios::{Diagnostics, Scenario};
 use serde::Serialize;
 use serde_json::Value;
 use std::fs::{self, File};

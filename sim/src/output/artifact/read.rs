@@ -5,7 +5,7 @@ use super::{
 };
 use crate::base::short_text::printable;
 use crate::engine::report::{VERSION, check_schema_version};
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};

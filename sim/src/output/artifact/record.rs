@@ -5,7 +5,7 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunRecord;
 use crate::engine::trace::TraceLine;
-use crate::scenario::model::ReadModeName;
+use crate::scenarios::model::ReadModeName;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};

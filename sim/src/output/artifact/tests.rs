@@ -4,7 +4,7 @@ use crate::base::time::Time;
 use crate::engine::report::Verdict;
 use crate::engine::report::tests::{line, sample};
 use crate::engine::trace::TraceLine;
-use crate::scenario::parse;
+use crate::scenarios::parse;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;

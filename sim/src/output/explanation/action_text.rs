@@ -2,8 +2,8 @@
 
 use crate::base::serialized_name::serialized_name;
 use crate::engine::disk::DiskFailure;
-use crate::scenario::model::{Action, Distribution};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, Distribution};
+use crate::scenarios::scalar::{Ppm, Target};
 
 /// `None` if the line that the action leaves in the trace says all about it.
 pub(super) fn action_text(action: &Action) -> Option<String> {

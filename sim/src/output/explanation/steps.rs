@@ -10,7 +10,7 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::CutPeriod;
 use crate::engine::trace::{MessageLabel, TraceLine, Write, WrittenLog};
 use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
 use std::collections::VecDeque;

@@ -6,7 +6,7 @@ use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
 use crate::engine::trace::{Detail, TraceLine};
 use crate::run::run_recorded;
-use crate::scenario::{bundled, parse};
+use crate::scenarios::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
 fn recorded(path: &str) -> (RunReport, Recording) {
@@ -147,7 +147,7 @@ fn a_line_of_text_at_a_node_is_shown_with_its_step() {
 
 #[test]
 fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
-    let calm = crate::scenario::Scenario::named("calm", "Nothing happens.");
+    let calm = crate::scenarios::Scenario::named("calm", "Nothing happens.");
     let (report, recording) = run_recorded(&calm, 1);
     let all = CausalPast::of(None, &recording.trace);
     assert!(all.inside.iter().all(|inside| *inside), "without a violation, every line is included");

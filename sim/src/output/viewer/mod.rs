@@ -14,7 +14,7 @@ mod why;
 
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use page_data::PageData;
 use seaworthy_history::report::Counterexample;
 

@@ -12,7 +12,7 @@ use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
 use crate::engine::trace::{Description, Record, Recording, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::explanation::{Explanation, omission};
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use serde::Serialize;

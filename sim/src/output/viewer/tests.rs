@@ -1,7 +1,7 @@
 use super::*;
 use crate::output::explanation::Explanation;
 use crate::run::{run, run_recorded};
-use crate::scenario::parse;
+use crate::scenarios::parse;
 use serde_json::{Value, json};
 
 /// A short run with every kind of event that the timeline draws.

@@ -7,8 +7,8 @@ use super::language::script::{LATENCY, ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Workload};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, Workload};
+use crate::scenarios::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
     let nodes = script.draw.of(&[(2, 3), (3, 6), (4, 2), (5, 1)]);

@@ -14,8 +14,8 @@ use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::quorums;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, ReadModeName};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, ReadModeName};
+use crate::scenarios::scalar::Target;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Trouble {

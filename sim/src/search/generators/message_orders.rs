@@ -13,8 +13,8 @@ use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{Action, Distribution, Rule, Verdict};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, Distribution, Rule, Verdict};
+use crate::scenarios::scalar::Target;
 
 /// When leaders change.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -25,7 +25,7 @@ use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::fault::FaultKind;
 use crate::engine::specification::TestedApplication;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use language::draw::Draw;
 use language::script::Script;
 use language::timed_runs;

@@ -8,8 +8,8 @@ use super::language::script::{ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
     let system = script.system;

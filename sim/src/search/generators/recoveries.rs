@@ -7,8 +7,8 @@ use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, CommandName, Distribution, ReadModeName, Workload};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, CommandName, Distribution, ReadModeName, Workload};
+use crate::scenarios::scalar::Target;
 
 pub(super) fn write(script: &mut Script<'_>) {
     let nodes = script.draw.of(&[(3, 5), (5, 1)]);

@@ -12,8 +12,8 @@ use super::language::script::{ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Plot {

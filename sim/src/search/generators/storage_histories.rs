@@ -10,8 +10,8 @@ use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{Action, CRASH_POINTS, FaultPointRule};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, CRASH_POINTS, FaultPointRule};
+use crate::scenarios::scalar::Target;
 
 #[derive(Clone, Copy)]
 enum Event {

@@ -10,8 +10,8 @@ use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, CommandName, Distribution, Fault, Nemesis, ReadModeName, Workload};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, CommandName, Distribution, Fault, Nemesis, ReadModeName, Workload};
+use crate::scenarios::scalar::{Ppm, Target};
 
 const TIMEOUT: Span = Span::millis(150);
 

@@ -4,8 +4,8 @@ use crate::base::design::Design;
 use crate::base::fault::FAULT_KINDS;
 use crate::engine::report::{RunReport, Verdict};
 use crate::run::run;
-use crate::scenario::CommandText;
-use crate::scenario::model::Action;
+use crate::scenarios::CommandText;
+use crate::scenarios::model::Action;
 use std::time::Duration;
 
 fn system_with(capabilities: Capabilities) -> SystemDescription {
@@ -181,7 +181,7 @@ fn messages_are_held_on_ordered_links_too() {
     let over_tcp = Capabilities { assumes_ordered_links: true, ..Capabilities::BASIC };
     let holds = |seed: &u64| {
         let rules = STAGED.scenario(*seed, &system_with(over_tcp)).rules;
-        rules.iter().any(|rule| matches!(rule.verdict, crate::scenario::model::Verdict::Delay(_)))
+        rules.iter().any(|rule| matches!(rule.verdict, crate::scenarios::model::Verdict::Delay(_)))
     };
     assert!(20 <= (0..100).filter(holds).count());
 }
@@ -199,14 +199,14 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
     schedule.wait(Span::millis(19));
     let rules = schedule.finish().1.into_iter().map(|rule| (rule.to, rule.before, rule.verdict));
     let expected = [(2, 30, 20), (1, 60, 5)].map(|(to, before, delay)| {
-        (Some(to), Some(Span::millis(before)), crate::scenario::model::Verdict::Delay(Span::millis(delay)))
+        (Some(to), Some(Span::millis(before)), crate::scenarios::model::Verdict::Delay(Span::millis(delay)))
     });
     assert_eq!(Vec::from_iter(rules), expected);
 }
 
 #[test]
 fn every_generator_of_the_mix_has_learners_even_clusters_and_demotions() {
-    use crate::scenario::model::Fault;
+    use crate::scenarios::model::Fault;
     for generator in GENERATORS.iter().filter(|generator| 0 < generator.shares.raft) {
         let scenarios = Vec::from_iter((0..500).map(generator.for_full_raft));
         let demotes_in_a_joint_change = |action: &Action| matches!(action, Action::ChangeMembership { add, learn, remove, .. } if !learn.is_empty() && 1 < add.len() + learn.len() + remove.len());

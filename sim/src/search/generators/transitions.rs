@@ -11,8 +11,8 @@ use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, CRASH_POINTS, Distribution, InitialDisk, ReadModeName};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, InitialDisk, ReadModeName};
+use crate::scenarios::scalar::{Ppm, Target};
 
 pub(super) fn write(script: &mut Script<'_>) {
     // With a first draw like that of `message-orders`, some seeds would have the same scenario in both generators.

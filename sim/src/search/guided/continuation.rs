@@ -2,9 +2,9 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, CRASH_POINTS, Rule, TimelineEvent};
-use crate::scenario::scalar::Target;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::model::{Action, CRASH_POINTS, Rule, TimelineEvent};
+use crate::scenarios::scalar::Target;
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::moves::Act;
 use crate::search::generators::language::schedule::{Impairment, Messages, Schedule};
 use crate::search::generators::language::script::{ROUNDS, Script};

@@ -16,7 +16,7 @@ use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::Record;
 use crate::output::artifact::FuzzInput;
-use crate::scenario::Diagnostics;
+use crate::scenarios::Diagnostics;
 use crate::search::sweep::Mix;
 use mutation::{Moment, calm, is_mutable, mutate};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};

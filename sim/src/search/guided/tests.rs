@@ -5,7 +5,7 @@ use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 
 fn search(injected: Option<&str>, starts_calm: bool) -> GuidedSearch {
     GuidedSearch::new(Simulator::default(), Options { injected: injected.map(Into::into), starts_calm })

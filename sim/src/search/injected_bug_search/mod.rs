@@ -12,7 +12,7 @@ use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::run::Simulator;
 use crate::engine::world::Options;
 use crate::interface::replica::InjectedBug;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Mix, Panic, SWARM, Selection, Source, SourceError, catch_panic};
 use std::collections::BTreeSet;
 use std::fmt;

@@ -6,7 +6,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::world::Options as WorldOptions;
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 
 /// If this many seeds give the same run, the scenario is assumed not to depend on randomness.
 const ALIKE: usize = 3;

@@ -4,8 +4,8 @@
 //! No step adds or changes a clock, so clocks need no check.
 
 use crate::base::time::Span;
-use crate::scenario::model::{Distribution, Network, Rule, Scenario, Verdict};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{Distribution, Network, Rule, Scenario, Verdict};
+use crate::scenarios::scalar::Ppm;
 
 /// The constant duration `wanted`. If that would be slower than `before`, it is the median of `before`, rounded down to one digit.
 pub(super) fn constant_at_most(wanted: Span, before: &Distribution) -> Span {

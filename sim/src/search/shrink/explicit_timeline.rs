@@ -14,8 +14,8 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
-use crate::scenario::model::{Action, Disk, Distribution, Liveness, Scenario, Workload};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{Action, Disk, Distribution, Liveness, Scenario, Workload};
+use crate::scenarios::scalar::Ppm;
 use seaworthy_core::types::NodeId;
 
 /// Election timeouts that never elapse in a run that is short enough to read.

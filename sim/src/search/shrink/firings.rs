@@ -6,8 +6,8 @@
 use super::drop_events::{drop_rules, drop_timeline_events};
 use super::search::Search;
 use crate::interface::replica::Firing;
-use crate::scenario::model::{FaultPointRule, Scenario};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{FaultPointRule, Scenario};
+use crate::scenarios::scalar::Ppm;
 
 /// The most firings that are written out.
 const MAX_FIRINGS: usize = 900;

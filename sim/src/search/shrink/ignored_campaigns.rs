@@ -4,7 +4,7 @@
 use super::search::Search;
 use crate::base::time::{Span, Time};
 use crate::engine::trace::{Record, Recording};
-use crate::scenario::model::{Action, Scenario};
+use crate::scenarios::model::{Action, Scenario};
 use seaworthy_core::role::Role;
 
 /// The times that may pass instead of a campaign.

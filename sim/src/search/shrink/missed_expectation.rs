@@ -5,8 +5,8 @@
 //! original meet it.
 
 use crate::engine::report::{RunReport, Verdict};
-use crate::scenario::model::{Action, Scenario};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{Action, Scenario};
+use crate::scenarios::scalar::Ppm;
 
 /// The number of seeds among which one is looked for that meets the expectation.
 const SEEDS: u64 = 16;

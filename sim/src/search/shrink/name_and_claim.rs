@@ -5,8 +5,8 @@ use crate::base::serialized_name::serialized_name;
 use crate::engine::report::{RunReport, property_name};
 use crate::interface::replica::InjectedBug;
 use crate::output::explanation::statement_for;
-use crate::scenario::model::{Action, Scenario, TimelineEvent, Verdict};
-use crate::scenario::{SystemDescription, name_for};
+use crate::scenarios::model::{Action, Scenario, TimelineEvent, Verdict};
+use crate::scenarios::{SystemDescription, name_for};
 
 /// The most characters of the violation's detail in a claim.
 const MAX_DETAIL: usize = 300;

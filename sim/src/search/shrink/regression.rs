@@ -6,8 +6,8 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::has_ended_a_run;
 use crate::engine::run::Simulator;
 use crate::engine::trace::RecordingLimit;
-use crate::scenario::Scenario;
-use crate::scenario::model::Expectation;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::Expectation;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;

@@ -13,7 +13,7 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::Options as WorldOptions;
 use crate::interface::custom_property::When;
-use crate::scenario::model::Scenario;
+use crate::scenarios::model::Scenario;
 use crate::search::sweep::{catch_panic, spawn_for_runs};
 use std::ops::Range;
 use std::sync::Mutex;

@@ -6,7 +6,7 @@ use super::recording_to_scenario::{SentMessage, sent_messages};
 use super::search::Search;
 use crate::base::time::{Span, Time};
 use crate::engine::network::rule::matches;
-use crate::scenario::model::{Rule, Scenario};
+use crate::scenarios::model::{Rule, Scenario};
 
 /// With more rules, trying each of them would take too many candidates.
 const MAX_RULES: usize = 12;

@@ -7,11 +7,11 @@ use crate::base::property::Property;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{
+use crate::scenarios::model::{
     Cluster, CommandName, Cpus, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Workload,
 };
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::scalar::{Ppm, Target};
 
 /// The number of seeds among which the one with the shortest run is chosen.
 const SEEDS_TRIED: u64 = 160;

@@ -9,7 +9,7 @@ use super::simplify_scenario::{drop_nodes, reset_settings};
 use super::timing::{Timing, reduce_causal_events, simplify_timing, space_evenly};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Scenario, Verdict};
+use crate::scenarios::model::{Action, Scenario, Verdict};
 
 /// The units to which times are rounded, the coarsest first.
 const GRAINS: [Span; 4] = [Span::millis(100), Span::millis(10), Span::millis(1), Span::micros(100)];

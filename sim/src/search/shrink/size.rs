@@ -5,9 +5,9 @@ use crate::engine::network::Owner;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{AppliedAction, Recording};
 use crate::output::explanation::causal_depth;
-use crate::scenario::Scenario;
-use crate::scenario::diagnostic::message_wording::count;
-use crate::scenario::model::Action;
+use crate::scenarios::Scenario;
+use crate::scenarios::diagnostic::message_wording::count;
+use crate::scenarios::model::Action;
 use std::fmt;
 
 /// The size of a failing run up to the violation: how much there is to read.

@@ -2,8 +2,8 @@
 
 use super::search::Search;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Cluster, Scenario};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, Cluster, Scenario};
+use crate::scenarios::scalar::Target;
 
 /// Intervals between two events, in order of preference.
 const SPACINGS: [Span; 7] = [

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
     use crate::engine::report::tests::sample;
     use crate::engine::report::{RunReport, Verdict};
-    use crate::scenario::Scenario;
+    use crate::scenarios::Scenario;
 
     fn violation(property: Property, step: u64, detail: &str) -> Outcome {
         let mut report = sample(step, Verdict::Violation);

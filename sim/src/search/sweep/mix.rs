@@ -3,7 +3,7 @@
 use super::scenario_source::Source;
 use super::selection::Selection;
 use super::turns::Turns;
-use crate::scenario::{MAX_NODES, Scenario, SystemDescription};
+use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
 use crate::search::generators::{GENERATORS, Generator, SWARM};
 use std::ops::Range;
 

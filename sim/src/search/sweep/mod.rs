@@ -56,7 +56,7 @@ pub use summary::{
 
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;

@@ -2,7 +2,7 @@
 
 use super::{Source, Summary};
 use crate::engine::report::{Reached, RunReport};
-use crate::scenario::{Diagnostics, SystemDescription, Unused, bundled};
+use crate::scenarios::{Diagnostics, SystemDescription, Unused, bundled};
 
 impl Summary {
     /// Adds the marks and fault points that `system` declares, so that those which no run reaches are counted with 0.

@@ -4,7 +4,7 @@ use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::output::artifact::RESULT;
-use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
+use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
 

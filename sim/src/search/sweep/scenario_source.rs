@@ -1,8 +1,8 @@
 //! Where a scenario comes from: a file, the bundled scenarios, or a generator.
 
 use super::selection::{Origin, RandomSelection, Selection, inject};
-use crate::scenario::model::Expectation;
-use crate::scenario::{Diagnostics, Scenario, SystemDescription, line_of_expectation};
+use crate::scenarios::model::Expectation;
+use crate::scenarios::{Diagnostics, Scenario, SystemDescription, line_of_expectation};
 use crate::search::generators::{self, Generator};
 use std::borrow::Cow;
 

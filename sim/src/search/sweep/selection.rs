@@ -1,6 +1,6 @@
 //! The scenarios that an argument selects, in the form in which searches use them.
 
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::Generator;
 use crate::search::generators::language::claim::claim;
 use std::borrow::Cow;

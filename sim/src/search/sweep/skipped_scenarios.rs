@@ -2,7 +2,7 @@
 
 use super::Batch;
 use super::scenario_names::{bare, holds_for};
-use crate::scenario::{SystemDescription, bundled, parse};
+use crate::scenarios::{SystemDescription, bundled, parse};
 use std::collections::BTreeMap;
 
 /// The numbers of skipped scenarios, by the part of the declaration that they contradict. Only those of the topics among

@@ -5,8 +5,8 @@ use super::scenario_names::{
     bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
 };
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
-use crate::scenario::model::Expectation;
-use crate::scenario::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
+use crate::scenarios::model::Expectation;
+use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
 use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
 
@@ -158,7 +158,7 @@ impl Source {
 fn bundled_with_name(wanted: &str) -> Vec<(&'static str, &'static Bundled)> {
     let names = || bundled().iter().map(|entry| (bare(entry.path), entry));
     let found = Vec::from_iter(names().filter(|(name, _)| [*name, stem(name)].contains(&wanted)));
-    let current = crate::scenario::bundle::former_names::current(wanted);
+    let current = crate::scenarios::bundle::former_names::current(wanted);
     if found.is_empty() { names().filter(|(name, _)| Some(*name) == current).collect() } else { found }
 }
 

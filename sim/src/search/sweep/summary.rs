@@ -10,7 +10,7 @@ use crate::engine::report::{
     Verdict, property_name,
 };
 use crate::engine::trace;
-use crate::scenario::Unused;
+use crate::scenarios::Unused;
 use crate::search::protocol_coverage::Coverage;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@ use super::*;
 use crate::base::fault::FaultKind;
 use crate::engine::report::Verdict;
 use crate::engine::report::tests::sample;
-use crate::scenario::parse;
+use crate::scenarios::parse;
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 use std::time::Duration;

@@ -5,8 +5,8 @@ pub mod bug_catalogue;
 
 use crate::engine::specification::Specification;
 use crate::interface::replica::InjectedBug;
-use crate::scenario::SystemDescription;
-use crate::scenario::model::HoldsFor;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::HoldsFor;
 use seaworthy_core::Application;
 
 /// Completes the description of this Raft with an application.

@@ -11,9 +11,9 @@ use crate::base::randomness::Randomness;
 use crate::base::time::Span;
 use crate::engine::report::RunReport;
 use crate::engine::run::{DeterminismCheck, Settings};
-use crate::scenario::Scenario;
-use crate::scenario::model::{Action, TimelineEvent, Workload};
-use crate::scenario::scalar::Target;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Action, TimelineEvent, Workload};
+use crate::scenarios::scalar::Target;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -12,7 +12,7 @@ use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::base::quorums::MAX_NODES;
 use crate::interface::replica::InjectedBug;
-use crate::scenario::{CommandText, SystemDescription};
+use crate::scenarios::{CommandText, SystemDescription};
 use serde::de::{Error, IgnoredAny};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;

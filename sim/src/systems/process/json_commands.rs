@@ -3,7 +3,7 @@
 use crate::checking::LinearizableBySearch;
 use crate::engine::specification::{Specification, TextForm, commands_from};
 use crate::interface::replica::guarantees::{ClientCommand, WithoutModel};
-use crate::scenario::json_text;
+use crate::scenarios::json_text;
 use arbitrary::Unstructured;
 use seaworthy_history::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
 use serde::{Deserialize, Serialize};

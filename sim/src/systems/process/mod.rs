@@ -49,7 +49,7 @@ use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::{ProcessUse, Settings, Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use any_system::AnyReplica;
 use child::Child;
 pub use connection::Exchange;

@@ -3,7 +3,7 @@ use crate::base::randomness::Randomness;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::TraceLine;
 use crate::engine::world::Options;
-use crate::scenario::{Scenario, parse};
+use crate::scenarios::{Scenario, parse};
 use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Term};

@@ -4,9 +4,9 @@ use crate::engine::network::Owner;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::{AppliedAction, TraceLine};
 use crate::run::run_recorded;
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
-use crate::scenario::{Scenario, parse};
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
+use crate::scenarios::{Scenario, parse};
 
 fn scenario(cluster: &str, fields: &str) -> Scenario {
     let text = format!(

@@ -5,7 +5,7 @@ use crate::base::property::{Property, PropertyRule};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::sweep::Source;
 use clap::Args;
 use serde_json::Value;

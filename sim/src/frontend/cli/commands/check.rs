@@ -12,7 +12,7 @@ use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::viewer;
-use crate::scenario::Diagnostics;
+use crate::scenarios::Diagnostics;
 use seaworthy_history::formats::{Events, ReadError};
 use seaworthy_history::report::{FileError, ReportedVerdict, check_file, check_while_reading};
 

@@ -4,7 +4,7 @@ use super::{explain, list};
 use crate::base::shared_sort::tree_of;
 use crate::frontend::cli::arguments::Arguments;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::sweep::built_in_names;
 use clap::CommandFactory;
 use clap_complete::Shell;

@@ -4,7 +4,7 @@ use super::list;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.
 const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));

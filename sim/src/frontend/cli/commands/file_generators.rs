@@ -5,14 +5,14 @@ use crate::base::safe_text::path_argument;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::new::NewArguments;
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenario::{self, Scenario};
+use crate::scenarios::{self, Scenario};
 use crate::search::sweep::Source;
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 
 /// Prints the JSON Schema of scenario files.
 pub(crate) fn schema(output: &mut Output) -> Result<Exit, Error> {
-    output.line(scenario::schema().trim_end())?;
+    output.line(scenarios::schema().trim_end())?;
     output.flush()?;
     Ok(Exit::Ok)
 }
@@ -31,7 +31,7 @@ pub(crate) fn new(
             let source = Source::find_generator(name, simulator.system()).map_err(Error::Input)?;
             inject(simulator, source.scenario(seed).into_owned(), &arguments.inject)?
         }
-        None => scenario::template_for(&simulator.system().declaration, &path.to_string_lossy()),
+        None => scenarios::template_for(&simulator.system().declaration, &path.to_string_lossy()),
     };
     if path == "-" {
         output.line(text.trim_end())?;

@@ -11,7 +11,7 @@ use crate::frontend::cli::inputs::{NamedRun, find_failure};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::scenario::{Scenario, name_for, schema_for};
+use crate::scenarios::{Scenario, name_for, schema_for};
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::catch_panic;
 use std::fs::{self, File};

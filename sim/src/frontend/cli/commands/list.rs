@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
 use crate::output::explanation::{rule_text, statement_for};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::generators::Generator;
 use crate::search::sweep::{Source, SourceError, built_in_names};
 use std::io;

@@ -7,7 +7,7 @@ use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
 use crate::output::artifact::{RESULT, SCENARIO};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::sweep::{self, ShardResult};
 use serde_json::Value;
 use std::io::BufReader;

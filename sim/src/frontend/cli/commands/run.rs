@@ -14,7 +14,7 @@ use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
 use std::path::Path;
 use std::sync::atomic::Ordering;

@@ -19,7 +19,7 @@ use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::explanation::Explanation;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -36,7 +36,7 @@ fn property(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::frontend::cli::terminal::output::tests::printed;
-    use crate::scenario::parse;
+    use crate::scenarios::parse;
     use crate::search::sweep::{Batch, Outcome, Panic, Seeds, Source};
 
     #[test]

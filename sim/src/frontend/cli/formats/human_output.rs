@@ -7,7 +7,7 @@ use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UNSURE, is_quiet, is_raft};
 use crate::output::artifact::Difference;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::describe_for;
 use crate::search::sweep::{Summary, Tally};
 use comfy_table::presets::NOTHING;
@@ -365,7 +365,7 @@ pub(crate) mod tests {
     fn a_sweep_is_a_table_of_at_most_80_columns_and_a_verdict() {
         let batches = ["calm", "a-follower-with-an-empty-log-never-wins-an-election"].map(|name| {
             let text = format!(r#"{{"name": "{name}", "claim": "Something."}}"#);
-            let scenario = crate::scenario::parse("x.json", &text).unwrap();
+            let scenario = crate::scenarios::parse("x.json", &text).unwrap();
             Batch { source: Source::fixed(name, scenario), seeds: (0..100).into() }
         });
         let mut summary = Summary::new(&batches);
@@ -391,7 +391,7 @@ pub(crate) mod tests {
     }
 
     fn batches() -> [Batch; 1] {
-        let scenario = crate::scenario::parse("x.json", r#"{"name": "x", "claim": "Something."}"#);
+        let scenario = crate::scenarios::parse("x.json", r#"{"name": "x", "claim": "Something."}"#);
         let source = Source::fixed("x.json", scenario.unwrap());
         [Batch { source, seeds: (0..2_000).into() }]
     }

@@ -208,7 +208,7 @@ fn safe(xml: &str) -> String {
 mod tests {
     use super::*;
     use crate::frontend::cli::terminal::output::tests::printed;
-    use crate::scenario::parse;
+    use crate::scenarios::parse;
     use crate::search::sweep::{Batch, Outcome, Panic, Source};
 
     #[test]

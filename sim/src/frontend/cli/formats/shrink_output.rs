@@ -2,7 +2,7 @@
 
 use super::human_output::counted;
 use crate::frontend::cli::terminal::output::{GOOD, is_raft};
-use crate::scenario::model::Action;
+use crate::scenarios::model::Action;
 use crate::search::shrink::{ShrunkScenario, Size};
 use serde::Serialize;
 use std::fmt;

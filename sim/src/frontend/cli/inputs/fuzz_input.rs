@@ -10,7 +10,7 @@ use crate::frontend::cli::arguments::FailureArguments;
 use crate::frontend::cli::inputs::NamedRun;
 use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::FuzzInput;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Panic, SourceError, catch_panic};
 use std::fs::File;
 use std::io::Read;

@@ -12,7 +12,7 @@ use super::{Error, find_source, no_failure};
 use crate::engine::run::Simulator;
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::output::artifact::{find_artifact, read};
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use saved_failures::full_target;
 use std::path::Path;
 

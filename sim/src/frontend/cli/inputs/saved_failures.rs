@@ -6,7 +6,7 @@ use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::FailureArguments;
 use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{ArtifactError, RESULT, read};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use std::path::{Path, PathBuf};
 
 /// The path of the saved failure that the arguments abbreviate. Any other target is returned as it is.

@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::Format;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::sweep::{Failure, FailureCause};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;

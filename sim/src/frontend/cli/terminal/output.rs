@@ -3,7 +3,7 @@
 use super::style::rendered;
 pub(crate) use super::style::{BAD, FAINT, GOOD, Style, UNSURE};
 use crate::base::safe_text::safe_text;
-use crate::scenario::Diagnostics;
+use crate::scenarios::Diagnostics;
 use anstream::AutoStream;
 use serde::Serialize;
 use std::fmt;

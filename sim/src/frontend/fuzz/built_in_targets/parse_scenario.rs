@@ -1,6 +1,6 @@
 //! Fuzz target for scenario files.
 
-use crate::scenario;
+use crate::scenarios;
 
 /// Parses arbitrary bytes as a scenario file, which must give a scenario or an error. A parsed scenario must survive
 /// printing and parsing.
@@ -9,9 +9,9 @@ use crate::scenario;
 /// If this does not hold.
 pub fn parse_scenario(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else { return };
-    match scenario::parse("fuzz.json", text) {
+    match scenarios::parse("fuzz.json", text) {
         Ok(parsed) => {
-            let again = scenario::parse("again.json", &parsed.to_json());
+            let again = scenarios::parse("again.json", &parsed.to_json());
             assert!(
                 again.is_ok_and(|again| again == parsed),
                 "a printed scenario parses to the same scenario"

@@ -10,11 +10,11 @@ use crate::engine::world::{Options, World};
 use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{
+use crate::scenarios::model::{
     Action, CRASH_POINTS, Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Verdict as MessageVerdict, Workload,
 };
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::scalar::{Ppm, Target};
 use arbitrary::{Arbitrary, Unstructured};
 use seaworthy_core::Raft;
 use std::collections::BTreeMap;

@@ -69,7 +69,7 @@ mod tests {
     use crate::base::randomness::Randomness;
     use crate::engine::world::{Options, World};
     use crate::frontend::fuzz::built_in_targets::schedule;
-    use crate::scenario::Scenario;
+    use crate::scenarios::Scenario;
     use crate::systems::builtin::raft_replica::RaftReplica;
 
     #[test]

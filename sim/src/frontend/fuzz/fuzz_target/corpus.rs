@@ -2,7 +2,7 @@
 
 use crate::base::shared_sort::SharedSort;
 use crate::output::artifact::FuzzInput;
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::sweep::{Batch, Seeds, Source};
 use std::fs::File;
 use std::io::{self, Read};

@@ -14,7 +14,7 @@ use crate::base::safe_text::safe_text;
 use crate::engine::report::{RunReport, Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
-use crate::scenario::SystemDescription;
+use crate::scenarios::SystemDescription;
 use crate::search::guided::{GuidedSearch, Options};
 use crate::search::sweep::{ExaminedRun, Outcome, Source};
 use arbitrary::{Arbitrary, Unstructured};

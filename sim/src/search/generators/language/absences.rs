@@ -4,8 +4,8 @@ use super::moves::Act;
 use super::schedule::{Impairment, Messages};
 use super::script::{ROUNDS, Script};
 use crate::base::capabilities::Feature;
-use crate::scenario::model::Action;
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 
 /// When a follower is away in a timed run, in milliseconds.
 #[derive(Clone, Copy)]

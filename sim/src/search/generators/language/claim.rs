@@ -2,10 +2,10 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::serialized_name::serialized_name;
-use crate::scenario::diagnostic::message_wording::count;
-use crate::scenario::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
-use crate::scenario::scalar::Ppm;
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::diagnostic::message_wording::count;
+use crate::scenarios::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
+use crate::scenarios::scalar::Ppm;
+use crate::scenarios::{Scenario, SystemDescription};
 use std::fmt::Write;
 
 pub(crate) fn claim(system: &SystemDescription, scenario: &Scenario) -> String {

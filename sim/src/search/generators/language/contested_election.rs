@@ -10,8 +10,8 @@ use super::script::Script;
 use super::settings::Setting::*;
 use super::timed_runs::Operations;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, ReadModeName};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, ReadModeName};
+use crate::scenarios::scalar::Target;
 
 /// In milliseconds: from when the leader is established, when it loses its last link, and when the faults end.
 const ESTABLISHED: u64 = 250;

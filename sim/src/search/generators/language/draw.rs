@@ -2,7 +2,7 @@
 
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::scalar::Ppm;
 
 /// How likely a choice is. A certain one takes no random number.
 #[derive(Clone, Copy)]

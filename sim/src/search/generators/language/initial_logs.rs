@@ -3,7 +3,7 @@
 use super::draw::{Draw, Odds};
 use super::script::Script;
 use crate::base::capabilities::Feature;
-use crate::scenario::model::{Cluster, InitialDisk};
+use crate::scenarios::model::{Cluster, InitialDisk};
 use std::iter::repeat_n;
 
 impl Script<'_> {

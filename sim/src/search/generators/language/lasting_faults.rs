@@ -7,8 +7,8 @@ use super::schedule::Impairment;
 use super::script::Script;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Cluster, Distribution};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, Cluster, Distribution};
+use crate::scenarios::scalar::Target;
 
 /// The time without a change after which a cluster that stands still is noticed, in longest election timeouts.
 const NOTICED_AFTER: u64 = 20;

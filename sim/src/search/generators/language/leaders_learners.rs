@@ -5,9 +5,9 @@ use super::schedule::rule_for_all;
 use super::script::{FIRST_LEADER, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::scenario::model::{Action, Rule, Verdict};
-use crate::scenario::scalar::Target;
-use crate::scenario::{MAX_NODES, Scenario};
+use crate::scenarios::model::{Action, Rule, Verdict};
+use crate::scenarios::scalar::Target;
+use crate::scenarios::{MAX_NODES, Scenario};
 
 impl Script<'_> {
     /// Adds one or two such learners to a scenario whose timeline and rules are complete.

@@ -6,8 +6,8 @@ use super::script::{LATENCY, ROUNDS, Script};
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{Action, ReadModeName};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, ReadModeName};
+use crate::scenarios::scalar::Target;
 
 /// What clients and operators do, and restarts.
 #[derive(Clone, Copy, PartialEq, Eq)]

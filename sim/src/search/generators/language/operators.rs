@@ -3,8 +3,8 @@
 use super::script::Script;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::scenario::model::{Action, ReadModeName};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, ReadModeName};
+use crate::scenarios::scalar::Target;
 
 pub(super) fn is_operator_request(action: &Action) -> bool {
     use Action::*;

@@ -6,8 +6,8 @@ use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{Action, Distribution, ReadModeName, Rule, TimelineEvent, Verdict};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, Distribution, ReadModeName, Rule, TimelineEvent, Verdict};
+use crate::scenarios::scalar::{Ppm, Target};
 
 /// How long a sync takes on a disk that is not slow.
 pub(crate) const SYNC: Span = Span::millis(1);

@@ -4,9 +4,9 @@ use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule, rule_for_all};
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Fault, Nemesis, Verdict, Workload};
-use crate::scenario::scalar::Target;
-use crate::scenario::{MAX_NODES, Scenario, SystemDescription};
+use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
+use crate::scenarios::scalar::Target;
+use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
 
 /// The longest time that a message takes.
 pub(crate) const LATENCY: Span = Span::millis(5);

@@ -7,9 +7,9 @@ use super::script::{LATENCY, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::model::{Clock, Distribution, ReadModeName, Workload};
-use crate::scenario::scalar::Ppm;
-use crate::scenario::{MAX_NODES, Scenario};
+use crate::scenarios::model::{Clock, Distribution, ReadModeName, Workload};
+use crate::scenarios::scalar::Ppm;
+use crate::scenarios::{MAX_NODES, Scenario};
 use Setting::*;
 
 /// No clock drifts where there are such leases, so any bound holds.
@@ -18,7 +18,7 @@ const LEASE_DRIFT: Ppm = Ppm::new(10_000);
 /// Values with their weights.
 type Weighted<'a, T> = &'a [(T, u32)];
 
-/// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenario::model::Cluster).
+/// How one setting is drawn. Most stand for the field of a similar name in [`Cluster`](crate::scenarios::model::Cluster).
 #[derive(Clone, Copy)]
 pub(crate) enum Setting<'a> {
     /// One of the sizes that the system allows, or else the nearest that it does. A variation makes four of three.

@@ -7,8 +7,8 @@ use super::settings::Setting::*;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Distribution, ReadModeName, Verdict, Workload};
-use crate::scenario::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, Distribution, ReadModeName, Verdict, Workload};
+use crate::scenarios::scalar::{Ppm, Target};
 
 /// The most nodes of such a run, without its spares.
 pub(crate) const NODES_MAX: u64 = 5;

@@ -13,8 +13,8 @@ use super::script::{LATENCY, ROUNDS, Script};
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
-use crate::scenario::model::{Action, Rule, TimelineEvent, Verdict};
-use crate::scenario::scalar::Target;
+use crate::scenarios::model::{Action, Rule, TimelineEvent, Verdict};
+use crate::scenarios::scalar::Target;
 
 impl Script<'_> {
     /// Whether a variation that has these odds is made.

@@ -3,8 +3,8 @@
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenario::model::ReadModeName;
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::ReadModeName;
+use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::Odds::{AllButOneIn, OneIn};
 use crate::search::generators::language::script::Script;
 use crate::search::generators::language::settings::Setting::*;

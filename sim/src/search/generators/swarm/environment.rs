@@ -3,8 +3,8 @@
 use super::STEPS;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link};
+use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::Odds::OneIn;
 use crate::search::generators::language::draw::{Draw, whole_micros};
 use crate::search::generators::language::script::Script;

@@ -4,7 +4,7 @@
 use super::faults::{Intensity, nemesis_of};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::scenario::model::{Distribution, Fault};
+use crate::scenarios::model::{Distribution, Fault};
 use crate::search::generators::language::draw::Odds::{Always, Never};
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::language::lasting_faults::LastingFault;
@@ -123,7 +123,7 @@ impl Script<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::scenario::SystemDescription;
+    use crate::scenarios::SystemDescription;
     use crate::search::swarm::fault_classes::FAULT_CLASSES;
     use std::collections::BTreeSet;
 

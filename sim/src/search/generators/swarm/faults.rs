@@ -2,8 +2,8 @@
 
 use crate::base::fault::{FAULTS, FaultProperties};
 use crate::base::time::Span;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
 use crate::search::generators::language::draw::Draw;
 use crate::search::generators::language::draw::Odds::AllButOneIn;
 use crate::search::generators::language::script::Script;

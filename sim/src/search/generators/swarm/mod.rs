@@ -27,7 +27,7 @@ use super::language::schedule::millis;
 use super::language::script::Script;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenario::model::Fault;
+use crate::scenarios::model::Fault;
 use faults::ShortFaults;
 
 /// The approximate maximum of steps in a run.

@@ -4,9 +4,9 @@
 use super::faults::{Intensity, ShortFaults, nemesis_of};
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Action, Cluster, Fault, Rule, Verdict};
-use crate::scenario::scalar::Target;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Action, Cluster, Fault, Rule, Verdict};
+use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::{Draw, Odds};
 use crate::search::generators::language::schedule::{millis, rule_for_all};
 use crate::search::generators::language::script::Script;

@@ -1,9 +1,9 @@
 use super::*;
 use crate::base::fault::FAULTS;
 use crate::interface::replica::MessageKind;
-use crate::scenario::Scenario;
-use crate::scenario::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
+use crate::scenarios::scalar::Ppm;
 use crate::search::swarm::{describe, generate, random_message_order, transitions};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,8 +3,8 @@
 use super::STEPS;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenario::model::{Cluster, CommandName, Distribution, Workload};
-use crate::scenario::scalar::Ppm;
+use crate::scenarios::model::{Cluster, CommandName, Distribution, Workload};
+use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::{Draw, whole_micros};
 use crate::search::generators::language::script::Script;
 use std::collections::BTreeMap;

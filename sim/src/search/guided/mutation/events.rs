@@ -3,9 +3,9 @@
 use super::times::client_of;
 use super::{Moves, Mutation, times};
 use crate::base::time::Span;
-use crate::scenario::MAX_CLIENT;
-use crate::scenario::model::{Action, Rule, TimelineEvent};
-use crate::scenario::scalar::Target;
+use crate::scenarios::MAX_CLIENT;
+use crate::scenarios::model::{Action, Rule, TimelineEvent};
+use crate::scenarios::scalar::Target;
 
 /// Such an event stays as it is: the later changes count on the voters that it leaves.
 pub(super) fn changes_membership(event: &TimelineEvent) -> bool {

@@ -10,8 +10,8 @@ use super::continuation::{Moves, moves};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenario::model::{Action, FaultPointRule, Rule, Verdict};
-use crate::scenario::{Scenario, SystemDescription};
+use crate::scenarios::model::{Action, FaultPointRule, Rule, Verdict};
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::draw::Draw;
 
 /// The most events on a timeline, so that inputs stay small and their runs short.

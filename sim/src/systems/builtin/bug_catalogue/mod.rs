@@ -104,9 +104,10 @@ mod tests {
             assert_eq!(bug.caught_by.is_empty(), bug.name == "address_leak");
             let Some(directed) = bug.directed else { continue };
             let path = format!("{}.json", directed.scenario);
-            let file = crate::scenario::bundled().iter().find(|bundled| bundled.path == path);
+            let file = crate::scenarios::bundled().iter().find(|bundled| bundled.path == path);
             let file = file.unwrap_or_else(|| panic!("{} names {path}, which does not exist", bug.name));
-            let scenario = crate::scenario::parse(file.path, file.text).expect("bundled scenarios are valid");
+            let scenario =
+                crate::scenarios::parse(file.path, file.text).expect("bundled scenarios are valid");
             let injects = |name: &String| find(name).is_some_and(|injected| injected.name == bug.name);
             assert!(scenario.injected.iter().any(injects), "{path} does not inject {}", bug.name);
         }

@@ -6,7 +6,7 @@ use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::systems::process::ProcessSystem;
 use crate::systems::process::any_system::NodeOutput;
 use crate::systems::process::connection::{Connection, Exchange, Placement};

@@ -5,7 +5,7 @@ use crate::frontend::cli::arguments::BugsArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::threads;
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::injected_bug_search::BugSearch;
 use crate::search::injected_bug_search::results::{BugResult, BugVerdict, BugsReport};
 use crate::search::injected_bug_search::shrunk_sizes::{FEW, ShrinkResult, ShrinkSummary};

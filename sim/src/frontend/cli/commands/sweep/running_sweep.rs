@@ -9,7 +9,7 @@ use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::{Output, threads};
-use crate::scenario::Scenario;
+use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{

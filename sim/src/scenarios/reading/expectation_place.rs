@@ -1,0 +1,17 @@
+//! Finds an expectation in the text of its scenario.
+
+use super::normalize::{normalize, to_text};
+use super::{json_syntax, schema_tree};
+use crate::scenarios::Diagnostics;
+use crate::scenarios::diagnostic::json_path;
+use crate::scenarios::model::Expectation;
+
+/// The number of its line. Searches by content, because a scenario that runs without its injected bugs has fewer expectations than its file.
+pub(crate) fn line_of_expectation(text: &str, expectation: &Expectation) -> Option<usize> {
+    let mut tree = json_syntax::tree("", text).ok()?;
+    normalize(&mut tree, schema_tree::scenario(), &mut Diagnostics::new("", text));
+    let found = tree.as_object()?.get_array("expect")?.elements.iter().find(|element| {
+        serde_json::from_str::<Expectation>(&to_text(element)).is_ok_and(|found| found == *expectation)
+    })?;
+    Some(1 + text[..json_path::bytes(found).start].matches('\n').count())
+}

@@ -1,0 +1,85 @@
+//! Expands the short forms in a scenario file, and replaces its old names, before anything else reads it.
+
+use super::old_names::{RENAMED, Renamed};
+use super::schema_tree::{Kind, SchemaNode};
+use super::short_forms;
+use crate::scenarios::diagnostic::message_wording::count;
+use crate::scenarios::diagnostic::{Diagnostics, Problem};
+use jsonc_parser::ast::{ObjectPropName, StringLit, Value};
+use std::ops::Range;
+
+/// Changes `tree`, whose places stay those in the file. Adds a warning to `diagnostics` for each old name, at the first
+/// place where it is used.
+pub(super) fn normalize(tree: &mut Value<'_>, form: &SchemaNode, diagnostics: &mut Diagnostics) {
+    let mut replacer = Replacer { uses: Vec::new() };
+    replacer.value(tree, form);
+    for Renamed { holder, old, new } in &RENAMED {
+        let mut places = replacer.uses.iter().filter(|(name, _)| (name.holder, name.old) == (*holder, *old));
+        let Some((_, first)) = places.next() else { continue };
+        let more = match places.count() as u64 {
+            0 => String::new(),
+            more => format!(" here and in {}", count(more, "more place")),
+        };
+        let message = format!("`{old}` is now `{new}`");
+        let help = format!("write `{new}`{more}; the old name still works");
+        diagnostics.warn(Problem { code: "W0001", message, path: String::new(), help }, first.clone());
+    }
+}
+
+/// The tree as JSON text, for serde.
+pub(super) fn to_text(tree: &Value<'_>) -> String {
+    let string = |text: &str| serde_json::Value::from(text).to_string();
+    match tree {
+        Value::StringLit(text) => string(&text.value),
+        Value::NumberLit(number) => number.value.to_owned(),
+        Value::BooleanLit(boolean) => boolean.value.to_string(),
+        Value::NullKeyword(_) => "null".into(),
+        Value::Array(array) => format!("[{}]", Vec::from_iter(array.elements.iter().map(to_text)).join(",")),
+        Value::Object(object) => {
+            let fields = object
+                .properties
+                .iter()
+                .map(|field| string(field.name.as_str()) + ":" + &to_text(&field.value));
+            format!("{{{}}}", Vec::from_iter(fields).join(","))
+        }
+    }
+}
+
+struct Replacer {
+    /// The names that were replaced, and where they stand in the text, with their quotes.
+    uses: Vec<(&'static Renamed, Range<usize>)>,
+}
+
+impl Replacer {
+    fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode) {
+        if short_forms::is_ambiguous(value, form) {
+            return;
+        }
+        short_forms::expand(value, form);
+        match (&form.kind, value) {
+            (Kind::Object(_) | Kind::Choice(_), Value::Object(object)) => {
+                for property in &mut object.properties {
+                    if let ObjectPropName::String(name) = &mut property.name {
+                        self.name(name, &form.schema_name);
+                    }
+                    if let Some(inner) = form.under(property.name.as_str()) {
+                        self.value(&mut property.value, inner);
+                    }
+                }
+            }
+            (Kind::Choice(_), Value::StringLit(name)) => self.name(name, &form.schema_name),
+            (Kind::List(item), Value::Array(array)) => {
+                array.elements.iter_mut().for_each(|element| self.value(element, item));
+            }
+            _ => {}
+        }
+    }
+
+    fn name(&mut self, name: &mut StringLit<'_>, holder: &str) {
+        let found = RENAMED.iter().find(|renamed| renamed.old == name.value && renamed.holder == holder);
+        if let Some(renamed) = found {
+            name.value = renamed.new.into();
+            self.uses.push((renamed, name.range.start..name.range.end));
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! Validates the rest of a scenario whose structure has errors, so that all mistakes of a file are reported at once.
+//!
+//! A misspelt name is read as the one that was probably meant. A wrong value is left out, or replaced by an example. The
+//! problems that may only follow from that are not reported: a `duration` that is no duration says nothing about the
+//! times in the timeline.
+
+use super::normalize::{normalize, to_text};
+use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
+use super::structure;
+use crate::base::nearest_name::nearest;
+use crate::scenarios::diagnostic::json_path;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::diagnostic::{Diagnostics, Problem};
+use crate::scenarios::{Scenario, SystemDescription, validation};
+use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, Value};
+
+/// Adds to `diagnostics` the mistakes of `tree` that do not follow from those of its structure.
+pub(super) fn validate_rest(tree: &mut Value<'_>, system: &SystemDescription, diagnostics: &mut Diagnostics) {
+    if diagnostics.is_full() {
+        return;
+    }
+    let mut repair = Repair { diagnostics, unknown: Vec::new() };
+    let Some(text) = repair.value(tree, schema_tree::scenario(), &Path::ROOT) else { return };
+    let Repair { diagnostics, unknown } = repair;
+    let Ok(scenario) = serde_json::from_str::<Scenario>(&text) else { return };
+    for problem in validation::problems(&scenario, system).0 {
+        let is_unknown = |place: &str| unknown.iter().any(|unknown| overlap(place, unknown));
+        if !is_unknown(&problem.path) && !places_read_for(&problem).into_iter().any(is_unknown) {
+            let span = json_path::locate(tree, &problem.path);
+            diagnostics.add(problem, span);
+        }
+    }
+}
+
+/// The places besides its own from which a problem may follow.
+fn places_read_for(problem: &Problem) -> Vec<&str> {
+    let path = problem.path.as_str();
+    let section = path.split(['.', '[']).next().unwrap_or(path);
+    let element = path.split_inclusive(']').next().filter(|first| first.ends_with(']')).unwrap_or(section);
+    match problem.code {
+        "E0203" | "E0208" | "E0214" | "E0217" | "E0220" | "E0221" => Vec::new(),
+        "E0201" | "E0205" => vec!["cluster.nodes", "cluster.spares"],
+        "E0202" => vec!["workload.clients"],
+        "E0204" => vec!["duration"],
+        "E0206" | "E0209" | "E0210" | "E0218" => vec![element],
+        "E0211" => vec![element, "timeline", "workload", "liveness", "duration"],
+        "E0213" | "E0215" => vec![section],
+        "E0216" => vec![element, "cluster.nodes", "cluster.spares", "disk.files"],
+        "E0207" => {
+            vec!["cluster.election_timeout_min", "cluster.election_timeout_max", "cluster.heartbeat_interval"]
+        }
+        _ => vec![section, "cluster"],
+    }
+}
+
+/// Whether one of two places lies in the other.
+fn overlap(one: &str, other: &str) -> bool {
+    let contains = |outer: &str, inner: &str| {
+        inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+    };
+    contains(one, other) || contains(other, one)
+}
+
+struct Repair<'d> {
+    diagnostics: &'d mut Diagnostics,
+    /// The places whose values are not known.
+    unknown: Vec<String>,
+}
+
+impl Repair<'_> {
+    /// JSON text that has the structure `form`; `None` if nothing of `value` can be used.
+    fn value(&mut self, value: &mut Value<'_>, form: &SchemaNode, path: &Path<'_>) -> Option<String> {
+        let text = match (&form.kind, &mut *value) {
+            // Further errors would only be counted.
+            _ if self.diagnostics.is_full() => return None,
+            (Kind::Object(fields), Value::Object(object)) => Some(self.object(object, fields, path)),
+            (Kind::Choice(variants), Value::Object(object)) => self.choice(object, variants, path),
+            (Kind::List(item), Value::Array(array)) => {
+                let elements = array.elements.iter_mut().enumerate().map(|(position, element)| {
+                    self.value(element, item, &path.index(position)).unwrap_or_else(|| item.example())
+                });
+                Some(format!("[{}]", Vec::from_iter(elements).join(",")))
+            }
+            _ => {
+                let mut errors = Diagnostics::new("", "");
+                structure::check(value, form, path, &mut errors);
+                errors.problems.is_empty().then(|| to_text(value))
+            }
+        };
+        self.unknown.extend(text.is_none().then(|| path.to_string()));
+        text
+    }
+
+    fn object(&mut self, object: &mut Object<'_>, fields: &[Field], path: &Path<'_>) -> String {
+        let mut texts: Vec<Option<String>> = vec![None; fields.len()];
+        let mut given: Vec<bool> = fields.iter().map(|field| object.get(&field.name).is_some()).collect();
+        for property in &mut object.properties {
+            if self.diagnostics.is_full() {
+                break;
+            }
+            let name = property.name.as_str();
+            let position_of = |name: &str| fields.iter().position(|field| field.name == name);
+            let free =
+                fields.iter().zip(&given).filter(|(_, given)| !**given).map(|(field, _)| field.name.as_str());
+            if position_of(name).is_none() {
+                self.unknown.push(path.key(name).to_string());
+                // It may belong in another section. Elements of lists are judged by themselves.
+                let sections = schema_tree::scenario().sections_with(name, "");
+                for section in sections.iter().filter(|section| !section.contains("[]")) {
+                    self.unknown.push(format!("{section}.{name}").trim_start_matches('.').to_owned());
+                }
+            }
+            let Some(position) = position_of(name).or_else(|| position_of(nearest(name, free)?)) else {
+                continue;
+            };
+            let Field { name, form, .. } = &fields[position];
+            if texts[position].is_some() {
+                self.unknown.push(path.key(name).to_string());
+            } else {
+                texts[position] = self.property(property, name, form, path);
+            }
+            given[position] = true;
+        }
+        let mut members = Vec::new();
+        for (field, text) in fields.iter().zip(texts) {
+            match text {
+                Some(text) => members.push(format!("\"{}\":{text}", field.name)),
+                None if field.required => {
+                    self.unknown.push(path.key(&field.name).to_string());
+                    members.push(field.example());
+                }
+                None => {}
+            }
+        }
+        format!("{{{}}}", members.join(","))
+    }
+
+    fn choice(&mut self, object: &mut Object<'_>, variants: &[Variant], path: &Path<'_>) -> Option<String> {
+        let property = object.properties.first_mut()?;
+        let name = nearest(property.name.as_str(), variants.iter().map(|variant| variant.name.as_str()))?;
+        let content = variants.iter().find(|variant| variant.name == name)?.content.as_ref()?;
+        let text = self.property(property, name, content, path).unwrap_or_else(|| content.example());
+        Some(format!("{{\"{name}\":{text}}}"))
+    }
+
+    /// The value of a property, as that of `name`. If its name is misspelt, nothing has looked into it yet.
+    fn property(
+        &mut self,
+        property: &mut ObjectProp<'_>,
+        name: &str,
+        form: &SchemaNode,
+        parent: &Path<'_>,
+    ) -> Option<String> {
+        let path = parent.key(name);
+        if let ObjectPropName::String(written) = &mut property.name
+            && written.value != name
+        {
+            written.value = name.to_owned().into();
+            normalize(&mut property.value, form, &mut Diagnostics::new("", ""));
+            // A value of another shape rather shows that another name was meant.
+            if let (Kind::Object(_), Value::Object(_)) | (Kind::List(_), Value::Array(_)) =
+                (&form.kind, &property.value)
+            {
+                structure::check(&property.value, form, &path, self.diagnostics);
+            }
+        }
+        self.value(&mut property.value, form, &path)
+    }
+}

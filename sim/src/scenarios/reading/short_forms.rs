@@ -1,0 +1,224 @@
+//! Short forms in scenario files. They are expanded before anything else reads the file.
+//!
+//! | short | long |
+//! |---|---|
+//! | `"heal"` | `{ "heal": {} }` |
+//! | `"converged"` | `{ "converged": true }` |
+//! | `"expect": [{ "leads": 1 }]` | `"expect": [{ "that": { "leads": 1 } }]` |
+//! | `"latency": "200ms"` | `"latency": { "constant": "200ms" }` |
+//! | `"crash": "leader"` | `"crash": ["leader"]` |
+//! | `"partition": [1, [2, 3]]` | `"partition": { "groups": [[1], [2, 3]] }` |
+//! | `{ "pause": 1, "for": "2s" }` | `{ "pause_for": { "node": 1, "for": "2s" } }` |
+//!
+//! What can mean two things has no short form: `"seeds": 100` could be one seed or a hundred, and `"groups": [1, 2]` one
+//! group or two.
+
+use super::schema_tree::{Kind, SchemaNode};
+use jsonc_parser::ast::{Array, BooleanLit, Object, ObjectProp, ObjectPropName, StringLit, Value};
+use jsonc_parser::common::Ranged;
+use serde_json::{Value as Json, json};
+
+/// Expands `value` itself, not the values in it. New values get the place of the short form, so that errors point to it.
+pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
+    expand_pause(value, form);
+    let range = value.range();
+    let object = |name: &str, value| {
+        let name = ObjectPropName::String(StringLit { range, value: name.to_owned().into() });
+        Value::Object(Object { range, properties: vec![ObjectProp { range, name, value }] })
+    };
+    *value = match (&form.kind, &*value) {
+        (Kind::Choice(_), Value::StringLit(text)) => match form
+            .under(&text.value)
+            .map(|content| &content.kind)
+        {
+            Some(Kind::Object(fields)) if fields.is_empty() => {
+                object(&text.value, Value::Object(Object { range, properties: Vec::new() }))
+            }
+            Some(Kind::Boolean) => object(&text.value, Value::BooleanLit(BooleanLit { range, value: true })),
+            None if form.schema_name == "Distribution" => object("constant", value.clone()),
+            _ => return,
+        },
+        (Kind::Object(_), Value::Array(_)) if form.under("groups").is_some() => {
+            object("groups", value.clone())
+        }
+        (Kind::Object(_), _) if is_statement(value, form) => object("that", value.clone()),
+        (Kind::List(item), _) if is_statement(value, item) || is_element(value, item) => {
+            Value::Array(Array { range, elements: vec![value.clone()] })
+        }
+        _ => return,
+    };
+}
+
+/// Turns a `pause` with a `for` into a `pause_for`. The `for` may stand beside `pause`, in it, or beside `do`.
+fn expand_pause(value: &mut Value<'_>, form: &SchemaNode) {
+    let Value::Object(Object { properties, .. }) = value else { return };
+    let position =
+        |properties: &[ObjectProp<'_>], name| properties.iter().position(|it| it.name.as_str() == name);
+    match (form.schema_name.as_str(), position(properties, "for")) {
+        ("TimelineEvent", Some(length)) => {
+            let length_property = properties[length].clone();
+            if let Some(action) = position(properties, "do")
+                && let Value::Object(action) = &mut properties[action].value
+                && action.get("pause").is_some()
+            {
+                action.properties.push(length_property);
+                properties.remove(length);
+            }
+        }
+        ("Action", length) => {
+            let Some(pause) = position(properties, "pause") else { return };
+            let length = length.map(|length| properties[length].clone());
+            let ObjectProp { name, value, range } = &mut properties[pause];
+            let named = |text: &'static str| {
+                ObjectPropName::String(StringLit { range: name.range(), value: text.into() })
+            };
+            if let Some(length) = length {
+                let node = ObjectProp { range: *range, name: named("node"), value: value.clone() };
+                *value = Value::Object(Object { range: *range, properties: vec![node, length] });
+            }
+            if value.as_object().is_some_and(|content| content.get("for").is_some()) {
+                *name = named("pause_for");
+            }
+            if let Some(length) = position(properties, "for") {
+                properties.remove(length);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Whether `value` is a statement in the place of an expectation.
+fn is_statement(value: &Value<'_>, form: &SchemaNode) -> bool {
+    form.under("that").is_some_and(|that| match value {
+        Value::Object(object) => {
+            matches!(&object.properties[..], [only] if that.under(only.name.as_str()).is_some())
+        }
+        other => other.as_string_lit().is_some(),
+    })
+}
+
+fn is_element(value: &Value<'_>, item: &SchemaNode) -> bool {
+    matches!(
+        (&item.kind, value),
+        (Kind::Target { .. }, Value::NumberLit(_))
+            | (Kind::Target { .. } | Kind::Text | Kind::Choice(_), Value::StringLit(_))
+            | (Kind::Object(_), Value::Object(_))
+    )
+}
+
+/// Whether `value` should be a list of lists, and has only numbers. They stay as they are, and are reported as errors.
+pub(super) fn is_ambiguous(value: &Value<'_>, form: &SchemaNode) -> bool {
+    matches!(&form.kind, Kind::List(item) if matches!(item.kind, Kind::List(_)))
+        && value
+            .as_array()
+            .is_some_and(|array| array.elements.iter().all(|element| element.as_number_lit().is_some()))
+}
+
+/// Adds the short forms to the JSON Schema, for editors.
+pub(super) fn add_to_schema(schema: &mut Json) {
+    let constant = json!({ "$ref": "#/$defs/Duration", "description": "Short for `constant`." });
+    schema["$defs"]["Distribution"]["oneOf"].as_array_mut().expect("it has variants").push(constant);
+    add_below(schema);
+    let length = json!({ "$ref": "#/$defs/Duration", "description": "Only beside `pause`, as a short form of `pause_for`." });
+    let pause = json!({
+        "type": "object",
+        "description": "Short for `pause_for`.",
+        "properties": { "pause": { "$ref": "#/$defs/Target" }, "for": length },
+        "required": ["pause", "for"],
+        "additionalProperties": false
+    });
+    schema["$defs"]["Action"]["oneOf"].as_array_mut().expect("it has variants").push(pause);
+}
+
+fn add_below(node: &mut Json) {
+    match node {
+        Json::Array(elements) => return elements.iter_mut().for_each(add_below),
+        Json::Object(fields) => fields.values_mut().for_each(add_below),
+        _ => return,
+    }
+    if let Some(variants) = node.get_mut("oneOf").and_then(Json::as_array_mut) {
+        let names: Vec<Json> = variants.iter().filter_map(name_alone).collect();
+        variants.extend(names);
+    }
+    let item = node.get("items").filter(|item| item.get("$ref").is_some() || item["type"] == "string");
+    if let Some(short) =
+        item.or_else(|| node.pointer("/properties/groups").or(node.pointer("/properties/that"))).cloned()
+    {
+        let mut both = json!({});
+        for key in ["description", "default", "deprecated", "deprecationMessage"] {
+            if let Some(annotation) = node.as_object_mut().and_then(|fields| fields.remove(key)) {
+                both[key] = annotation;
+            }
+        }
+        both["anyOf"] = json!([node.take(), short]);
+        *node = both;
+    }
+}
+
+/// The schema of a variant that is written as its name, if it can be.
+fn name_alone(variant: &Json) -> Option<Json> {
+    let (name, content) = variant["properties"].as_object()?.iter().next()?;
+    let is_empty = content["type"] == "object" && content["properties"].is_null();
+    let is_short = variant["deprecated"].is_null() && (is_empty || content["type"] == "boolean");
+    is_short.then(|| json!({ "const": name, "description": variant["description"] }))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::scenarios::{Scenario, parse};
+
+    fn read(fields: &str) -> Result<Scenario, String> {
+        parse("a.json", &format!("{{\"name\": \"a\", \"claim\": \"It holds.\",\n{fields}}}"))
+            .map_err(|error| error.to_string())
+    }
+
+    fn action(json: &str) -> String {
+        format!(r#""timeline": [{{"at": "1s", "do": {json}}}]"#)
+    }
+
+    #[test]
+    fn a_short_form_means_the_same_as_the_long_one() {
+        for (short, long) in [
+            (r#""heal""#, r#"{"heal": {}}"#),
+            (r#""step_down""#, r#"{"step_down": {}}"#),
+            (r#"{"crash": "leader"}"#, r#"{"crash": ["leader"]}"#),
+            (r#"{"cut": {"from": 1, "to": "followers"}}"#, r#"{"cut": {"from": [1], "to": ["followers"]}}"#),
+            (r#"{"partition": [1, [2, 3]]}"#, r#"{"partition": {"groups": [[1], [2, 3]]}}"#),
+            (r#"{"pause": 1, "for": "2s"}"#, r#"{"pause_for": {"node": 1, "for": "2s"}}"#),
+            (r#"{"pause": 1}, "for": "2s""#, r#"{"pause_for": {"node": 1, "for": "2s"}}"#),
+            (r#"{"pause": {"node": 1, "for": "2s"}}"#, r#"{"pause_for": {"node": 1, "for": "2s"}}"#),
+            (r#"{"latency": "200ms"}"#, r#"{"latency": {"constant": "200ms"}}"#),
+        ] {
+            assert_eq!(read(&action(short)).unwrap(), read(&action(long)).unwrap());
+        }
+        for (short, long) in [
+            (r#""expect": {"that": "converged"}"#, r#""expect": [{"that": {"converged": true}}]"#),
+            (
+                r#""expect": ["converged", {"leads": 1}]"#,
+                r#""expect": [{"that": "converged"}, {"that": {"leads": 1}}]"#,
+            ),
+            (r#""planted": "votes_twice""#, r#""injected": ["votes_twice"]"#),
+        ] {
+            assert_eq!(read(short).unwrap(), read(long).unwrap());
+        }
+    }
+
+    #[test]
+    fn what_can_mean_two_things_is_refused() {
+        for fields in
+            [r#""seeds": 100"#, r#""cluster": {"learners": 2}"#, &action(r#"{"partition": [1, 2]}"#)]
+        {
+            assert!(read(fields).unwrap_err().contains("expected a list"), "{fields}");
+        }
+    }
+
+    #[test]
+    fn an_error_in_a_short_form_points_to_it() {
+        for (json, code, place) in
+            [(r#"{"crash": 9}"#, "E0201", "a.json:2:43"), (r#"{"latency": "5"}"#, "E0109", "a.json:2:45")]
+        {
+            let error = read(&action(json)).unwrap_err();
+            assert!(error.contains(code) && error.contains(place), "{error}");
+        }
+    }
+}

@@ -1,0 +1,369 @@
+//! Checks a JSON tree against the schema: fields, names and types of values.
+
+use super::hints::{action_for, target_for};
+use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
+use crate::base::nearest_name::nearest;
+use crate::base::time::Span;
+use crate::scenarios::diagnostic::json_path::{Path, bytes};
+use crate::scenarios::diagnostic::message_wording::{alternatives, quoted, shown};
+use crate::scenarios::diagnostic::{Diagnostics, Problem};
+use crate::scenarios::scalar::Ppm;
+use jsonc_parser::ast::{Object, ObjectProp, Value};
+use jsonc_parser::common::Ranged;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// Adds an error to `diagnostics` for each place where `tree`, which stands at `path`, does not match the schema `form`.
+/// Recurses: the caller has limited the depth of the tree.
+pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, path: &Path<'_>, diagnostics: &mut Diagnostics) {
+    Checker { diagnostics }.value(tree, form, None, path);
+}
+
+struct Checker<'d> {
+    diagnostics: &'d mut Diagnostics,
+}
+
+impl Checker<'_> {
+    fn report(
+        &mut self,
+        code: &'static str,
+        path: &Path<'_>,
+        span: Range<usize>,
+        message: String,
+        help: String,
+    ) {
+        let path = shown(&path.to_string(), 200);
+        self.diagnostics.add(Problem { code, message, path, help }, span);
+    }
+
+    fn value(&mut self, value: &Value<'_>, form: &SchemaNode, field: Option<&Field>, path: &Path<'_>) {
+        match (&form.kind, value) {
+            (_, Value::NullKeyword(_)) if form.nullable => {}
+            (Kind::Object(fields), Value::Object(object)) => self.object(object, fields, path),
+            (Kind::List(item), Value::Array(array)) => {
+                for (position, element) in array.elements.iter().enumerate() {
+                    self.value(element, item, None, &path.index(position));
+                }
+            }
+            (Kind::Choice(variants), Value::Object(object)) => self.tagged(object, form, variants, path),
+            (Kind::Choice(variants), Value::StringLit(text)) => {
+                self.named(&text.value, bytes(value), form, variants, path);
+            }
+            (Kind::Boolean, Value::BooleanLit(_)) | (Kind::Text, Value::StringLit(_)) | (Kind::Any, _) => {}
+            (Kind::Integer { min, max }, Value::NumberLit(number)) => {
+                self.integer(number.value, (*min, *max), value, form, field, path);
+            }
+            (Kind::Target { .. }, Value::NumberLit(number)) if number.value.starts_with('-') => {
+                let message = format!("there is no node {}", shown(number.value, 40));
+                self.report("E0201", path, bytes(value), message, "nodes are numbered from 1".into());
+            }
+            (Kind::Target { .. }, Value::NumberLit(number)) => {
+                let bounds = (0, i128::from(u64::MAX));
+                self.integer(number.value, bounds, value, form, field, path);
+            }
+            (Kind::Duration, Value::StringLit(text)) => self.duration(&text.value, bytes(value), path),
+            (Kind::Probability, Value::NumberLit(number)) => {
+                self.probability(number.value, bytes(value), path)
+            }
+            (Kind::Target { roles }, Value::StringLit(text)) => {
+                self.role(&text.value, roles, bytes(value), path)
+            }
+            _ => self.wrong_type(value, form, field, path),
+        }
+    }
+
+    fn object(&mut self, object: &Object<'_>, fields: &[Field], path: &Path<'_>) {
+        let mut seen = BTreeSet::new();
+        let mut misspelled = BTreeSet::new();
+        for property in &object.properties {
+            let name = property.name.as_str();
+            if !seen.insert(name) {
+                self.twice(property, path);
+            } else if let Some(field) = fields.iter().find(|field| field.name == name) {
+                self.value(&property.value, &field.form, Some(field), &path.key(name));
+            } else {
+                misspelled.extend(self.unknown_field(property, fields, &seen, path));
+            }
+        }
+        for field in fields.iter().filter(|field| field.required) {
+            let name = field.name.as_str();
+            if !seen.contains(name) && !misspelled.contains(name) {
+                let message = format!("the field {} is missing", quoted(name));
+                let help = format!("add `{}`: {}", field.example(), sentence(&field.description));
+                self.report("E0107", path, opening_of(object), message, help);
+            }
+        }
+    }
+
+    fn twice(&mut self, property: &ObjectProp<'_>, path: &Path<'_>) {
+        let name = property.name.as_str();
+        let message = format!("the field {} is given twice", quoted(name));
+        let help = "keep one of the two".into();
+        self.report("E0104", &path.key(name), key(property), message, help);
+    }
+
+    /// Reports a field that does not exist. Returns the field that was probably meant.
+    fn unknown_field<'f>(
+        &mut self,
+        property: &ObjectProp<'_>,
+        fields: &'f [Field],
+        seen: &BTreeSet<&str>,
+        path: &Path<'_>,
+    ) -> Option<&'f str> {
+        let name = property.name.as_str();
+        if self.diagnostics.is_full() {
+            // The report would only be counted, and looking for similar names takes long.
+            self.diagnostics.omit(1);
+            return None;
+        }
+        let free = || fields.iter().filter(|field| !seen.contains(field.name.as_str()));
+        let near = nearest(name, free().map(|field| field.name.as_str()));
+        // `"crash": [1]` beside `at`, where `"do": {"crash": [1]}` was meant.
+        let holder = free().find(|field| match &field.form.kind {
+            Kind::Choice(variants) => variants.iter().any(|variant| variant.name == name),
+            _ => false,
+        });
+        let (meant, help) = match (near, holder) {
+            (Some(near), _) => (Some(near), format!("did you mean {}?", quoted(near))),
+            (None, Some(field)) => (
+                Some(field.name.as_str()),
+                format!("put it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", field.name),
+            ),
+            (None, None) if fields.is_empty() => (None, "this object has no fields: write `{}`".into()),
+            (None, None) => {
+                let all = alternatives(fields.iter().map(|field| field.name.as_str()));
+                (None, format!("the fields here are {}", all.replace(" or ", " and ")))
+            }
+        };
+        let help = match right_section(name) {
+            Some(section) if near.is_some() => format!("{section}; or {help}"),
+            Some(section) if holder.is_none() => section,
+            _ => help,
+        };
+        self.report("E0105", &path.key(name), key(property), format!("unknown field {}", quoted(name)), help);
+        meant
+    }
+
+    /// A choice written as an object with one key.
+    fn tagged(&mut self, object: &Object<'_>, form: &SchemaNode, variants: &[Variant], path: &Path<'_>) {
+        let Some(property) = object.properties.first() else {
+            let message = format!("expected {}, found an empty object", form.noun);
+            let help = format!("as in `{}`", form.example());
+            return self.report("E0108", path, bytes_of(object), message, help);
+        };
+        let name = property.name.as_str();
+        match variants.iter().find(|variant| variant.name == name) {
+            None => return self.unknown_variant(name, key(property), form, variants, path),
+            Some(Variant { content: Some(content), .. }) => {
+                self.value(&property.value, content, None, &path.key(name));
+            }
+            Some(variant) => {
+                let message = format!("{} has no content", quoted(name));
+                let help = format!("write the name alone: `{}`", variant.example());
+                self.report("E0108", path, bytes_of(object), message, help);
+            }
+        }
+        for surplus in object.properties.iter().skip(1) {
+            let name = surplus.name.as_str();
+            if variants.iter().all(|variant| variant.name != name) {
+                let help = right_section(name).unwrap_or_else(|| format!("{} has a single field", form.noun));
+                self.report(
+                    "E0105",
+                    &path.key(name),
+                    key(surplus),
+                    format!("unknown field {}", quoted(name)),
+                    help,
+                );
+                continue;
+            }
+            let message = format!("an object holds {}, and this is a second one", form.noun);
+            let help = format!("write {} in an object of its own", quoted(name));
+            self.report("E0108", &path.key(name), key(surplus), message, help);
+        }
+    }
+
+    /// A choice written as a name.
+    fn named(
+        &mut self,
+        name: &str,
+        span: Range<usize>,
+        form: &SchemaNode,
+        variants: &[Variant],
+        path: &Path<'_>,
+    ) {
+        match variants.iter().find(|variant| variant.name == name) {
+            None => self.unknown_variant(name, span, form, variants, path),
+            Some(Variant { content: None, .. }) => {}
+            Some(variant) => {
+                let message = format!("{} needs a value", quoted(name));
+                self.report("E0108", path, span, message, format!("as in `{}`", variant.example()));
+            }
+        }
+    }
+
+    fn unknown_variant(
+        &mut self,
+        name: &str,
+        span: Range<usize>,
+        form: &SchemaNode,
+        variants: &[Variant],
+        path: &Path<'_>,
+    ) {
+        let names = || variants.iter().map(|variant| variant.name.as_str());
+        let holder = variants
+            .iter()
+            .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
+        let known = if form.schema_name == "Action" { action_for(name) } else { "" };
+        let help = match (nearest(name, names()), holder, right_section(name)) {
+            _ if !known.is_empty() => format!("write `{known}`"),
+            (Some(near), ..) => format!("did you mean {}?", quoted(near)),
+            (None, ..) if form.schema_name == "MessageKind" => format!(
+                "a message of Raft is {}; write one of your own as `{{ \"other\": \"{}\" }}`",
+                alternatives(names().filter(|name| *name != "other")),
+                shown(name, 40)
+            ),
+            (None, Some(variant), _) => format!("it is a field, as in `{}`", variant.example()),
+            (None, None, Some(section)) => format!("{section}; {} is {}", form.noun, alternatives(names())),
+            (None, None, None) => format!("{} is {}", form.noun, alternatives(names())),
+        };
+        self.report("E0106", path, span, format!("{} is not {}", quoted(name), form.noun), help);
+    }
+
+    fn integer(
+        &mut self,
+        digits: &str,
+        (min, max): (i128, i128),
+        value: &Value<'_>,
+        form: &SchemaNode,
+        field: Option<&Field>,
+        path: &Path<'_>,
+    ) {
+        // An integer in JSON. -0 is refused: serde reads it as a float.
+        let whole = digits.bytes().skip(1).all(|byte| byte.is_ascii_digit()) && digits != "-0";
+        if !whole {
+            return self.wrong_type(value, form, field, path);
+        }
+        if digits.parse::<i128>().is_ok_and(|number| (min..=max).contains(&number)) {
+            return;
+        }
+        let subject = field.map_or("this number".into(), |field| quoted(&field.name));
+        let message = format!("{subject} cannot be {}", shown(digits, 40));
+        let bound =
+            if digits.starts_with('-') { format!("at least {min}") } else { format!("at most {max}") };
+        let help = bound + &field.map(purpose).unwrap_or_default();
+        self.report("E0109", path, bytes(value), message, help);
+    }
+
+    fn duration(&mut self, text: &str, span: Range<usize>, path: &Path<'_>) {
+        let Err(why) = text.parse::<Span>() else { return };
+        let bare = !text.is_empty() && text.len() < 10 && text.bytes().all(|byte| byte.is_ascii_digit());
+        let (message, help) = if bare {
+            (
+                format!("\"{text}\" has no unit"),
+                format!("write \"{text}ms\" or \"{text}s\" (ns, us, ms, s, min, h)"),
+            )
+        } else {
+            (format!("{} is not a duration", quoted(text)), why)
+        };
+        self.report("E0109", path, span, message, help);
+    }
+
+    fn probability(&mut self, digits: &str, span: Range<usize>, path: &Path<'_>) {
+        let number = digits.parse().expect("the number of a JSON tree");
+        let Err(help) = Ppm::from_fraction(number) else { return };
+        let message = format!("a probability cannot be {}", shown(digits, 40));
+        self.report("E0109", path, span, message, help);
+    }
+
+    fn role(&mut self, text: &str, roles: &[String], span: Range<usize>, path: &Path<'_>) {
+        let names = || roles.iter().map(String::as_str);
+        if names().any(|role| role == text) {
+            return;
+        }
+        let number = text.to_lowercase();
+        let number = number.trim_start_matches("node").trim_start_matches(['n', ' ', '-', '_']);
+        let help = match target_for(text).filter(|meant| names().any(|role| role == *meant)) {
+            _ if number.parse::<u8>().is_ok() => {
+                format!("write the number of a node without quotes: {number}")
+            }
+            Some(near) => format!("did you mean \"{near}\"?"),
+            None => format!("use the number of a node, or {}", alternatives(names()).replace('`', "\"")),
+        };
+        self.report("E0106", path, span, format!("{} is neither a node nor a role", quoted(text)), help);
+    }
+
+    fn wrong_type(&mut self, value: &Value<'_>, form: &SchemaNode, field: Option<&Field>, path: &Path<'_>) {
+        let found = match value {
+            Value::StringLit(text) => format!("the text {}", quoted(&text.value)),
+            Value::NumberLit(number) => format!("the number {}", shown(number.value, 40)),
+            Value::BooleanLit(boolean) => format!("`{}`", boolean.value),
+            Value::Object(_) => "an object".into(),
+            Value::Array(_) => "a list".into(),
+            Value::NullKeyword(_) => "`null`".into(),
+        };
+        let noun = match &form.kind {
+            Kind::List(item) => format!("a list (each element {})", item.noun),
+            _ => form.noun.clone(),
+        };
+        let example = match (&form.kind, value) {
+            (Kind::Duration, Value::NumberLit(number)) if number.value.len() < 10 => {
+                format!("write a number and a unit in double quotes: \"{0}ms\" or \"{0}s\"", number.value)
+            }
+            // The most common mistake: a single value instead of a list.
+            (Kind::List(item), Value::StringLit(_) | Value::NumberLit(_)) if scalar(item) => {
+                "put it in brackets: `[...]`".into()
+            }
+            (Kind::Object(fields), _) if !fields.is_empty() && fields.iter().all(|field| !field.required) => {
+                let names = alternatives(fields.iter().map(|field| field.name.as_str()));
+                format!("use an object in braces with the fields {}", names.replace(" or ", " and "))
+            }
+            (Kind::Object(_), _) => format!("use an object in braces, as in `{}`", form.example()),
+            _ => format!("as in `{}`", form.example()),
+        };
+        let help = example + &field.map(purpose).unwrap_or_default();
+        self.report("E0108", path, bytes(value), format!("expected {noun}, found {found}"), help);
+    }
+}
+
+/// Says where a misplaced field belongs; `None` if no section has it, or too many to be of help.
+fn right_section(name: &str) -> Option<String> {
+    if name == "for" {
+        return Some("only `pause` and a nemesis take `for`: end other faults by a later event".into());
+    }
+    let sections = schema_tree::scenario().sections_with(name, "");
+    let place = match sections.first()?.as_str() {
+        "" => "at the top level of the scenario".into(),
+        _ if 4 < sections.len() => return None,
+        _ => format!("in {}", alternatives(sections.iter().map(String::as_str))),
+    };
+    Some(format!("{} belongs {place}", quoted(name)))
+}
+
+/// Whether values of `form` are written without brackets and braces.
+fn scalar(form: &SchemaNode) -> bool {
+    !matches!(form.kind, Kind::Object(_) | Kind::List(_))
+}
+
+/// The description of a field, to follow another sentence. Empty if it has a single word.
+fn purpose(field: &Field) -> String {
+    let description = sentence(&field.description);
+    if description.contains(' ') { format!(". {description}") } else { String::new() }
+}
+
+/// The first sentence of a description.
+fn sentence(description: &str) -> &str {
+    description.split_inclusive(". ").next().unwrap_or(description).trim().trim_end_matches('.')
+}
+
+fn key(property: &ObjectProp<'_>) -> Range<usize> {
+    let range = property.name.range();
+    range.start..range.end
+}
+
+fn bytes_of(object: &Object<'_>) -> Range<usize> {
+    object.range.start..object.range.end
+}
+
+fn opening_of(object: &Object<'_>) -> Range<usize> {
+    object.range.start..object.range.start + 1
+}

@@ -1,0 +1,182 @@
+//! The scenario that `seaworthy new` writes.
+
+use super::validation::MAX_NAME;
+use std::path::Path;
+
+/// The choices in which the scenarios for different systems differ.
+#[derive(Clone, Copy)]
+struct Template {
+    nodes: u64,
+    has_loss: bool,
+    has_clients: bool,
+    outage: Option<&'static Outage>,
+    /// Whether the outage hits the leader, and not node 1.
+    hits_leader: bool,
+    expects_new_leader: bool,
+    /// The outage begins after this many seconds, and lasts as long.
+    seconds: u64,
+}
+
+/// A fault of one node, and its repair.
+struct Outage {
+    action: &'static str,
+    repair: &'static str,
+    /// For the claim: what happens to the node, and what follows at the repair.
+    words: [&'static str; 2],
+}
+
+const ISOLATION: Outage =
+    Outage { action: "isolate", repair: r#""heal": {}"#, words: ["loses all its links", "gets them back"] };
+
+const FOR_RAFT: Template = Template {
+    nodes: 5,
+    has_loss: true,
+    has_clients: true,
+    outage: Some(&ISOLATION),
+    hits_leader: true,
+    expects_new_leader: true,
+    seconds: 3,
+};
+
+impl Template {
+    fn text(self, name: &str) -> String {
+        let Self { nodes, seconds, .. } = self;
+        let (name, claim, end) = (name_for(name), self.claim(), 2 * seconds);
+        let loss = if self.has_loss { r#", "loss": 0.01"# } else { "" };
+        let mut fields = vec![
+            format!(r#""name": "{name}""#),
+            format!(r#""claim": "{claim}""#),
+            format!(r#""duration": "{}s""#, 8 * seconds / 3),
+            format!(r#""cluster": {{ "nodes": {nodes} }}"#),
+            format!(
+                r#""network": {{ "latency": {{ "uniform": {{ "min": "1ms", "max": "10ms" }} }}{loss} }}"#
+            ),
+        ];
+        fields.extend(self.has_clients.then(|| r#""workload": { "clients": 3 }"#.to_owned()));
+        if let Some(Outage { action, repair, .. }) = self.outage {
+            let target = if self.hits_leader { r#""leader""# } else { "1" };
+            let events = [
+                format!(r#"{{ "at": "{seconds}s", "do": {{ "{action}": {target} }} }}"#),
+                format!(r#"{{ "at": "{end}s", "do": {{ {repair} }} }}"#),
+            ];
+            fields.push(list("timeline", &events));
+        }
+        if self.has_clients {
+            let elected = format!(r#"{{ "at": "{end}s", "that": {{ "leader_exists": true }} }}"#);
+            let expectations = [elected, r#"{ "that": { "converged": true } }"#.to_owned()];
+            fields.push(list("expect", &expectations[usize::from(!self.expects_new_leader)..]));
+        }
+        format!("{{\n  {}\n}}\n", fields.join(",\n  "))
+    }
+
+    fn claim(self) -> String {
+        let result = if self.has_clients { "no data is lost" } else { "all properties hold" };
+        let Some(Outage { words: [fault, repair], .. }) = self.outage else {
+            return format!("All nodes keep running, and {result}.");
+        };
+        let node = if self.hits_leader { "leader" } else { "node" };
+        let next = if self.expects_new_leader { "is replaced" } else { repair };
+        format!("A {node} that {fault} {next}, and {result}.")
+    }
+}
+
+fn list(name: &str, elements: &[String]) -> String {
+    format!("\"{name}\": [\n    {}\n  ]", elements.join(",\n    "))
+}
+
+/// The value of `$schema` for a scenario file: the schema in the folder above, if there is one, or else the path of a
+/// schema beside the file.
+pub fn schema_for(file: &Path) -> String {
+    const ABOVE: &str = "../scenario.schema.json";
+    let is_above = file.parent().is_some_and(|folder| folder.join(ABOVE).is_file());
+    if is_above { ABOVE } else { "scenario.schema.json" }.to_owned()
+}
+
+/// A small, valid scenario as a starting point: the leader is isolated, another node becomes leader, and all nodes
+/// converge. The scenario is called `name`, changed to a valid name if necessary: lower case, dashes, no folder, no
+/// extension.
+pub fn template(name: &str) -> String {
+    FOR_RAFT.text(name)
+}
+
+/// The same for a system that need not elect another leader.
+pub fn template_for_any_system(name: &str) -> String {
+    Template { expects_new_leader: false, ..FOR_RAFT }.text(name)
+}
+
+/// The same with only what a system supports.
+#[cfg(feature = "system-cli")]
+pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name: &str) -> String {
+    use crate::base::{fault::FaultKind, quorums::Quorum, time::Span};
+    const CRASH: Outage =
+        Outage { action: "crash", repair: r#""restart": "all""#, words: ["crashes", "starts again"] };
+    let (capabilities, design) = (&system.capabilities, &system.design);
+    let nodes = system.voters_near(FOR_RAFT.nodes);
+    let outages = [
+        ([FaultKind::Isolate, FaultKind::Heal], &ISOLATION),
+        ([FaultKind::Crash, FaultKind::Restart], &CRASH),
+    ];
+    let outage = outages
+        .into_iter()
+        .find_map(|(kinds, outage)| kinds.iter().all(|kind| capabilities.supports(*kind)).then_some(outage));
+    let hits_leader = system.has_clients && !system.converges;
+    let others_can_elect = design.quorums.size(Quorum::Both, nodes as usize) < nodes as usize;
+    // The outage lasts for at least six election timeouts.
+    let slowness = design.timeouts.map_or(1, |own| own.election_max.0.div_ceil(Span::millis(500).0));
+    let template = Template {
+        nodes,
+        has_loss: capabilities.supports(FaultKind::Drop),
+        has_clients: system.has_clients,
+        outage,
+        hits_leader,
+        expects_new_leader: outage.is_some()
+            && hits_leader
+            && capabilities.shows_raft_state()
+            && others_can_elect,
+        seconds: FOR_RAFT.seconds * slowness,
+    };
+    template.text(name)
+}
+
+/// The name of a scenario in the file `name`: in lower case with dashes, without folder and extension.
+pub fn name_for(name: &str) -> String {
+    let file = name.rsplit(['/', '\\']).next().unwrap_or(name);
+    let stem = file.strip_suffix(".json").unwrap_or(file);
+    let dashes = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
+    let slug: String = stem.chars().take(MAX_NAME).map(dashes).collect();
+    let words: Vec<&str> = slug.split('-').filter(|word| !word.is_empty()).collect();
+    if words.is_empty() { "scenario".into() } else { words.join("-") }
+}
+
+#[cfg(feature = "system-cli")]
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenarios::SystemDescription;
+    use crate::search::generators::tests::{any_design, systems};
+
+    #[test]
+    fn the_scenario_for_each_kind_of_system_is_valid_for_it() {
+        let mut claims = std::collections::BTreeSet::new();
+        for (number, mut system) in (0..).zip(systems()) {
+            let plain = system.declaration.clone();
+            for declaration in plain.clone().with_design(any_design(number, true)).into_iter().chain([plain])
+            {
+                for (has_clients, converges) in [(true, false), (true, true), (false, false)] {
+                    system.declaration = declaration.clone();
+                    (system.declaration.has_clients, system.declaration.converges) = (has_clients, converges);
+                    system.declaration = system.declaration.completed().unwrap();
+                    let text = template_for(&system.declaration, "my.json");
+                    let (scenario, found) =
+                        system.parse("my.json", &text).unwrap_or_else(|all| panic!("{all}"));
+                    assert!(found.warnings.is_empty(), "{found}");
+                    claims.insert(scenario.claim);
+                }
+            }
+        }
+        for part in ["links is replaced", "crashes is replaced", "node that crashes", "keep running"] {
+            assert!(claims.iter().any(|claim| claim.contains(part)), "{part}: {claims:#?}");
+        }
+        assert_eq!(template_for(&SystemDescription::default().declaration, "a"), template("a"));
+    }
+}

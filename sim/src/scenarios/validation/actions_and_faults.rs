@@ -1,0 +1,288 @@
+//! Checks actions and faults, at fixed times and at random.
+
+use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
+use crate::base::fault::FaultProperties;
+use crate::base::time::Span;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::diagnostic::message_wording::{count, shown};
+use crate::scenarios::model::{Action, Nemesis, ReadModeName};
+use crate::scenarios::scalar::Target;
+
+impl Validator<'_> {
+    pub(super) fn timeline(&mut self) {
+        let root = Path::ROOT.key("timeline");
+        let events = &self.scenario.timeline;
+        self.at_most(&root, events.len(), MAX_TIMELINE_EVENTS);
+        for (position, event) in events.iter().enumerate() {
+            let path = root.index(position);
+            self.within_run(&path.key("at"), event.at, "make `duration` longer, or `at` earlier");
+            self.action(&path.key("do"), &event.action);
+        }
+    }
+
+    fn action(&mut self, path: &Path<'_>, action: &Action) {
+        match action {
+            Action::Partition { groups } => self.partition(&path.key("partition").key("groups"), groups),
+            Action::Cut { from, to } => self.cut(&path.key("cut"), from, to),
+            Action::Sever { between, and } => self.sever(&path.key("sever"), between, and),
+            Action::Heal {} | Action::Unclog {} => {}
+            Action::Clog(target) => self.target(&path.key("clog"), *target),
+            Action::Isolate(target) => self.target(&path.key("isolate"), *target),
+            Action::CrashMidStep(target) => self.target(&path.key("crash_mid_step"), *target),
+            Action::Pause(target) => self.target(&path.key("pause"), *target),
+            Action::PauseFor { node, duration } => {
+                let path = path.key("pause_for");
+                self.target(&path.key("node"), *node);
+                self.positive(&path.key("for"), *duration);
+            }
+            Action::Resume(target) => self.target(&path.key("resume"), *target),
+            Action::Campaign(target) => self.target(&path.key("campaign"), *target),
+            Action::Crash(targets) => self.targets(&path.key("crash"), targets),
+            Action::Restart(targets) => self.targets(&path.key("restart"), targets),
+            Action::JumpClock { node, by } => {
+                let path = path.key("jump_clock");
+                self.target(&path.key("node"), *node);
+                self.positive(&path.key("by"), *by);
+            }
+            Action::SlowDisk { node, sync } => {
+                let path = path.key("slow_disk");
+                self.target(&path.key("node"), *node);
+                self.distribution(&path.key("sync"), sync);
+            }
+            Action::Loss(_) | Action::Duplicate(_) | Action::StepDown {} => {}
+            Action::ChangeMembership { add, learn, remove, node } => {
+                let path = path.key("change_membership");
+                self.change(&path, [("add", add), ("learn", learn), ("remove", remove)]);
+                if let Some(node) = node {
+                    self.target(&path.key("node"), *node);
+                }
+            }
+            Action::TransferLeadership(target) => self.target(&path.key("transfer_leadership"), *target),
+            Action::TakeSnapshot(target) => self.target(&path.key("take_snapshot"), *target),
+            Action::Wipe(target) => self.target(&path.key("wipe"), *target),
+            Action::BackUp(target) => self.target(&path.key("back_up"), *target),
+            Action::RestoreBackup(target) => self.target(&path.key("restore_backup"), *target),
+            Action::CrashAt { node, .. } => {
+                self.files(path);
+                self.target(&path.key("crash_at").key("node"), *node);
+            }
+            Action::KillAt { node, .. } => {
+                self.files(path);
+                self.target(&path.key("kill_at").key("node"), *node);
+            }
+            Action::FailSync(target) => self.disk_fault(path, "fail_sync", *target),
+            Action::FillDisk(target) => self.disk_fault(path, "fill_disk", *target),
+            Action::FreeDisk(target) => self.disk_fault(path, "free_disk", *target),
+            Action::CorruptDisk(target) => self.disk_fault(path, "corrupt_disk", *target),
+            Action::Latency(distribution) => self.distribution(&path.key("latency"), distribution),
+            Action::Invoke { client, command, node, read, .. } => {
+                let path = path.key("invoke");
+                if *read == Some(ReadModeName::Lease) {
+                    self.leases(&path.key("read"));
+                }
+                self.client(&path.key("client"), *client);
+                if let Some(node) = node {
+                    self.target(&path.key("node"), *node);
+                }
+                self.command(&path.key("command"), command);
+            }
+        }
+    }
+
+    fn disk_fault(&mut self, path: &Path<'_>, name: &str, target: Target) {
+        self.files(path);
+        self.target(&path.key(name), target);
+    }
+
+    /// Refuses faults of files if disks have none.
+    fn files(&mut self, path: &Path<'_>) {
+        if !self.scenario.disk.files {
+            let help = "remove `\"files\": false` from `disk`";
+            self.report("E0216", path, "this fault needs disks with files", help);
+        }
+    }
+
+    /// Refuses an empty membership change, and a node that is in two of its lists.
+    fn change(&mut self, path: &Path<'_>, lists: [(&str, &Vec<Target>); 3]) {
+        if lists.iter().all(|(_, targets)| targets.is_empty()) {
+            let help = "name nodes in `add`, `learn` or `remove`";
+            self.report("E0216", path, "this changes nothing", help);
+        }
+        let mut seen: Vec<Target> = Vec::new();
+        for (name, targets) in lists {
+            let path = path.key(name);
+            for (position, target) in targets.iter().enumerate() {
+                let path = path.index(position);
+                self.target(&path, *target);
+                if seen.iter().any(|other| same(*other, *target)) {
+                    let message = format!("{} is listed twice", self::name(*target));
+                    self.report("E0206", &path, message, "name it in one of `add`, `learn` and `remove`");
+                }
+                seen.push(*target);
+            }
+        }
+    }
+
+    /// Refuses lease reads in a cluster without leases.
+    pub(super) fn leases(&mut self, path: &Path<'_>) {
+        if self.scenario.cluster.lease_drift.is_none() {
+            let help = "enable leases with `\"cluster\": { \"lease_drift\": 0.01 }`";
+            self.report("E0219", path, "this cluster has no leases", help);
+        }
+    }
+
+    fn client(&mut self, path: &Path<'_>, client: u32) {
+        let driven = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+        let free = driven.saturating_add(1);
+        if client == 0 || client > MAX_CLIENT {
+            let message = format!("there is no client {client}");
+            self.report("E0202", path, message, format!("use a number from {free} to {MAX_CLIENT}"));
+        } else if client <= driven {
+            let message = format!("client {client} belongs to the workload");
+            let help = format!("use a number from {free} to {MAX_CLIENT}");
+            self.report("E0202", path, message, help);
+        }
+    }
+
+    /// Refuses a role that no node can have in a cluster of this size.
+    fn target(&mut self, path: &Path<'_>, target: Target) {
+        let nodes = self.scenario.cluster.servers();
+        let mut needs = |what: &str, least: u64| {
+            if nodes < least {
+                let message = format!("a cluster of {} has no {what}", count(nodes, "node"));
+                self.report(
+                    "E0205",
+                    path,
+                    message,
+                    format!("choose another target, or use at least {least} nodes"),
+                );
+            }
+        };
+        match target {
+            Target::Node(number) => self.node(path, number),
+            Target::AFollower | Target::Followers => needs("followers", 2),
+            Target::AMinority => needs("minority", 3),
+            Target::Leader | Target::Any | Target::AMajority | Target::All => {}
+        }
+    }
+
+    /// Refuses an empty list, and one that names a node twice.
+    fn targets(&mut self, path: &Path<'_>, targets: &[Target]) {
+        if targets.is_empty() {
+            self.report(
+                "E0205",
+                path,
+                "this list names no node",
+                "name nodes by number or role, as in `[1]` or `[\"leader\"]`",
+            );
+        }
+        for (position, target) in targets.iter().enumerate() {
+            let path = path.index(position);
+            self.target(&path, *target);
+            if targets[..position].iter().any(|earlier| same(*earlier, *target)) {
+                let message = format!("{} is listed twice", name(*target));
+                self.report("E0206", &path, message, "keep one of the two");
+            }
+        }
+    }
+
+    fn partition(&mut self, path: &Path<'_>, groups: &[Vec<Target>]) {
+        if groups.is_empty() {
+            let help = "name at least one group, as in `[[1, 2]]`; all other nodes form a further one";
+            self.report("E0205", path, "a partition needs groups", help);
+        }
+        for (position, group) in groups.iter().enumerate() {
+            let path = path.index(position);
+            self.targets(&path, group);
+            for (member, target) in group.iter().enumerate() {
+                let earlier = &groups[..position];
+                if earlier.iter().flatten().any(|other| same(*other, *target) || *other == Target::All) {
+                    let message = format!("{} is in an earlier group", name(*target));
+                    self.report("E0206", &path.index(member), message, "name each node in one group");
+                }
+            }
+        }
+        if let [only] = groups
+            && !only.is_empty()
+            && (only.contains(&Target::All) || self.all_numbered(only))
+        {
+            let help = "leave some nodes out, or move them to a second group";
+            self.report("E0216", path, "all nodes are in one group, so no link is cut", help);
+        }
+    }
+
+    fn all_numbered(&self, targets: &[Target]) -> bool {
+        (1..=self.scenario.cluster.servers()).all(|number| targets.contains(&Target::Node(number)))
+    }
+
+    fn cut(&mut self, path: &Path<'_>, from: &[Target], to: &[Target]) {
+        self.targets(&path.key("from"), from);
+        self.targets(&path.key("to"), to);
+        if let ([sender], [receiver]) = (from, to)
+            && same(*sender, *receiver)
+        {
+            let message = format!("{} has no link to itself", name(*sender));
+            self.report("E0216", &path.key("to"), message, "name other nodes in `from` or `to`");
+        }
+    }
+
+    fn sever(&mut self, path: &Path<'_>, between: &[Target], and: &[Target]) {
+        self.targets(&path.key("between"), between);
+        self.targets(&path.key("and"), and);
+        let side = path.key("and");
+        for (position, target) in and.iter().enumerate() {
+            if between.iter().any(|other| same(*other, *target)) {
+                let message = format!("{} is on both sides", name(*target));
+                self.report("E0206", &side.index(position), message, "name each node on one side");
+            }
+        }
+    }
+
+    pub(super) fn nemesis(&mut self) {
+        let root = Path::ROOT.key("nemesis");
+        let nemeses = &self.scenario.nemesis;
+        self.at_most(&root, nemeses.len(), MAX_NEMESES);
+        for (position, nemesis) in nemeses.iter().enumerate() {
+            let Nemesis { fault, every, duration } = nemesis;
+            let path = root.index(position);
+            self.distribution(&path.key("every"), every);
+            self.distribution(&path.key("for"), duration);
+            if longest(every) == Span::ZERO && longest(duration) == Span::ZERO {
+                let help = "make `every` or `for` longer than zero";
+                self.report(
+                    "E0218",
+                    &path.key("every"),
+                    "this fault would repeat without end at one time",
+                    help,
+                );
+            }
+            let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
+            if needs_files {
+                self.files(&path.key("fault"));
+            }
+            let nodes = self.scenario.cluster.servers();
+            if nodes < min_nodes {
+                let message = format!("a cluster of {} is too small for this fault", count(nodes, "node"));
+                self.report("E0216", &path.key("fault"), message, format!("use at least {min_nodes} nodes"));
+            }
+        }
+    }
+
+    fn command(&mut self, path: &Path<'_>, command: &str) {
+        if let Err(why) = self.system.commands.check(command) {
+            self.report("E0203", path, shown(&why, 300), self.system.commands.help());
+        }
+    }
+}
+
+/// Whether two targets always resolve to the same nodes. Random roles may resolve to different ones.
+fn same(left: Target, right: Target) -> bool {
+    left == right && matches!(left, Target::Node(_) | Target::Leader | Target::Followers | Target::All)
+}
+
+fn name(target: Target) -> String {
+    match target {
+        Target::Node(number) => format!("node {number}"),
+        role => serde_json::to_string(&role).expect("a role is plain text"),
+    }
+}

@@ -1,0 +1,155 @@
+//! Checks the environment of the nodes: network, disks, clocks, and the rules for messages.
+
+use super::{MAX_RULES, Validator};
+use crate::interface::replica::MessageKind;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::model::{Link, Rule};
+use std::collections::BTreeSet;
+
+/// The lowest and highest drift of a clock, in parts per million.
+const DRIFT: (i64, i64) = (-500_000, 1_000_000);
+
+/// The largest sector in bytes. Every batch of records takes at least one sector.
+const MAX_SECTOR: u64 = 64 << 10;
+
+/// The slowest host.
+const MAX_SLOWDOWN: u64 = 100_000;
+
+/// The most bytes that one byte of a snapshot counts as.
+const MAX_STATE_SCALE: u64 = 100_000_000;
+
+impl Validator<'_> {
+    pub(super) fn network(&mut self) {
+        let network = &self.scenario.network;
+        let root = Path::ROOT.key("network");
+        self.distribution(&root.key("latency"), &network.latency);
+        self.distribution(&root.key("client_latency"), &network.client_latency);
+        if let Some(capacity) = network.capacity {
+            self.range(&root.key("capacity"), capacity.into(), 1, u32::MAX.into());
+        }
+        let root = root.key("links");
+        let mut seen = BTreeSet::new();
+        for (position, link) in network.links.iter().enumerate() {
+            let path = root.index(position);
+            self.link(&path, link);
+            if !seen.insert((link.from, link.to)) {
+                let message = format!("the link from node {} to node {} is listed twice", link.from, link.to);
+                self.report("E0213", &path, message, "keep one entry per link");
+            }
+        }
+    }
+
+    fn link(&mut self, path: &Path<'_>, link: &Link) {
+        let Link { from, to, latency, loss, duplicate } = link;
+        self.node(&path.key("from"), *from);
+        self.node(&path.key("to"), *to);
+        if from == to {
+            let message = format!("node {from} has no link to itself");
+            self.report("E0216", &path.key("to"), message, "name another node");
+        }
+        if let Some(latency) = latency {
+            self.distribution(&path.key("latency"), latency);
+        }
+        if latency.is_none() && loss.is_none() && duplicate.is_none() {
+            let help = "set `latency`, `loss` or `duplicate`, or remove the link";
+            self.report("E0216", path, "this link does not differ from the others", help);
+        }
+    }
+
+    pub(super) fn disks(&mut self) {
+        let root = Path::ROOT.key("disk");
+        self.distribution(&root.key("sync"), &self.scenario.disk.sync);
+        self.range(&root.key("sector_size"), self.scenario.disk.sector_size.into(), 1, MAX_SECTOR);
+        self.range(&root.key("segment_size"), self.scenario.disk.segment_size, 1, u64::MAX);
+        let root = root.key("nodes");
+        let mut seen = BTreeSet::new();
+        for (position, disk) in self.scenario.disk.nodes.iter().enumerate() {
+            let path = root.index(position);
+            self.node(&path.key("node"), disk.node);
+            self.once(&path.key("node"), &mut seen, disk.node);
+            self.distribution(&path.key("sync"), &disk.sync);
+        }
+    }
+
+    pub(super) fn cpus(&mut self) {
+        let root = Path::ROOT.key("cpu");
+        let cpus = &self.scenario.cpu;
+        self.range(&root.key("slowdown"), cpus.slowdown.into(), 0, MAX_SLOWDOWN);
+        self.range(&root.key("state_scale"), cpus.state_scale.into(), 1, MAX_STATE_SCALE);
+        let root = root.key("nodes");
+        let mut seen = BTreeSet::new();
+        for (position, cpu) in cpus.nodes.iter().enumerate() {
+            let path = root.index(position);
+            self.node(&path.key("node"), cpu.node);
+            self.once(&path.key("node"), &mut seen, cpu.node);
+            self.range(&path.key("slowdown"), cpu.slowdown.into(), 0, MAX_SLOWDOWN);
+        }
+    }
+
+    pub(super) fn clocks(&mut self) {
+        let root = Path::ROOT.key("clocks");
+        let mut seen = BTreeSet::new();
+        for (position, clock) in self.scenario.clocks.iter().enumerate() {
+            let path = root.index(position);
+            self.node(&path.key("node"), clock.node);
+            self.once(&path.key("node"), &mut seen, clock.node);
+            self.bounded(&path.key("offset"), clock.offset);
+            let (slowest, fastest) = DRIFT;
+            if clock.drift_ppm < slowest || clock.drift_ppm > fastest {
+                let message = format!("`drift_ppm` cannot be {}", clock.drift_ppm);
+                let help = format!("from {slowest} (half speed) to {fastest} (double speed)");
+                self.report("E0208", &path.key("drift_ppm"), message, help);
+            }
+        }
+    }
+
+    pub(super) fn rules(&mut self) {
+        let rules = &self.scenario.rules;
+        let root = Path::ROOT.key("rules");
+        self.at_most(&root, rules.len(), MAX_RULES);
+        for (position, rule) in rules.iter().enumerate().take(MAX_RULES) {
+            let path = root.index(position);
+            self.rule(&path, rule);
+            if let Some(earlier) = rules[..position].iter().position(|earlier| earlier.covers(rule)) {
+                let message =
+                    format!("this rule never applies: `rules[{earlier}]` matches all of its messages");
+                let help = "the first rule that matches decides: put the more specific one first";
+                self.report("E0215", &path, message, help);
+            }
+        }
+    }
+
+    fn rule(&mut self, path: &Path<'_>, rule: &Rule) {
+        use crate::scenarios::model::Verdict;
+        let Rule { from, to, kind, term, with_entries, nth, after, before, verdict } = rule;
+        for (name, node) in [("from", from), ("to", to)] {
+            if let Some(node) = node {
+                self.node(&path.key(name), *node);
+            }
+        }
+        if let (Some(from), true) = (from, from == to) {
+            let message = format!("node {from} sends no messages to itself");
+            self.report("E0215", &path.key("to"), message, "leave out `from` or `to` to match any node");
+        }
+        if *term == Some(0) {
+            let message = "no message has term 0, which is before the first election";
+            self.report("E0215", &path.key("term"), message, "terms start at 1");
+        }
+        if *nth == Some(0) {
+            let help = "use 1 for the first message, or leave `nth` out to match all";
+            self.report("E0215", &path.key("nth"), "messages are counted from 1", help);
+        }
+        if *with_entries == Some(true)
+            && kind.is_some_and(|kind| !matches!(kind, MessageKind::AppendEntries | MessageKind::Other(_)))
+        {
+            let help = "only `AppendEntries` carries entries";
+            self.report("E0215", &path.key("with_entries"), "messages of this kind have no entries", help);
+        }
+        self.time_window(path, *after, *before);
+        match verdict {
+            Verdict::Delay(span) => self.bounded(&path.key("verdict").key("delay"), *span),
+            Verdict::Duplicate(span) => self.bounded(&path.key("verdict").key("duplicate"), *span),
+            Verdict::Deliver | Verdict::Drop => {}
+        }
+    }
+}

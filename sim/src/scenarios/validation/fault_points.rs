@@ -1,0 +1,47 @@
+//! Checks the rules for fault points.
+
+use super::{MAX_RULES, Validator};
+use crate::base::nearest_name::nearest;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::diagnostic::message_wording::{alternatives, quoted};
+use crate::scenarios::scalar::Ppm;
+
+impl Validator<'_> {
+    pub(super) fn fault_points(&mut self) {
+        let root = Path::ROOT.key("fault_points");
+        let rules = &self.scenario.fault_points;
+        self.at_most(&root, rules.len(), MAX_RULES);
+        for (position, rule) in rules.iter().enumerate().take(MAX_RULES) {
+            let path = root.index(position);
+            self.fault_point_name(&path.key("name"), &rule.name);
+            if let Some(node) = rule.node {
+                self.node(&path.key("node"), node);
+            }
+            if rule.nth == Some(0) {
+                let help = "use 1 for the first question, or leave `nth` out to match all";
+                self.report("E0215", &path.key("nth"), "questions are counted from 1", help);
+            }
+            if rule.probability == Some(Ppm::ZERO) {
+                let help = "remove it: a fault point without a rule is off";
+                self.report("E0215", &path.key("probability"), "this rule never applies", help);
+            }
+            self.time_window(&path, rule.after, rule.before);
+        }
+    }
+
+    fn fault_point_name(&mut self, path: &Path<'_>, name: &str) {
+        let declared = self.system.fault_points.iter().copied();
+        if self.system.fault_points.contains(&name) {
+            return;
+        }
+        let help = match nearest(name, declared.clone()) {
+            Some(near) => format!("did you mean {}?", quoted(near)),
+            None if self.system.fault_points.is_empty() => format!(
+                "{} has none: `Replica::FAULT_POINTS` declares them, or `fault_points` in the `hello` of a process",
+                self.system.name
+            ),
+            None => format!("use {}", alternatives(declared)),
+        };
+        self.report("E0221", path, format!("there is no fault point {}", quoted(name)), help);
+    }
+}

@@ -1,0 +1,99 @@
+//! Checks the workload.
+
+use super::{Validator, longest};
+use crate::base::time::Span;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::model::{Action, ReadModeName, Workload};
+
+impl Validator<'_> {
+    /// Refuses all operations for a system without clients.
+    fn refuse_clients(&mut self) {
+        let message = format!("{} has no clients", self.system.name);
+        if self.scenario.workload.is_some() {
+            self.report("E0220", &Path::ROOT.key("workload"), &message, "remove the workload");
+        }
+        for (position, event) in self.scenario.timeline.iter().enumerate() {
+            if matches!(event.action, Action::Invoke { .. }) {
+                self.report(
+                    "E0220",
+                    &Path::ROOT.key("timeline").index(position),
+                    &message,
+                    "remove this operation",
+                );
+            }
+        }
+    }
+
+    pub(super) fn workload(&mut self) {
+        if !self.system.declaration.has_clients {
+            return self.refuse_clients();
+        }
+        let Some(workload) = &self.scenario.workload else { return };
+        let root = Path::ROOT.key("workload");
+        self.range(&root.key("clients"), u64::from(workload.clients), 1, 64);
+        self.range(&root.key("keys"), u64::from(workload.keys), 1, 1000);
+        if workload.commands.values().all(|weight| *weight == 0) {
+            let help = "give at least one a weight above 0, as in `{\"SET\": 1, \"GET\": 2}`, or leave `commands` out";
+            self.report("E0210", &root.key("commands"), "all commands have weight 0", help);
+        }
+        if workload.reads.values().all(|weight| *weight == 0) {
+            let help = "give at least one a weight above 0, as in `{\"leader\": 1}`, or leave `reads` out";
+            self.report("E0210", &root.key("reads"), "all read modes have weight 0", help);
+        }
+        if workload.reads.get(&ReadModeName::Lease).is_some_and(|weight| *weight > 0) {
+            self.leases(&root.key("reads").key("lease"));
+        }
+        let Workload { clients, sticky_readers: readers, sticky_writers: writers, .. } = *workload;
+        if readers > clients {
+            let message = format!("{readers} of {clients} clients cannot be sticky readers");
+            let help = format!("at most {clients}, the number of `clients`");
+            self.report("E0208", &root.key("sticky_readers"), message, help);
+        } else if writers > clients - readers {
+            let message = format!("{writers} of {clients} clients cannot be sticky writers");
+            let help =
+                format!("at most {}, the number of clients that are no sticky readers", clients - readers);
+            self.report("E0208", &root.key("sticky_writers"), message, help);
+        }
+        self.timeouts_of_clients(&root, workload);
+        self.start_and_stop(&root, workload);
+    }
+
+    fn timeouts_of_clients(&mut self, root: &Path<'_>, workload: &Workload) {
+        self.distribution(&root.key("think_time"), &workload.think_time);
+        let Workload { attempt_timeout: attempt, operation_timeout: operation, .. } = workload;
+        self.positive(&root.key("attempt_timeout"), *attempt);
+        self.positive(&root.key("operation_timeout"), *operation);
+        if attempt > operation {
+            let default = Workload::default();
+            let set = *operation != default.operation_timeout;
+            let field = if set { "operation_timeout" } else { "attempt_timeout" };
+            let message = format!("`attempt_timeout` ({attempt}) is above `operation_timeout` ({operation})");
+            let help = "an operation consists of one or more attempts";
+            self.report("E0209", &root.key(field), message, help);
+        }
+        // Clients without any delay would use all steps of the run without advancing the time.
+        if longest(&workload.think_time) == Span::ZERO
+            && longest(&self.scenario.network.client_latency) == Span::ZERO
+        {
+            let help = "make `think_time` or `network.client_latency` longer than zero";
+            self.report(
+                "E0218",
+                &root.key("think_time"),
+                "clients would issue operations without end at one time",
+                help,
+            );
+        }
+    }
+
+    fn start_and_stop(&mut self, root: &Path<'_>, workload: &Workload) {
+        let Workload { start, stop, .. } = workload;
+        self.within_run(&root.key("start"), *start, "use a time within `duration`");
+        if let Some(stop) = stop {
+            self.within_run(&root.key("stop"), *stop, "use a time within `duration`, or leave `stop` out");
+            if stop <= start {
+                let message = format!("clients stop ({stop}) before they start ({start})");
+                self.report("E0209", &root.key("stop"), message, "`stop` must be later than `start`");
+            }
+        }
+    }
+}
