@@ -182,6 +182,7 @@ pub use systems::builtin::bug_catalogue;
 
 pub use base::design::Design;
 pub use base::property::Property;
+pub use base::server_design::ServerDesign;
 pub use capabilities::{Activation, Capabilities, Feature, Shows};
 pub use cargo_test::Sweep;
 pub use custom_property::Cluster;

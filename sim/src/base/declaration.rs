@@ -4,6 +4,7 @@ use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Need, Property, Unchecked};
+use crate::base::server_design::ServerDesign;
 use seaworthy_core::membership::Membership;
 
 /// How clients send a request that changes the state. They repeat a read in every case.
@@ -36,6 +37,8 @@ pub(crate) struct Declaration {
     pub(crate) has_clients: bool,
     pub(crate) roles: NodeRoles,
     pub(crate) design: Design,
+    /// `None` unless its nodes have sockets and files.
+    pub(crate) server: Option<ServerDesign>,
     pub(crate) unchecked: Unchecked,
 }
 
@@ -51,6 +54,7 @@ impl Declaration {
             has_clients: true,
             roles: NodeRoles::default(),
             design: Design::new(),
+            server: None,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
     }
@@ -88,7 +92,7 @@ impl Declaration {
             capabilities.features = [capabilities.features, &design.always_on].concat().leak();
         }
         self.unchecked.rules.append(&mut design.unchecked_rules);
-        Ok(Self { design, ..self })
+        Ok(Self { server: design.server.take(), design, ..self })
     }
 
     /// Whether the system works with this number of voters.

@@ -3,6 +3,7 @@
 use crate::base::capabilities::Feature;
 use crate::base::property::PropertyRule;
 use crate::base::quorums::{MAX_NODES, Quorums};
+use crate::base::server_design::ServerDesign;
 use crate::base::time::Span;
 use std::time::Duration;
 
@@ -36,6 +37,7 @@ pub struct Design {
     /// Numbers of voters; empty for any.
     pub(crate) cluster_sizes: Vec<u64>,
     pub(crate) unchecked_rules: Vec<&'static PropertyRule>,
+    pub(crate) server: Option<ServerDesign>,
     /// The first argument that was not valid.
     pub(crate) mistake: Option<String>,
 }
@@ -156,6 +158,11 @@ impl Design {
     pub fn without_rule(mut self, name: &str) -> Self {
         let result = PropertyRule::to_switch_off(name).map(|rule| self.unchecked_rules.push(rule));
         self.with_mistake(result.err())
+    }
+
+    /// Its nodes are programs with sockets and files, and its clients run on hosts of their own: see [`crate::host`].
+    pub fn server(self, server: ServerDesign) -> Self {
+        Self { server: Some(server), ..self }
     }
 
     /// Whether it has a declaration that a rule names. Only those count whose checkers cannot tell that themselves.

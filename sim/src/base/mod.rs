@@ -21,6 +21,7 @@ pub mod capabilities;
 pub(crate) mod node_role;
 pub(crate) mod declaration;
 pub(crate) mod design;
+pub(crate) mod server_design;
 pub(crate) mod quorums;
 pub(crate) mod node_sets;
 pub(crate) mod excuse;
