@@ -55,7 +55,7 @@ func NewBubble(seed uint64, options Options) *Bubble {
 	return b
 }
 
-// Run sets the clock, which counts from the year 2000, and starts f as a goroutine unless it is nil. It returns when all
+// Run sets the clock, which counts from a day in 2030, and starts f as a goroutine unless it is nil. It returns when all
 // goroutines are blocked and no timer is due. If one of them fails, Run panics with the cause and its stack.
 // After that, and after Close, it does nothing.
 func (b *Bubble) Run(now time.Duration, f func()) {

@@ -66,7 +66,8 @@ func (h *host) countWork() {
 	if add(&h.byGoroutine, goroutine, 1) < limit {
 		return
 	}
-	if sleepsMax <= sleeps && !h.options.AllowPolling {
+	// It may spin on an atomic that a stalled goroutine is about to change.
+	if sleepsMax <= sleeps && !h.options.AllowPolling && (h.interleaver == nil || h.interleaver.stalled == 0) {
 		h.failBusy("a goroutine runs on and on without waiting for a timer or an input")
 	}
 	time.Sleep(h.pollInterval)

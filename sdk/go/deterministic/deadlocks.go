@@ -69,7 +69,8 @@ func (n *node) examineWait(longest lockUse) string {
 		text += ": the goroutine that locked it at " + placeOf(longest.pc) + " has ended"
 	}
 	text += n.bubble.describeGoroutines(all)
-	if timeout := n.bubble.options.LockTimeout; 0 < timeout && timeout <= longest.contended && !isInSelect {
+	timeout := n.bubble.options.LockTimeout
+	if 0 < timeout && timeout <= longest.contended && !isInSelect && n.bubble.needsLocker(longest) {
 		panic("deadlock: " + text)
 	}
 	return text

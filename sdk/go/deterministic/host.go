@@ -31,6 +31,7 @@ type host struct {
 	work
 	locks
 	interleaver *interleaver // nil without Serve.
+	mapOrder    *mapOrder    // The same.
 	processID   int
 }
 
@@ -60,6 +61,14 @@ func (h *host) Point(pc uintptr) {
 	h.countWork()
 	if h.interleaver != nil {
 		h.interleaver.atPoint(h, pc)
+	}
+}
+
+// Preempt is like Point, for atomics, sync.Map and the other operations that do not block. It has a fault point of its
+// own and counts as no work, so that the rules for the other fault points in a stored scenario keep their meaning.
+func (h *host) Preempt(pc uintptr) {
+	if h.interleaver != nil && isOwnCode(pc) {
+		h.interleaver.atPreemptionPoint(h, pc)
 	}
 }
 

@@ -6,7 +6,11 @@ import (
 )
 
 // locks knows which goroutine holds or awaits which mutex.
-type locks struct{ held, awaited []lockUse }
+type locks struct {
+	held, awaited []lockUse
+	// For each call of Lock whose mutex has been unlocked: whether it was always by the same goroutine.
+	isUnlockedByLocker map[uintptr]bool
+}
 
 type lockUse struct {
 	mutex, pc uintptr
@@ -30,10 +34,22 @@ func (l *locks) release(mutex uintptr, goroutine uint64) {
 	if i < 0 { // Any goroutine may unlock a mutex.
 		i = indexOfMutex(l.held, mutex)
 	}
-	if i >= 0 { // TryLock leaves no record.
-		l.held = slices.Delete(l.held, i, i+1)
+	if i < 0 { // TryLock leaves no record.
+		return
 	}
+	if use := l.held[i]; mayHandOff() {
+		if l.isUnlockedByLocker == nil {
+			l.isUnlockedByLocker = map[uintptr]bool{}
+		}
+		if always, isKnown := l.isUnlockedByLocker[use.pc]; always || !isKnown {
+			l.isUnlockedByLocker[use.pc] = use.goroutine == goroutine
+		}
+	}
+	l.held = slices.Delete(l.held, i, i+1)
 }
+
+// needsLocker reports whether no other goroutine can be expected to unlock a held mutex.
+func (l *locks) needsLocker(use lockUse) bool { return !mayHandOff() || l.isUnlockedByLocker[use.pc] }
 
 func (l *locks) isHolder(goroutine uint64) bool { return indexOfGoroutine(l.held, goroutine) >= 0 }
 
@@ -57,7 +73,7 @@ func (l *locks) waitsInCircle(goroutine uint64) bool {
 			return false
 		}
 		held := indexOfMutex(l.held, l.awaited[awaited].mutex)
-		if held < 0 {
+		if held < 0 || !l.needsLocker(l.held[held]) {
 			return false
 		}
 		goroutine = l.held[held].goroutine

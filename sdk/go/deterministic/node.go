@@ -40,9 +40,12 @@ func newNode(base *seaworthy.BaseNode, seed uint64, system *seaworthy.System, op
 	if slices.Contains(system.Assumes, "ordered_links") {
 		n.lastMessages = map[uint64]chan struct{}{}
 	}
+	n.bubble.mapOrder = newMapOrder(base, seed)
 	n.construct = func() {
 		if n.interleaver.exempt = n.bubble.group.Current(); !options.NoInterleavings {
 			n.bubble.interleaver = &n.interleaver
+			// Many programs have no preemption point, and a sweep warns of a fault point that is never asked.
+			n.interleaver.askPreempt()
 		}
 		n.handler = newHandler()
 		if observer, ok := n.handler.(seaworthy.Observer); ok {
@@ -67,6 +70,7 @@ func (n *node) Observe() {
 	now := n.base.Now() + n.offset
 	n.interleaver.beginStep()
 	if n.construct != nil {
+		n.bubble.mapOrder.askForLibraries()
 		n.bubble.Run(now, n.construct)
 		n.construct = nil
 	}

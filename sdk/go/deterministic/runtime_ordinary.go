@@ -12,4 +12,6 @@ func newGroup(uint64, *host) group { panic(needsBuild) }
 
 func ownFolders() []string { return nil }
 
+func mayHandOff() bool { return false }
+
 var nodeStdio [3]*os.File

@@ -57,9 +57,11 @@ func declare(system seaworthy.System, options Options) seaworthy.System {
 		fmt.Fprintln(os.Stderr, "seaworthy:", needsBuild)
 		os.Exit(2)
 	}
+	system.FaultPoints = slices.Clip(system.FaultPoints)
 	if !options.NoInterleavings {
-		system.FaultPoints = append(slices.Clip(system.FaultPoints), pointYield, pointStall)
+		system.FaultPoints = append(system.FaultPoints, pointYield, pointStall, pointPreempt)
 	}
+	system.FaultPoints = append(system.FaultPoints, pointMapOrder)
 	system.Properties = append(slices.Clip(system.Properties), seaworthy.Property{Name: noDeadlock, Holds: "eventually"})
 	return system
 }

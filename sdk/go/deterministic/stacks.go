@@ -19,18 +19,48 @@ func frameAt(pc uintptr) runtime.Frame {
 	return frame
 }
 
-// ownCode is a cache. A map would take much of the time of a scheduling point.
-var ownCode [4093]struct {
+// origin says whose code is at an address.
+type origin struct {
 	pc    uintptr
 	isOwn bool
+	// It is in a standard package that ranges over a map for its caller.
+	isIterator bool
 }
 
-func isOwnCode(pc uintptr) bool {
-	entry := &ownCode[pc%uintptr(len(ownCode))]
+var iteratorPackages = []string{"maps", "slices", "sync", "internal/sync"}
+
+// origins is a cache. A map would take much of the time of a scheduling point.
+var origins [4093]origin
+
+func originOf(pc uintptr) origin {
+	entry := &origins[pc%uintptr(len(origins))]
 	if entry.pc != pc {
-		entry.pc, entry.isOwn = pc, slices.Contains(ownFolders(), path.Dir(frameAt(pc).File))
+		folder := path.Dir(frameAt(pc).File)
+		*entry = origin{
+			pc: pc, isOwn: slices.Contains(ownFolders(), folder),
+			isIterator: slices.Contains(iteratorPackages, strings.TrimPrefix(folder, standardFolder)),
+		}
 	}
-	return entry.isOwn
+	return *entry
+}
+
+func isOwnCode(pc uintptr) bool { return originOf(pc).isOwn }
+
+// ownCaller returns the address in the user's code for which a caller at pc ranges over a map, or 0 for a library.
+func ownCaller(pc uintptr) uintptr {
+	if originOf(pc).isIterator {
+		var stack [32]uintptr
+		callers := stack[:runtime.Callers(0, stack[:])]
+		for _, caller := range callers[slices.Index(callers, pc)+1:] {
+			if pc = caller; !originOf(pc).isIterator {
+				break
+			}
+		}
+	}
+	if !isOwnCode(pc) {
+		return 0
+	}
+	return pc
 }
 
 func placeOf(pc uintptr) string { return describeFrame(frameAt(pc)) }

@@ -27,6 +27,18 @@ var probeReports = map[string]string{
 	"socket":          `cannot use a real socket: .*at wrong.go`,
 }
 
+// The same for the probes that need the fault point map_order or preempt.
+var unspecifiedReports = map[string]string{
+	"order-range":      `facts_agree.*the order of the map is random at unspecified.go:22`,
+	"order-large":      `facts_agree.*the order of the map is random at unspecified.go:32`,
+	"order-sync":       `facts_agree.*the order of the map is random at unspecified.go:39`,
+	"order-library":    `facts_agree.*the order of maps is random in libraries`,
+	"preempt-function": interrupted, "preempt-method": interrupted, "preempt-pointer": interrupted,
+	"preempt-value": interrupted, "preempt-sync": interrupted, "preempt-context": interrupted,
+}
+
+const interrupted = `it was interrupted.*goes on at unspecified.go`
+
 func TestRuntime(t *testing.T) {
 	folder, scenario := t.TempDir(), absolute(t, "testdata/crashes.json")
 	tool(t, "testdata/probes", "build", "-o", filepath.Join(folder, "probes")).expect(0, "^$")
@@ -57,6 +69,19 @@ func TestRuntime(t *testing.T) {
 	})
 	for probe, report := range probeReports {
 		t.Run(probe, func(t *testing.T) { simulate(t, probe, "run", scenario).expect(1, report) })
+	}
+	unspecified := absolute(t, "testdata/unspecified.json")
+	for _, probe := range []string{"harmless", "hand-off", "repeats"} {
+		t.Run(probe+" survives what Go leaves unspecified", func(t *testing.T) {
+			simulate(t, probe, "sweep", unspecified, "--seeds", "4", "--verify-determinism").expect(0, "ok: 4 runs")
+		})
+	}
+	for probe, report := range unspecifiedReports {
+		t.Run(probe, func(t *testing.T) {
+			simulate(t, probe, "sweep", unspecified, "--seeds", "9", "--max-failures", "1").expect(1, report)
+			// A stored scenario has only the fault points yield and stall, which must not act in other places.
+			simulate(t, probe, "run", scenario).expect(0)
+		})
 	}
 	t.Run("shrink keeps only the stall that matters", func(t *testing.T) {
 		failure := simulate(t, "lock-race", "sweep", scenario, "--max-failures", "1").expect(1).savedFailure()

@@ -18,12 +18,14 @@ const listTemplate = `package %s
 
 import seaworthyRuntime "runtime"
 
-func init() { seaworthyRuntime.BubblePackage(%q, %t%s) }
+func init() { seaworthyRuntime.BubblePackage(%q, %t%s)%s }
 `
 
-// changePackage gives each node its own variables of a package. In the user's code, it also counts the loops.
+// changePackage gives each node its own variables of a package. In the user's code, it also counts the loops, and
+// gives the functions of sync/atomic their preemption points.
 func (f files) changePackage(p listedPackage, isOnlyInNodes bool) error {
 	var pointers strings.Builder
+	var handOff string
 	for _, name := range p.GoFiles {
 		path := filepath.Join(p.Dir, name)
 		text, err := f.read(path)
@@ -40,7 +42,12 @@ func (f files) changePackage(p listedPackage, isOnlyInNodes bool) error {
 			}
 		}
 		if !p.Standard && !p.isRelocated {
-			f[path] = countLoops(file, text)
+			added := insertions{}
+			added.countLoops(file)
+			added.useAtomicTwins(file)
+			if f[path] = added.apply(file, text); mayHandOff(file) {
+				handOff = "; seaworthyRuntime.BubbleMayHandOff = true"
+			}
 		}
 	}
 	folder := p.Dir
@@ -49,7 +56,7 @@ func (f files) changePackage(p listedPackage, isOnlyInNodes bool) error {
 	} else if p.isRelocated {
 		folder = ""
 	}
-	f[filepath.Join(p.Dir, listFile)] = fmt.Sprintf(listTemplate, p.Name, folder, isOnlyInNodes, &pointers)
+	f[filepath.Join(p.Dir, listFile)] = fmt.Sprintf(listTemplate, p.Name, folder, isOnlyInNodes, &pointers, handOff)
 	return nil
 }
 
@@ -66,25 +73,29 @@ func variablesOf(file *ast.File) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "_" })
 }
 
+// insertions has the text to add at positions of a file. None has a line break, so the numbers of lines stay.
+type insertions map[token.Pos]string
+
 // countLoops calls the runtime in each iteration, so that a busy loop is found at the same place in each process.
-func countLoops(file *ast.File, text string) string {
-	insertions := map[token.Pos]string{}
-	ast.Inspect(file, func(node ast.Node) bool {
+func (i insertions) countLoops(file *ast.File) {
+	for node := range ast.Preorder(file) {
 		if loop, ok := node.(*ast.ForStmt); ok && loop.Cond != nil && loop.Post != nil {
-			insertions[loop.Body.Lbrace+1] = "seaworthyRuntime.BubbleCountedLoop();"
+			i[loop.Body.Lbrace+1] = "seaworthyRuntime.BubbleCountedLoop();"
 		} else if ok {
-			insertions[loop.Body.Lbrace+1] = "seaworthyRuntime.BubbleOpenLoop();"
+			i[loop.Body.Lbrace+1] = "seaworthyRuntime.BubbleOpenLoop();"
 		} else if jump, ok := node.(*ast.BranchStmt); ok && jump.Tok == token.GOTO {
-			insertions[jump.Pos()] += "seaworthyRuntime.BubbleOpenLoop();"
+			i[jump.Pos()] += "seaworthyRuntime.BubbleOpenLoop();"
+		} else {
+			continue
 		}
-		return true
-	})
-	if len(insertions) > 0 {
-		insertions[file.Name.End()] = `; import seaworthyRuntime "runtime"`
+		i[file.Name.End()] = `; import seaworthyRuntime "runtime"`
 	}
-	for _, position := range slices.Backward(slices.Sorted(maps.Keys(insertions))) {
+}
+
+func (i insertions) apply(file *ast.File, text string) string {
+	for _, position := range slices.Backward(slices.Sorted(maps.Keys(i))) {
 		offset := position - file.FileStart
-		text = text[:offset] + insertions[position] + text[offset:]
+		text = text[:offset] + i[position] + text[offset:]
 	}
 	return text
 }

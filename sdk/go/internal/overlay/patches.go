@@ -1,5 +1,10 @@
 package overlay
 
+import (
+	"regexp"
+	"strings"
+)
+
 // The minor versions of Go 1 for which the patches are tested.
 const oldestGo, newestGo = 25, 27
 
@@ -7,18 +12,45 @@ const oldestGo, newestGo = 25, 27
 type patch struct {
 	// Paths below GOROOT/src, separated by spaces. The first file that has the text is changed.
 	files string
-	// Either each old is replaced by new, or new is put at the start of the function whose declaration begins with old.
-	old, new   string
-	isFunction bool
+	// edit returns its argument if that lacks the text old.
+	edit func(text string) string
+	old  string
+	// The last minor version of Go that needs the patch, or 0.
+	lastGo int
 }
 
-func replace(files, old, new string) patch { return patch{files, old, new, false} }
+// replace changes each occurrence.
+func replace(files, old, new string) patch {
+	return patch{files: files, old: old, edit: func(text string) string { return strings.ReplaceAll(text, old, new) }}
+}
 
+// prepend puts code at the start of a function.
 func prepend(files, function, code string) patch {
-	return patch{files, "\nfunc " + function + "(", code, true}
+	old := "\nfunc " + function + "("
+	return patch{files: files, old: old, edit: func(text string) string {
+		before, after, isFound := strings.Cut(text, old)
+		if !isFound {
+			return text
+		}
+		return before + old + strings.Replace(after, "{\n", "{ "+code+"\n", 1)
+	}}
 }
 
-// inBubble runs the code with the variable host. In a patch, "bubbles" is the package runtime.
+// preemptAt begins methods with a preemption point. Types and names are regular expressions. The directive takes the
+// place of the line above the method, which is empty or a comment.
+func preemptAt(files, types, names string) patch {
+	method := regexp.MustCompile(`(?m)^(?://.*)?\n(func \(\w+ \*(?:` + types + `)\) (?:` + names + `)\(.*? \{)`)
+	return patch{files: files, old: names, edit: func(text string) string {
+		return method.ReplaceAllString(text, "//go:noinline\n$1 "+preemptionPoint+";")
+	}}
+}
+
+func (p patch) until(lastGo int) patch {
+	p.lastGo = lastGo
+	return p
+}
+
+// inBubble runs the code with the variable host. See patchImports for the packages that a patch can name.
 func inBubble(code string) string {
 	return "if host := bubbles.CurrentBubbleHost(); host != nil { " + code + " }"
 }
@@ -28,6 +60,11 @@ const (
 	channelPoint = "bubblePoint(sys.GetCallerPC())"
 	realRandom   = "linkname runtime_rand runtime.rand\n"
 	seededRandom = "linkname runtime_rand runtime.bubbleRand\n"
+
+	preemptionPoint = "bubbles.BubblePreempt(bubbleSys.GetCallerPC())"
+	startRange      = "it.Init(t, m)\n"
+	startInOrder    = "it.Init(t, m); " +
+		"if m != nil && m.Used() > 1 { it.StartAt(bubbles.BubbleMapOrder(bubbleSys.GetCallerPC())) }\n"
 )
 
 var patches = []patch{
@@ -42,6 +79,7 @@ var patches = []patch{
 	prepend("runtime/mgc.go", "GC", skipInBubble),
 	prepend("runtime/mgc.go", "gcStart", skipInBubble),
 	prepend("runtime/debug.go", "GOMAXPROCS", "if runningBubble != nil { return 1 }"),
+	prepend("runtime/debug.go", "NumCPU", "if true { return 4 }"),
 	prepend("runtime/mgcpacer.go", "setGCPercent", skipInBubble),
 	prepend("runtime/synctest.go", "(bubble *synctestBubble) changegstatus", "if true { return }"),
 	prepend("runtime/synctest.go", "(bubble *synctestBubble) incActive", "if true { return }"),
@@ -57,10 +95,30 @@ var patches = []patch{
 	replace("math/rand/v2/rand.go", realRandom, seededRandom),
 	replace("hash/maphash/maphash_runtime.go hash/maphash/maphash.go", realRandom, seededRandom),
 	replace("os/tempfile.go", realRandom, seededRandom),
+	replace("net/dnsclient.go", realRandom, seededRandom),
+	prepend("runtime/rand.go", "legacy_fastrand", "if true { return uint32(bubbleRand()) }"),
+	prepend("runtime/rand.go", "legacy_fastrandn", "if true { return uint32(bubbleRand() >> 32 * uint64(n) >> 32) }"),
+	prepend("runtime/rand.go", "legacy_fastrand64", "if true { return bubbleRand() }"),
+	// A real clock gives another seed at each call, but that of a bubble stands still.
+	prepend("math/rand/rand.go", "Seed", "if bubbles.BubbleIsNow(seed) { return }"),
 	prepend("crypto/internal/sysrand/rand.go", "Read", "if true { bubbles.BubbleRandomBytes(b); return }"),
-	// Maps have a fixed order. It cannot come from the seed: caches make maps only in the first run of a process.
+
+	// The layout of a map cannot come from the seed: caches make maps only in the first run of a process. The host
+	// chooses where each range starts.
 	replace("runtime/alg.go internal/runtime/maps/runtime_alg.go", "bootstrapRand()", "0x9e3779b97f4a7c15 * uint64(i+1)"),
 	prepend("runtime/rand.go", "rand", "if true { return 0 }"),
+	replace("runtime/map_swiss.go runtime/map.go", startRange, startInOrder),
+	replace("reflect/map_swiss.go reflect/map.go", startRange, startInOrder),
+	replace("internal/runtime/maps/table.go", "func (it *Iter) Initialized(",
+		"func (it *Iter) StartAt(n uint64) { it.entryOffset, it.dirOffset = n, n>>32 }; func (it *Iter) Initialized("),
+	prepend("internal/sync/hashtriemap.go", "(ht *HashTrieMap[K, V]) iter",
+		"order := int(bubbles.BubbleMapOrder(bubbleSys.GetCallerPC()) % nChildren)"),
+	replace("internal/sync/hashtriemap.go", "n := i.children[j].Load()", "n := i.children[j^order].Load()"),
+
+	// Below "go 1.23" in go.mod, Stop and Reset leave an old tick in the channel. With the value 2, the runtime does that
+	// itself, and so still knows whether a goroutine waits for the timer.
+	replace("time/sleep.go", `asynctimerchan.Value() == "1"`, `asynctimerchan.Value() == "1" && false`).until(26),
+	prepend("runtime/time.go", "(t *timer) maybeRunAsync", "if t.isFake { bubbleRunIfDue(t); return }").until(26),
 
 	// Scheduling points. _std/sync has the methods that are renamed here.
 	replace("sync/mutex.go", "Mutex) Lock()", "Mutex) lock()"),
@@ -83,6 +141,18 @@ var patches = []patch{
 	prepend("runtime/chan.go", "selectnbrecv", channelPoint),
 	prepend("runtime/select.go", "selectgo", channelPoint),
 
+	// Preemption points. The compiler replaces the functions of sync/atomic, which therefore get twins.
+	preemptAt("sync/atomic/type.go", `\w+|Pointer\[T\]`, `[A-Z]\w*`),
+	preemptAt("sync/atomic/value.go", "Value", `[A-Z]\w*`),
+	preemptAt("sync/hashtriemap.go sync/map.go", "Map", `[A-Z]\w*`),
+	preemptAt("sync/mutex.go", "Mutex", "TryLock"),
+	preemptAt("sync/rwmutex.go", "RWMutex", "TryLock|TryRLock"),
+	preemptAt("sync/cond.go", "Cond", "Signal|Broadcast"),
+	preemptAt("sync/once.go", "Once", "Do"),
+	preemptAt("sync/waitgroup.go", "WaitGroup", "Add|Done|Wait"),
+	preemptAt("context/context.go", "cancelCtx", "Err"),
+	preemptAt("time/sleep.go", "Timer", "Stop|Reset"),
+
 	// A failure ends the bubble, and not the process.
 	replace("runtime/panic.go", "\tpreprintpanics(&p)",
 		inBubble(`runningPanicDefers.Add(-1); host.Fail("panic", e)`)+"; preprintpanics(&p)"),
@@ -99,12 +169,18 @@ var patches = []patch{
 	prepend("os/file_posix.go", "ignoringEINTR", inBubble(`host.AccessFile(""); return nil`)),
 	replace("os/exec.go", "return syscall.Getpid()", inBubble("return host.ProcessID()")+"; return syscall.Getpid()"),
 	prepend("os/exec_posix.go", "startProcess", inBubble(`host.Fail("a node cannot start a real process", name)`)),
-	prepend("os/pipe2_unix.go", "Pipe", inBubble(`host.Fail("a node cannot use a real pipe", "use io.Pipe")`)),
+	prepend("os/pipe2_unix.go", "Pipe", refusePipe),
+	prepend("os/pipe_unix.go", "Pipe", refusePipe),
 	prepend("os/signal/signal.go", "Notify", inBubble("return")),
 	prepend("net/sock_posix.go", "socket", refuseNetwork),
-	prepend("net/ipsock.go", "(r *Resolver) internetAddrList", refuseNetwork),
+	// These come before the probe for IPv6 and the table of open lookups, which all nodes share.
+	prepend("net/dial.go", "(r *Resolver) resolveAddrList", refuseNetwork),
+	prepend("net/ipsock_posix.go", "internetSocket", refuseNetwork),
+	replace("net/lookup.go", "trace, _ := ctx.Value(", refuseNetwork+"; trace, _ := ctx.Value("),
 	prepend("net/conf.go", "systemConf", refuseNetwork),
 }
+
+var refusePipe = inBubble(`host.Fail("a node cannot use a real pipe", "use io.Pipe")`)
 
 var refuseNetwork = inBubble(`host.Fail("a node cannot use a real socket",` +
 	`"the simulator could neither repeat nor disturb it; send messages through the SDK")`)

@@ -27,7 +27,11 @@ func (f files) changeStandardLibrary(tools toolchain) error {
 		}
 		f[filepath.Join(root, strings.TrimPrefix(name, "_std/"))] = string(text)
 	}
+	f[filepath.Join(root, "sync/atomic/bubble.go")] = atomicTwins()
 	for _, p := range patches {
+		if p.lastGo != 0 && p.lastGo < tools.minor {
+			continue
+		}
 		if !f.apply(root, p) {
 			return fmt.Errorf("the standard library of %s differs from the known ones: %s lacks %q",
 				tools.version, p.files, strings.TrimSpace(p.old))
@@ -36,7 +40,8 @@ func (f files) changeStandardLibrary(tools toolchain) error {
 	return nil
 }
 
-const bubblesImport = `; import bubbles "runtime"`
+// patchImports has the names and paths of the packages that a patch can use.
+var patchImports = [][2]string{{"bubbles", "runtime"}, {"bubbleSys", "internal/runtime/sys"}}
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
@@ -44,20 +49,22 @@ func (f files) apply(root string, p patch) bool {
 	for name := range strings.FieldsSeq(p.files) {
 		path := filepath.Join(root, name)
 		text, err := f.read(path)
-		if err != nil || !strings.Contains(text, p.old) {
+		edited := p.edit(text)
+		if err != nil || edited == text {
 			continue
 		}
 		if strings.HasPrefix(name, "runtime/") {
-			p.new = strings.ReplaceAll(p.new, "bubbles.", "")
-		} else if strings.Contains(p.new, "bubbles.") && !strings.Contains(text, bubblesImport) {
-			text = packageClause.ReplaceAllString(text, "$0"+bubblesImport)
+			edited = strings.ReplaceAll(edited, "bubbles.", "")
 		}
-		if p.isFunction {
-			before, after, _ := strings.Cut(text, p.old)
-			f[path] = before + p.old + strings.Replace(after, "{\n", "{ "+p.new+"\n", 1)
-		} else {
-			f[path] = strings.ReplaceAll(text, p.old, p.new)
+		for _, imported := range patchImports {
+			declaration := fmt.Sprintf("; import %s %q", imported[0], imported[1])
+			// A comment of the file can have the name too.
+			isUsed := strings.Count(edited, imported[0]+".") > strings.Count(text, imported[0]+".")
+			if isUsed && !strings.Contains(edited, declaration) {
+				edited = packageClause.ReplaceAllString(edited, "$0"+declaration)
+			}
 		}
+		f[path] = edited
 		return true
 	}
 	return false

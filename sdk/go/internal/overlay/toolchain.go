@@ -14,6 +14,7 @@ import (
 // toolchain is a Go whose runtime can be made deterministic.
 type toolchain struct {
 	version, root, moduleCache string
+	minor                      int
 }
 
 // findToolchain returns the Go that the command `go` uses in a folder.
@@ -26,8 +27,7 @@ func findToolchain(folder string) (toolchain, error) {
 	}
 	lines := append(strings.Split(string(output), "\n"), "", "")
 	t := toolchain{version: lines[0], root: lines[1], moduleCache: lines[2]}
-	var minor int
-	if _, err := fmt.Sscanf(t.version, "go1.%d", &minor); err != nil || minor < oldestGo || newestGo < minor {
+	if _, err := fmt.Sscanf(t.version, "go1.%d", &t.minor); err != nil || t.minor < oldestGo || newestGo < t.minor {
 		return t, fmt.Errorf("the deterministic runtime does not know %s: it works with Go 1.%d to 1.%d. "+
 			"With GOTOOLCHAIN=go1.%[3]d.0, Go downloads such a version", t.version, oldestGo, newestGo)
 	}

@@ -5,6 +5,8 @@ package runtime
 type Bubble struct {
 	group synctestBubble
 	host  BubbleHost
+	// The host again, or nil.
+	chooser bubbleChooser
 	// Goroutines run until they block, in the order in which they became ready.
 	ready gQueue
 	// A mutex in a package variable has the same address in all bubbles.
@@ -19,8 +21,9 @@ type Bubble struct {
 	haltCause string
 }
 
-// The time 0 of a bubble: 2000-01-01, as in testing/synctest.
-const bubbleEpoch = 946684800e9
+// The time 0 of a bubble is in August 2030, because programs count from recent dates. Scenarios of 0.1.2 began at
+// 2000-01-01. math/rand takes its seed modulo 2³¹-1, so with this distance a seed from the clock gives the same numbers.
+const bubbleEpoch = 946684800e9 + 450e6*(1<<31-1)
 
 var runningBubble *Bubble
 
@@ -32,6 +35,7 @@ func init() {
 // NewBubble returns a bubble without goroutines.
 func NewBubble(seed uint64, host BubbleHost) *Bubble {
 	b := &Bubble{host: host, random: seed, firstAwaited: maxWhen}
+	b.chooser, _ = host.(bubbleChooser)
 	b.group.id = bubbleGen.Add(1)
 	return b
 }
@@ -105,6 +109,14 @@ func (b *Bubble) findFirstAwaited(position int) {
 	}
 	for child := range timerHeapN {
 		b.findFirstAwaited(position*timerHeapN + 1 + child)
+	}
+}
+
+// bubbleRunIfDue replaces maybeRunAsync. The timer is locked before and after.
+func bubbleRunIfDue(t *timer) {
+	if b := runningBubble; b != nil && t.state&timerHeaped == 0 && t.isChan && 0 < t.when && t.when <= b.group.now {
+		systemstack(func() { t.unlockAndRun(b.group.now, &b.group) })
+		t.lock()
 	}
 }
 

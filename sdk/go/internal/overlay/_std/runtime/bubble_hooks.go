@@ -3,6 +3,7 @@ package runtime
 import _ "unsafe" // For go:linkname.
 
 // A BubbleHost is called by the goroutines of a bubble. The type host of the package deterministic describes it.
+// It cannot get more methods: a project has a copy of that package, which may be of an older release.
 type BubbleHost interface {
 	BeforeLock(pc, mutex uintptr)
 	AfterLock(pc, mutex uintptr)
@@ -17,6 +18,12 @@ type BubbleHost interface {
 	AccessFile(name string)
 }
 
+// A bubbleChooser has the methods that the host of 0.1.2 lacks.
+type bubbleChooser interface {
+	Preempt(pc uintptr)
+	MapOrder(pc uintptr) uint64
+}
+
 // CurrentBubbleHost returns nil unless the caller is a goroutine of a bubble that may block.
 func CurrentBubbleHost() BubbleHost {
 	if gp := getg(); runningBubble != nil && gp.bubble != nil && gp == gp.m.curg && gp.m.locks == 0 {
@@ -29,6 +36,27 @@ func bubblePoint(pc uintptr) {
 	if host := CurrentBubbleHost(); host != nil {
 		host.Point(pc)
 	}
+}
+
+// BubblePreempt is called before an atomic operation, or a similar one, with the address of that call.
+func BubblePreempt(pc uintptr) {
+	if CurrentBubbleHost() != nil && runningBubble.chooser != nil {
+		runningBubble.chooser.Preempt(pc)
+	}
+}
+
+// BubbleMapOrder returns where a range over a map starts.
+func BubbleMapOrder(pc uintptr) uint64 {
+	if CurrentBubbleHost() != nil && runningBubble.chooser != nil {
+		return runningBubble.chooser.MapOrder(pc)
+	}
+	return 0
+}
+
+// BubbleIsNow reports whether a number is time.Now().UnixNano(), or that plus a small id.
+func BubbleIsNow(number int64) bool {
+	b := runningBubble
+	return b != nil && b.group.now <= number && number < b.group.now+1000
 }
 
 var bubbleOpenLoops, bubbleCountedLoops uint

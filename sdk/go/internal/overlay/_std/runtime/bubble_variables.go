@@ -29,6 +29,8 @@ var (
 	bubbleSkipsInit bool
 	// BubbleFolders has the folders of the user's own packages.
 	BubbleFolders []string
+	// BubbleMayHandOff is set by an own package that has a function which unlocks a mutex without locking it.
+	BubbleMayHandOff bool
 )
 
 // bubbleInitPackage replaces doInit1 if the package lists its variables.

@@ -26,6 +26,7 @@ func (rw *RWMutex) RUnlock() { unlockInBubble(sys.GetCallerPC(), unsafe.Pointer(
 
 //go:noinline
 func (c *Cond) Wait() {
+	runtime.BubblePreempt(sys.GetCallerPC())
 	c.waitUnlocked()
 	if host := runtime.CurrentBubbleHost(); host != nil {
 		host.Point(sys.GetCallerPC())
