@@ -2,6 +2,7 @@ package deterministic
 
 import (
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"seaworthy/go/seaworthy"
@@ -18,6 +19,8 @@ type mapOrder struct {
 	// By the address of the range. It is nil for a fixed order.
 	lines               map[uintptr]*rand.PCG
 	isRandomInLibraries bool
+	// Where the order has become random in this step.
+	places []string
 }
 
 func newMapOrder(node *seaworthy.BaseNode, seed uint64) *mapOrder {
@@ -28,8 +31,17 @@ func newMapOrder(node *seaworthy.BaseNode, seed uint64) *mapOrder {
 // in the first run of a process.
 func (m *mapOrder) askForLibraries() {
 	if m.isRandomInLibraries = m.node.FaultPoint(pointMapOrder); m.isRandomInLibraries {
-		m.node.Note("the order of maps is random in libraries")
+		m.places = append(m.places, "in libraries")
 	}
+}
+
+// takeNote returns one text for a step, or none. A report leaves out all but the last note of a long step.
+func (m *mapOrder) takeNote() (note string) {
+	if len(m.places) > 0 {
+		note = "from here on, the order of maps is random " + strings.Join(m.places, ", and ")
+	}
+	m.places = nil
+	return note
 }
 
 // MapOrder is called at the start of a range over several entries.
@@ -56,7 +68,7 @@ func (m *mapOrder) at(pc uintptr) uint64 {
 	if !isAsked {
 		if m.node.FaultPoint(pointMapOrder) {
 			random = rand.NewPCG(^m.seed, uint64(len(m.lines)))
-			m.node.Note("the order of the map is random at " + placeOf(pc))
+			m.places = append(m.places, "at "+placeOf(pc))
 		}
 		m.lines[pc] = random
 	}

@@ -91,6 +91,9 @@ func (n *node) Observe() {
 	if n.observe != nil && !n.isObserving {
 		n.bubble.Run(now, n.observe)
 	}
+	if note := n.bubble.mapOrder.takeNote(); note != "" {
+		n.base.Note(note)
+	}
 	n.bubble.now = max(n.bubble.now, now)
 	n.watchForDeadlock()
 	n.setDeadline(now)

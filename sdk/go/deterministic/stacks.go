@@ -151,5 +151,8 @@ func (h *host) describeFailure(culprit uint64, cause string) string {
 			text += "\nbefore, in this step: " + note
 		}
 	}
+	if h.mapOrder != nil && len(h.mapOrder.places) > 0 {
+		text += "\nbefore, in this step: " + h.mapOrder.takeNote()
+	}
 	return text
 }

@@ -54,19 +54,22 @@ func tool(t *testing.T, folder string, arguments ...string) result {
 	return start(t, folder, absolute(t, os.Args[0]), arguments...)
 }
 
-// expect takes regular expressions, in which a dot also matches the end of a line.
+// expect takes regular expressions, in which a dot also matches the end of a line, and a space the indentation of
+// a line that a report has wrapped.
 func (r result) expect(code int, patterns ...string) result {
 	r.t.Helper()
 	if r.code != code {
 		r.t.Fatalf("the exit code is %d, not %d:\n%s", r.code, code, r.output)
 	}
 	for _, pattern := range patterns {
-		if !regexp.MustCompile("(?s)" + pattern).MatchString(r.output) {
+		if !regexp.MustCompile("(?s)" + pattern).MatchString(wrapping.ReplaceAllString(r.output, " ")) {
 			r.t.Fatalf("the output lacks %q:\n%s", pattern, r.output)
 		}
 	}
 	return r
 }
+
+var wrapping = regexp.MustCompile(`\n {25}`)
 
 func (r result) savedFailure() string {
 	return regexp.MustCompile(`seaworthy\.out/[0-9a-f]{16}`).FindString(r.output)

@@ -29,9 +29,9 @@ var probeReports = map[string]string{
 
 // The same for the probes that need the fault point map_order or preempt.
 var unspecifiedReports = map[string]string{
-	"order-range":      `facts_agree.*the order of the map is random at unspecified.go:22`,
-	"order-large":      `facts_agree.*the order of the map is random at unspecified.go:32`,
-	"order-sync":       `facts_agree.*the order of the map is random at unspecified.go:39`,
+	"order-range":      `facts_agree.*the order of maps is random .*at unspecified.go:22`,
+	"order-large":      `facts_agree.*the order of maps is random .*at unspecified.go:32`,
+	"order-sync":       `facts_agree.*the order of maps is random .*at unspecified.go:39`,
 	"order-library":    `facts_agree.*the order of maps is random in libraries`,
 	"preempt-function": interrupted, "preempt-method": interrupted, "preempt-pointer": interrupted,
 	"preempt-value": interrupted, "preempt-sync": interrupted, "preempt-context": interrupted,
@@ -83,6 +83,11 @@ func TestRuntime(t *testing.T) {
 			simulate(t, probe, "run", scenario).expect(0)
 		})
 	}
+	t.Run("shrink names the map whose order matters", func(t *testing.T) {
+		failure := simulate(t, "order-later", "sweep", unspecified, "--max-failures", "1").expect(1).savedFailure()
+		simulate(t, "order-later", "shrink", failure, "--candidates", "150").
+			expect(0, `"fault_points": \[\{ "name": "map_order"[^}]*\}\]`, `logs: from here on, the order of maps is random at unspecified.go:22 `)
+	})
 	t.Run("shrink keeps only the stall that matters", func(t *testing.T) {
 		failure := simulate(t, "lock-race", "sweep", scenario, "--max-failures", "1").expect(1).savedFailure()
 		shrunk := simulate(t, "lock-race", "shrink", failure).expect(0, `"fault_points": \[\{ "name": "stall"[^}]*\}\]`)

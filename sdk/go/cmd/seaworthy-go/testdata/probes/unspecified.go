@@ -82,6 +82,15 @@ func init() {
 			p.Fact("the order", order())
 		}
 	}
+	probes["order-later"] = func(p *probe) {
+		time.Sleep(100 * time.Millisecond)
+		text := orders["range"]()
+		for range 20 {
+			time.Sleep(10 * time.Millisecond)
+			orders["sync"]()
+		}
+		p.Fact("the order", text)
+	}
 	for name, isAlone := range checksThenActs {
 		probes["preempt-"+name] = func(p *probe) {
 			p.exchange(func() {
