@@ -146,15 +146,18 @@ mod frontend;
 
 mod released;
 
+#[cfg(test)]
+use frontend::built_in_shortcuts::in_tests;
+
 pub use base::{capabilities, history, randomness, time};
 pub use engine::specification;
 pub use frontend::{cargo_test, prelude, system};
 pub use interface::{custom_property, replica};
+pub use output::explanation;
 #[cfg(feature = "link")]
 pub use output::link;
-pub use output::{explanation, viewer};
 pub use released::documented_modules::{
-    artifact, fault, observation, property, report, run, scenario, shrink, swarm, sweep,
+    artifact, fault, observation, property, report, run, scenario, shrink, swarm, sweep, viewer,
 };
 pub use systems::builtin::raft_replica;
 #[cfg(feature = "process")]

@@ -1,6 +1,6 @@
 //! What a system under test shows to the checkers, assumes of its links, and supports.
 
-use crate::base::fault::FaultKind;
+use crate::base::fault::{FaultKind, frozen};
 use crate::base::property::Property;
 
 /// The declaration of a [`Replica`](crate::Replica). Random scenarios keep to it, and a scenario file that needs more is
@@ -31,7 +31,7 @@ pub struct Capabilities {
     /// The features that the system has.
     pub features: &'static [Feature],
     /// Faults that the system is not meant to survive, besides those that need a feature which it lacks.
-    pub unsupported_faults: &'static [FaultKind],
+    pub unsupported_faults: &'static [frozen::FaultKind],
     /// Properties that the system is not meant to have: see [`System::without`](crate::System::without).
     pub unchecked: &'static [Property],
 }
@@ -136,7 +136,12 @@ impl Capabilities {
     }
 
     /// Whether scenarios for the system may have this kind of fault.
-    pub fn supports(&self, fault: FaultKind) -> bool {
+    pub fn supports(&self, fault: frozen::FaultKind) -> bool {
+        self.allows(FaultKind::of_frozen(fault))
+    }
+
+    /// The same for every kind, unless the system is a server. `Declaration::supports` answers for all systems.
+    pub(crate) fn allows(&self, fault: FaultKind) -> bool {
         let is_possible = match fault {
             FaultKind::ChangeMembership => self.has(Feature::MembershipChanges),
             FaultKind::TransferLeadership => self.has(Feature::LeadershipTransfer),
@@ -149,9 +154,13 @@ impl Capabilities {
             | FaultKind::FillDisk
             | FaultKind::CorruptDisk => self.has(Feature::Files),
             FaultKind::Duplicate | FaultKind::Duplication => !self.assumes_no_duplicates,
-            _ => true,
+            _ => !fault.needs_server(),
         };
-        is_possible && !self.unsupported_faults.contains(&fault)
+        is_possible && !self.rules_out(fault)
+    }
+
+    pub(super) fn rules_out(&self, fault: FaultKind) -> bool {
+        fault.frozen().is_some_and(|fault| self.unsupported_faults.contains(&fault))
     }
 
     pub(crate) const fn shows_raft_state(&self) -> bool {

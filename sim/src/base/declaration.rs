@@ -2,6 +2,7 @@
 
 use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
+use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::node_role::NodeRoles;
 use crate::base::property::{Need, Property, Unchecked};
 use crate::base::server_design::ServerDesign;
@@ -80,6 +81,11 @@ impl Declaration {
     /// Adds a design, and what follows from it. The error says what is wrong with it.
     pub(crate) fn with_design(mut self, mut design: Design) -> Result<Self, String> {
         design.mistake.take().map_or(Ok(()), Err)?;
+        let names = Vec::from_iter(FAULT_KINDS.iter().map(|kind| kind.name()));
+        let mut ruled_out = design.server.iter().flat_map(|server| &server.unsupported_faults);
+        if let Some(name) = ruled_out.find(|name| !names.contains(&name.as_str())) {
+            return Err(format!("unknown fault `{name}`, expected one of {}", names.join(", ")));
+        }
         let capabilities = &mut self.capabilities;
         let least = capabilities.min_voters;
         capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
@@ -93,6 +99,30 @@ impl Declaration {
         }
         self.unchecked.rules.append(&mut design.unchecked_rules);
         Ok(Self { server: design.server.take(), design, ..self })
+    }
+
+    /// Whether scenarios for the system may have this kind of fault.
+    pub(crate) fn supports(&self, fault: FaultKind) -> bool {
+        let Some(server) = &self.server else { return self.capabilities.allows(fault) };
+        let is_possible = match fault {
+            FaultKind::Kill | FaultKind::Stop | FaultKind::ResetConnections => true,
+            FaultKind::CutClient => self.has_clients,
+            FaultKind::Operate => !server.operator_commands.is_empty(),
+            // These are the same loss of power or of the process, at a chosen moment.
+            FaultKind::CrashAt | FaultKind::CrashMidStep => self.supports(FaultKind::Crash),
+            FaultKind::KillAt => self.supports(FaultKind::Kill),
+            // Every server has files.
+            FaultKind::FailSync | FaultKind::FillDisk | FaultKind::CorruptDisk => true,
+            _ => self.capabilities.allows(fault),
+        };
+        is_possible
+            && !self.capabilities.rules_out(fault)
+            && !server.unsupported_faults.iter().any(|name| name == fault.name())
+    }
+
+    /// The operator commands of a server; none for another system.
+    pub(crate) fn operator_commands(&self) -> &[String] {
+        self.server.as_ref().map_or(&[], |server| &server.operator_commands)
     }
 
     /// Whether the system works with this number of voters.

@@ -5,49 +5,97 @@
 //! count. So a fault that a scenario enables and that was never counted has tested nothing, and a sweep lists such
 //! faults.
 //!
-//! The name of a fault in scenario files, the JSON Schema, validation, the swarm and the coverage of sweeps all follow from its
-//! row. Both enums are released and exhaustive, so the tables get no more rows. `CONTRIBUTING.md` in the repository says how to
+//! The name of a fault in scenario files, the JSON Schema, validation and the coverage of sweeps all follow from its row. The
+//! rows before `added:` are also those of the [`frozen`] enums, which are released. `CONTRIBUTING.md` in the repository says how to
 //! add a fault.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The properties of a fault, which are the columns of its table.
+/// The released forms of the types of this module.
+pub(crate) mod frozen {
+    pub use super::frozen_faults::{FAULTS, Fault};
+    pub use super::frozen_kinds::{FAULT_KINDS, FaultKind};
+
+    /// The properties of a fault, which are the columns of its table.
+    #[derive(Clone, Copy, Debug)]
+    pub struct FaultProperties {
+        /// The smallest cluster in which the fault has an effect.
+        pub min_nodes: u64,
+        /// Whether it needs disks with files.
+        pub needs_files: bool,
+        /// How often the swarm draws it, relative to others. Faults that reveal rare bugs have higher weights. Faults of
+        /// files are all equally likely.
+        pub swarm_weight: u32,
+        /// The kinds under which reports count it, without those of the actions that end it.
+        pub counted_as: &'static [FaultKind],
+    }
+}
+
+/// The columns of the table, as in [`frozen::FaultProperties`].
 #[derive(Clone, Copy, Debug)]
-pub struct FaultProperties {
-    /// The smallest cluster in which the fault has an effect.
-    pub min_nodes: u64,
-    /// Whether it needs disks with files.
-    pub needs_files: bool,
-    /// How often the swarm draws it, relative to others. Faults that reveal rare bugs have higher weights. Faults of
-    /// files are all equally likely.
-    pub swarm_weight: u32,
-    /// The kinds under which reports count it, without those of the actions that end it.
-    pub counted_as: &'static [FaultKind],
+pub(crate) struct FaultProperties {
+    pub(crate) min_nodes: u64,
+    pub(crate) needs_files: bool,
+    pub(crate) swarm_weight: u32,
+    pub(crate) counted_as: &'static [FaultKind],
 }
 
-impl FaultProperties {
-    const DEFAULT: Self = Self { min_nodes: 1, needs_files: false, swarm_weight: 1, counted_as: &[] };
+/// Declares the conversions between an enum without data and its frozen form.
+macro_rules! conversions {
+    ($name:ident: $($variant:ident)*) => {
+        impl $name {
+            pub(crate) const fn of_frozen(frozen: frozen::$name) -> Self {
+                match frozen {
+                    $(frozen::$name::$variant => Self::$variant,)*
+                }
+            }
+
+            /// `None` for an added row.
+            pub(crate) const fn frozen(self) -> Option<frozen::$name> {
+                match self {
+                    $(Self::$variant => Some(frozen::$name::$variant),)*
+                    _ => None,
+                }
+            }
+        }
+    };
 }
 
-/// Declares [`Fault`] from its table. Columns that a row leaves out have the values of [`FaultProperties::DEFAULT`].
+/// Declares both forms of [`Fault`] from its table. A row may leave out the columns that have their default.
 macro_rules! faults {
-    ($($(#[$description:meta])* $fault:ident { $($column:ident: $value:expr),* },)*) => {
+    (frozen: $($(#[$about:meta])* $fault:ident $row:tt,)* ; added: $($added:tt)*) => {
+        faults!(pub(crate), $($(#[$about])* $fault $row,)* $($added)*);
+        conversions!(Fault: $($fault)*);
+
+        mod frozen_faults {
+            use super::frozen::{FaultKind, FaultProperties};
+            use super::{Deserialize, JsonSchema, Serialize};
+
+            faults!(pub, $($(#[$about])* $fault $row,)*);
+
+            /// All faults, in the order of the table.
+            pub const FAULTS: &[Fault] = &[$(Fault::$fault),*];
+        }
+
+        /// The faults that the swarm draws from. One more would change the scenario of each seed.
+        pub(crate) const SWARM_FAULTS: &[Fault] = &[$(Fault::$fault),*];
+    };
+    ($visibility:vis, $($(#[$about:meta])* $fault:ident { $($column:ident: $value:expr),* },)*) => {
         /// A kind of fault that happens at random.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
         #[serde(rename_all = "snake_case")]
-        pub enum Fault {
-            $($(#[$description])* $fault,)*
+        $visibility enum Fault {
+            $($(#[$about])* $fault,)*
         }
-
-        /// All faults, in the order of the table.
-        pub const FAULTS: &[Fault] = &[$(Fault::$fault),*];
 
         impl Fault {
             /// The row of this fault.
-            pub const fn properties(self) -> FaultProperties {
+            $visibility const fn properties(self) -> FaultProperties {
+                const DEFAULT: FaultProperties =
+                    FaultProperties { min_nodes: 1, needs_files: false, swarm_weight: 1, counted_as: &[] };
                 match self {
-                    $(Self::$fault => FaultProperties { $($column: $value,)* ..FaultProperties::DEFAULT },)*
+                    $(Self::$fault => FaultProperties { $($column: $value,)* ..DEFAULT },)*
                 }
             }
         }
@@ -55,6 +103,7 @@ macro_rules! faults {
 }
 
 faults! {
+    frozen:
     /// Splits the nodes into two random groups.
     Partition { min_nodes: 2, counted_as: &[FaultKind::Partition] },
     /// Cuts all links of the leader.
@@ -133,23 +182,47 @@ faults! {
         needs_files: true,
         counted_as: &[FaultKind::CorruptDisk, FaultKind::ChangeMembership]
     },
+    ;
+    added:
+    /// Kills the process of a random node of a server, as `kill -9` does.
+    Kill { counted_as: &[FaultKind::Kill] },
+    /// Kills the process of the leader of a server.
+    KillLeader { counted_as: &[FaultKind::Kill] },
+    /// Kills the processes of all nodes of a server.
+    KillAll { counted_as: &[FaultKind::Kill] },
+    /// Stops a random node of a server in an orderly way, by `SIGTERM`.
+    Stop { counted_as: &[FaultKind::Stop] },
+    /// Resets all connections of a random node of a server.
+    ResetConnections { counted_as: &[FaultKind::ResetConnections] },
+    /// Cuts a random client of the workload off from some or all nodes of a server.
+    CutClient { counted_as: &[FaultKind::CutClient] },
+    /// Gives a random operator command that the server declares to a random node.
+    Operate { counted_as: &[FaultKind::Operate] },
 }
 
-/// Declares [`FaultKind`] from its table of variants and names.
+/// Declares both forms of [`FaultKind`] from its table of variants and names.
 macro_rules! fault_kinds {
-    ($($(#[$description:meta])* $kind:ident = $name:literal,)*) => {
+    (frozen: $($(#[$about:meta])* $kind:ident = $name:literal,)* ; added: $($added:tt)*) => {
+        fault_kinds!(pub(crate), $($(#[$about])* $kind = $name,)* $($added)*);
+        conversions!(FaultKind: $($kind)*);
+
+        mod frozen_kinds {
+            fault_kinds!(pub, $($(#[$about])* $kind = $name,)*);
+        }
+    };
+    ($visibility:vis, $($(#[$about:meta])* $kind:ident = $name:literal,)*) => {
         /// A kind of fault or repair, as reports count it.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub enum FaultKind {
-            $($(#[$description])* $kind,)*
+        $visibility enum FaultKind {
+            $($(#[$about])* $kind,)*
         }
 
         /// All kinds, in the order of the table.
-        pub const FAULT_KINDS: &[FaultKind] = &[$(FaultKind::$kind),*];
+        $visibility const FAULT_KINDS: &[FaultKind] = &[$(FaultKind::$kind),*];
 
         impl FaultKind {
             /// The name in reports. It must not change its meaning.
-            pub const fn name(self) -> &'static str {
+            $visibility const fn name(self) -> &'static str {
                 match self {
                     $(Self::$kind => $name,)*
                 }
@@ -159,6 +232,7 @@ macro_rules! fault_kinds {
 }
 
 fault_kinds! {
+    frozen:
     /// Links between groups of nodes were cut.
     Partition = "partition",
     /// Links were cut in one direction.
@@ -231,6 +305,25 @@ fault_kinds! {
     ClientDrop = "client_drop",
     /// A rule decided about a message.
     Rule = "rule",
+    ;
+    added:
+    /// The process of a node was killed, and its host kept running.
+    Kill = "kill",
+    /// A node was told to stop by a signal.
+    Stop = "stop",
+    /// The connections of a node were reset.
+    ResetConnections = "reset_connections",
+    /// The links between a client and some nodes were cut.
+    CutClient = "cut_client",
+    /// An operator gave a command that the server declares.
+    Operate = "operate",
+}
+
+impl FaultKind {
+    /// Whether it needs a process with sockets of its own, which only a server has.
+    pub(crate) const fn needs_server(self) -> bool {
+        matches!(self, Self::Kill | Self::Stop | Self::ResetConnections | Self::CutClient | Self::Operate)
+    }
 }
 
 #[cfg(test)]
@@ -246,7 +339,7 @@ mod tests {
 
     #[test]
     fn every_fault_is_counted() {
-        for fault in FAULTS {
+        for fault in SWARM_FAULTS {
             assert!(!fault.properties().counted_as.is_empty(), "{fault:?}");
         }
     }

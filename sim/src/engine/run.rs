@@ -127,8 +127,8 @@ impl Simulator {
     }
 
     /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
-    pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        self.run_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
+    pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
     }
 
     /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails.
@@ -140,25 +140,25 @@ impl Simulator {
     }
 
     /// The same run, to verify determinism. A system in another process gets one process per node this time.
-    pub fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
+    pub(crate) fn simulate_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
         match &self.determinism_check {
             Some(check) => {
                 let report = check.run_again(scenario, seed, self.settings(Options::default()));
                 RunReport { seed, system: self.system.name.clone(), ..report }
             }
-            None => self.run(scenario, seed),
+            None => self.simulate(scenario, seed),
         }
     }
 
     /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
     /// likely cause.
-    pub fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
+    pub(crate) fn find_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
         self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
     }
 
     /// The same run with its trace, history and actions. They are complete, so their memory grows with the run.
-    pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-        self.run_with(
+    pub(crate) fn simulate_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        self.simulate_with(
             scenario,
             Randomness::seeded(seed),
             seed,
@@ -166,7 +166,7 @@ impl Simulator {
         )
     }
 
-    /// As [`Simulator::run_recorded`], but of a long run only the end is kept.
+    /// As [`Simulator::simulate_recorded`], but of a long run only the end is kept.
     pub(crate) fn run_recorded_within(
         &self,
         limit: RecordingLimit,
@@ -204,7 +204,7 @@ impl Simulator {
     }
 
     /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
-    pub fn run_with(
+    pub(crate) fn simulate_with(
         &self,
         scenario: &Scenario,
         random: Randomness,
@@ -242,7 +242,7 @@ pub(crate) fn run_world<R: Replica>(
     random: &mut Randomness,
     Settings { options, visibility, declaration, keeps_records, limit, .. }: Settings<'_>,
 ) -> (RunReport, Recording) {
-    let scenario = &*declaration.design.in_force(scenario);
+    let scenario = declaration.design.in_force(scenario);
     let mut world =
         World::<R>::with_declaration(declaration.clone(), context, specification, scenario, random, options);
     if keeps_records {

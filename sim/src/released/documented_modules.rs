@@ -1,4 +1,5 @@
-//! The documented modules that have former names. Each has the items of its layer, and those names hidden beside them.
+//! The documented modules that differ from those of the layers. Each has the items of its layer, the released forms of the private
+//! ones, and former names hidden beside them.
 
 /// The facts that checkers see, in the order in which they became true. Every [`Replica`](crate::Replica) yields the
 /// same kinds of facts.
@@ -20,7 +21,7 @@ pub mod property {
 /// The faults that a nemesis injects, and the kinds that reports count. A fault is counted when it takes effect: the
 /// crash of a node that is already down does not count.
 pub mod fault {
-    pub use crate::base::fault::*;
+    pub use crate::base::fault::frozen::*;
     #[doc(hidden)]
     pub use crate::released::items::fault::*;
 }
@@ -30,14 +31,17 @@ pub mod fault {
 pub mod swarm {
     #[doc(hidden)]
     pub use crate::released::items::swarm::*;
-    pub use crate::search::swarm::*;
+    pub use crate::released::swarm::*;
 }
 
 /// Runs one scenario with one seed: a `Simulator` for any system, and functions for the built-in one.
 pub mod run {
-    pub use crate::frontend::built_in_shortcuts::run::*;
+    pub use crate::engine::run::*;
+    #[doc(hidden)]
+    pub use crate::engine::{report::RunReport, trace::Recording};
     #[doc(hidden)]
     pub use crate::released::items::run::*;
+    pub use crate::released::run::{run, run_recorded, run_unchecked};
 }
 
 /// The result of a run: verdict and figures, as data, as JSON and as text.
@@ -52,6 +56,9 @@ pub mod report {
 pub mod sweep {
     #[doc(hidden)]
     pub use crate::released::items::sweep::*;
+    pub use crate::released::sweep::{
+        Batch, Options, Runner, Source, bundled_sources, find_sources, run_seed, runs, sweep, sweep_in_turns,
+    };
     pub use crate::search::sweep::*;
 }
 
@@ -59,6 +66,7 @@ pub mod sweep {
 /// completely or not at all. `docs/output.md` in the repository lists its files.
 pub mod artifact {
     pub use crate::output::artifact::*;
+    pub use crate::released::failures::artifact::{Artifact, Recorder, capture, compare, read, write};
     #[doc(hidden)]
     pub use crate::released::items::artifact::*;
 }
@@ -67,12 +75,49 @@ pub mod artifact {
 /// as possible. If bugs are injected, the property must also hold without them. The result is a function of the
 /// scenario, the seed and the number of candidates, not of the number of threads.
 pub mod shrink {
+    pub use crate::released::failures::shrink::{ShrunkScenario, shrink};
     #[doc(hidden)]
     pub use crate::released::items::shrink::*;
     pub use crate::search::shrink::*;
 }
 
+/// Shows a recorded run as one self-contained HTML page: a timeline with a lane per node and client, and the trace.
+///
+/// The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
+/// are embedded as escaped JSON, and the page shows them as text, never as markup.
+pub mod viewer {
+    pub use crate::output::viewer::counterexample_page;
+    pub use crate::released::failures::viewer::{data, page};
+}
+
 /// Scenario files: a cluster, its faults and operations, and what must hold, in JSON.
+///
+/// Every error names the file, the line and the column, shows the line with a caret, and says what would be right.
+/// `seaworthy explain` lists the error codes. A scenario never refers to another file.
+///
+/// Programs construct [`Scenario`](crate::scenario::Scenario) and match on its actions, so these types get no more fields and
+/// variants. The command line and [`Sweep::file`](crate::Sweep::file) also run the files that they cannot express: those with
+/// the faults of a server, or with `faults_after_first_answer`.
 pub mod scenario {
+    pub use crate::released::scenario::{load, parse, parse_with_warnings, validate};
+    pub use crate::scenarios::model::frozen::Scenario;
     pub use crate::scenarios::*;
+
+    /// The types of scenario files. Their doc comments are the descriptions in the JSON Schema. Every field but `name` and
+    /// `claim` has a default; unknown fields are errors.
+    pub mod model {
+        pub use crate::scenarios::model::frozen::{Action, Fault, Nemesis, Scenario, TimelineEvent};
+        pub use crate::scenarios::model::*;
+
+        #[doc(hidden)]
+        #[deprecated = "use `TimelineEvent`"]
+        pub type Moment = TimelineEvent;
+    }
+
+    #[doc(hidden)]
+    #[deprecated = "use `evaluate_expectations`"]
+    pub mod expectation {
+        pub use crate::scenarios::evaluate_expectations::holds;
+        pub type Standing<'a> = crate::scenarios::evaluate_expectations::RunState<'a>;
+    }
 }

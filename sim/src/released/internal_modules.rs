@@ -59,6 +59,7 @@ pub mod nemesis {
 }
 
 pub mod trace {
+    pub use crate::engine::trace::frozen::AppliedAction;
     pub use crate::engine::trace::*;
 
     pub mod fingerprint {
@@ -76,4 +77,10 @@ pub mod fuzzing {
     };
     #[deprecated = "use `FuzzTarget`"]
     pub type Target = FuzzTarget;
+
+    /// The scenario that the input of the target `schedule` describes, and the rest of the input.
+    pub fn read_schedule(bytes: &[u8]) -> (crate::scenario::Scenario, &[u8]) {
+        let (scenario, rest) = crate::frontend::fuzz::built_in_targets::read_schedule(bytes);
+        (scenario.frozen(), rest)
+    }
 }

@@ -10,8 +10,8 @@ pub(crate) mod observation {
 }
 
 pub(crate) mod fault {
-    use crate::base::fault::{FAULT_KINDS, FaultKind};
-    use crate::scenarios::Scenario;
+    use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
+    use crate::scenario::Scenario;
     use std::collections::BTreeSet;
 
     #[deprecated = "use `FAULT_KINDS`"]
@@ -25,16 +25,16 @@ pub(crate) mod fault {
 
 pub(crate) mod swarm {
     #[deprecated = "use `generate`"]
-    pub fn draw(seed: u64) -> crate::scenarios::Scenario {
-        crate::search::swarm::generate(seed)
+    pub fn draw(seed: u64) -> crate::scenario::Scenario {
+        crate::swarm::generate(seed)
     }
 }
 
 pub(crate) mod run {
-    use crate::frontend::built_in_shortcuts::run::{Recording, RunReport, Simulator};
     use crate::randomness::Randomness;
     use crate::replica::Replica;
-    use crate::scenarios::Scenario;
+    use crate::run::{Recording, RunReport, Simulator};
+    use crate::scenario::Scenario;
     use crate::specification::TestedApplication;
     use crate::world::{Options, World};
 
@@ -43,7 +43,7 @@ pub(crate) mod run {
     #[deprecated = "use `report::FoundViolation`"]
     pub type Found = crate::engine::report::FoundViolation;
     #[deprecated = "use `trace::AppliedAction`"]
-    pub type Deed = crate::engine::trace::AppliedAction;
+    pub type Deed = crate::trace::AppliedAction;
 
     #[deprecated = "use `Simulator::run_with`"]
     #[inline]
@@ -80,8 +80,8 @@ pub(crate) mod report {
 }
 
 pub(crate) mod sweep {
-    use crate::scenarios::{Bundled, SystemDescription, bundled};
-    use crate::search::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
+    use crate::scenario::{Bundled, SystemDescription, bundled};
+    use crate::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
 
     pub use crate::search::sweep::{
         FailureCause as Cause, catch_panic as caught, replay_command as replay_by_seed,
@@ -115,5 +115,5 @@ pub(crate) mod artifact {
 
 pub(crate) mod shrink {
     #[deprecated = "use `ShrunkScenario`"]
-    pub type Shrunk = crate::search::shrink::ShrunkScenario;
+    pub type Shrunk = crate::shrink::ShrunkScenario;
 }

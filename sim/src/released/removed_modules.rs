@@ -95,7 +95,7 @@ pub mod planted {
 #[allow(deprecated, reason = "its items use each other")]
 pub mod testing {
     use crate::Raft;
-    use crate::scenarios::{Scenario, SystemDescription, load};
+    use crate::scenario::{Scenario, SystemDescription, load};
     use crate::sweep::{Source, SourceError};
     use std::ops::Range;
     use std::path::Path;

@@ -1,6 +1,6 @@
 //! Scenario files: a cluster, its faults and operations, and what must hold, in JSON.
 //!
-//! [`parse`] has four stages:
+//! [`SystemDescription::parse_scenario`] has four stages:
 //!
 //! 1. `syntax`: the text is JSON, perhaps with comments and trailing commas, and within the limits of size and depth.
 //! 2. `structure`: the JSON tree matches the schema. Before, `normalize` replaces short forms and old names.
@@ -14,7 +14,7 @@
 //! `seaworthy explain` lists the error codes. A new code needs a section in `cli/commands/error_codes.txt`.
 
 pub mod evaluate_expectations;
-pub mod model;
+pub(crate) mod model;
 pub mod scalar;
 
 pub(crate) mod bundle;
@@ -32,7 +32,7 @@ pub(crate) mod json_text;
 pub use bundle::{Bundled, bundled, index};
 pub(crate) use diagnostic::message_wording::shown;
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
-pub use model::Scenario;
+pub(crate) use model::Scenario;
 pub(crate) use reading::expectation_place::line_of_expectation;
 pub use reading::schema::schema;
 pub(crate) use reading::unused::{Unused, UnusedPart, instead_of};
@@ -41,51 +41,21 @@ pub use system_description::SystemDescription;
 #[cfg(feature = "system-cli")]
 pub(crate) use template::template_for;
 pub use template::{name_for, schema_for, template, template_for_any_system};
-pub use validation::validate;
 pub(crate) use validation::{MAX_CLIENT, MAX_NODES};
 
-#[doc(hidden)]
-#[deprecated = "use `evaluate_expectations`"]
-pub mod expectation {
-    pub use crate::scenarios::evaluate_expectations::holds;
-    pub type Standing<'a> = crate::scenarios::evaluate_expectations::RunState<'a>;
-}
-
-use std::path::Path;
-
-/// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages.
-///
-/// # Errors
-/// If the text is not valid: the first place that is not JSON, or else every place that does not have the form of a
-/// scenario or makes no sense (up to 100 problems).
-pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
-    parse_with_warnings(name, text).map(|(scenario, _)| scenario)
-}
-
-/// As [`parse`], with what should be changed in the text although it still works, such as old names of fields.
-///
-/// # Errors
-/// As [`parse`].
-pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
-    SystemDescription::default().parse(name, text)
-}
-
-/// Reads a scenario for the built-in system from a file.
-///
-/// # Errors
-/// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or no text.
-pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
-    SystemDescription::default().load(path).map(|(scenario, _)| scenario)
+/// Reads a scenario for the built-in system, for which the bundled ones are written.
+pub(crate) fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
+    SystemDescription::default().parse_scenario(name, text).map(|(scenario, _)| scenario)
 }
 
 impl Scenario {
-    /// The scenario as formatted JSON with every field. [`parse`] reads it back.
-    pub fn to_json(&self) -> String {
+    /// The scenario as formatted JSON with every field.
+    pub(crate) fn to_json(&self) -> String {
         json_format::format_json(&self.flat_json())
     }
 
-    /// The scenario as formatted JSON without fields that have their default value. [`parse`] reads it back.
-    pub fn to_short_json(&self) -> String {
+    /// The scenario as formatted JSON without fields that have their default value.
+    pub(crate) fn to_short_json(&self) -> String {
         let mut defaults = Self::named("", "");
         // The default is no workload, so that a workload with default values must still have a field.
         let none = model::Workload { clients: 0, ..model::Workload::default() };

@@ -2,7 +2,8 @@
 
 use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
 use super::scalar::Ppm;
-use crate::base::capabilities::{Capabilities, Feature};
+use crate::base::capabilities::Feature;
+use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::interface::replica::MessageKind;
 use std::mem;
@@ -15,7 +16,7 @@ pub(super) struct Unsupported {
     pub(super) needs: String,
 }
 
-impl Capabilities {
+impl Declaration {
     pub(crate) fn supports_action(&self, action: &Action) -> bool {
         action.fault_kind().is_none_or(|kind| self.supports(kind))
     }
@@ -30,7 +31,7 @@ impl Capabilities {
 }
 
 /// Removes the parts of a scenario that a system does not support, and returns them.
-pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Capabilities) -> Vec<Unsupported> {
+pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<Unsupported> {
     let mut remover = Remover { system, removed: Vec::new() };
     let Scenario { cluster, network, liveness, timeline, nemesis, rules, .. } = scenario;
     remover.feature("cluster.learners", &mut cluster.learners, Feature::Learners);
@@ -59,15 +60,15 @@ pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Capabilities)
 }
 
 /// Changes a scenario that was not drawn for a system so that it suits it. The result may be invalid.
-pub(super) fn restrict(scenario: &mut Scenario, system: &Capabilities) {
+pub(super) fn restrict(scenario: &mut Scenario, system: &Declaration) {
     remove_unsupported(scenario, system);
-    scenario.disk.files &= system.has(Feature::Files);
-    if let Some(workload) = scenario.workload.as_mut().filter(|_| !system.has(Feature::Leases))
+    scenario.disk.files &= system.capabilities.has(Feature::Files) || system.server.is_some();
+    if let Some(workload) = scenario.workload.as_mut().filter(|_| !system.capabilities.has(Feature::Leases))
         && let Some(weight) = workload.reads.remove(&ReadModeName::Lease)
     {
         *workload.reads.entry(ReadModeName::Leader).or_default() += weight;
     }
-    if system.assumes_ordered_links && !mem::replace(&mut scenario.network.fifo, true) {
+    if system.capabilities.assumes_ordered_links && !mem::replace(&mut scenario.network.fifo, true) {
         // On an ordered link one late message holds up all others, so that a healed cluster could not make progress.
         let of_links = scenario.network.links.iter_mut().filter_map(|link| link.latency.as_mut());
         of_links.chain([&mut scenario.network.latency]).for_each(remove_tail);
@@ -75,7 +76,7 @@ pub(super) fn restrict(scenario: &mut Scenario, system: &Capabilities) {
     }
     for event in &mut scenario.timeline {
         if let Action::Invoke { read, .. } = &mut event.action {
-            read.take_if(|read| *read == ReadModeName::Lease && !system.has(Feature::Leases));
+            read.take_if(|read| *read == ReadModeName::Lease && !system.capabilities.has(Feature::Leases));
         }
     }
 }
@@ -86,19 +87,20 @@ fn remove_tail(latency: &mut Distribution) {
     }
 }
 
-fn fault_needs(system: &Capabilities, kind: FaultKind) -> Option<String> {
-    (!system.supports(kind)).then(|| format!("the fault `{}`", kind.name()))
+fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<String> {
+    let why = if kind.needs_server() && system.server.is_none() { ", which is only for servers" } else { "" };
+    (!system.supports(kind)).then(|| format!("the fault `{}`{why}", kind.name()))
 }
 
-fn rule_needs(system: &Capabilities, rule: &Rule) -> Option<String> {
+fn rule_needs(system: &Declaration, rule: &Rule) -> Option<String> {
     let raft_kind = rule.kind.filter(|kind| !matches!(kind, MessageKind::Other(_)));
-    if let Some(kind) = raft_kind.filter(|_| !system.shows_raft_state()) {
+    if let Some(kind) = raft_kind.filter(|_| !system.capabilities.shows_raft_state()) {
         return Some(format!("Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"));
     }
     let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
     fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {
         Verdict::Delay(_) if holds_links => None,
-        Verdict::Delay(_) | Verdict::Duplicate(_) if system.assumes_ordered_links => {
+        Verdict::Delay(_) | Verdict::Duplicate(_) if system.capabilities.assumes_ordered_links => {
             Some("messages that overtake each other".into())
         }
         Verdict::Duplicate(_) => fault_needs(system, FaultKind::Duplicate),
@@ -108,14 +110,14 @@ fn rule_needs(system: &Capabilities, rule: &Rule) -> Option<String> {
 }
 
 struct Remover<'a> {
-    system: &'a Capabilities,
+    system: &'a Declaration,
     removed: Vec<Unsupported>,
 }
 
 impl Remover<'_> {
     /// Resets a setting that needs a feature.
     fn feature<T: Default + PartialEq>(&mut self, path: &str, value: &mut T, feature: Feature) {
-        if !self.system.has(feature) && mem::take(value) != T::default() {
+        if !self.system.capabilities.has(feature) && mem::take(value) != T::default() {
             self.removed.push(Unsupported { path: path.into(), needs: format!("`Feature::{feature:?}`") });
         }
     }

@@ -136,7 +136,7 @@ impl SystemDescription {
     }
 
     pub(crate) fn supports(&self, fault: FaultKind) -> bool {
-        self.declaration.capabilities.supports(fault)
+        self.declaration.supports(fault)
     }
 
     pub(crate) fn shows_raft_state(&self) -> bool {
@@ -211,9 +211,9 @@ impl SystemDescription {
     /// Makes a scenario suit this system that was not drawn for it: that of a user's function, or of a fuzzer's bytes.
     /// `None` if the result is not valid.
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
-        restrict(&mut scenario, &self.declaration.capabilities);
+        restrict(&mut scenario, &self.declaration);
         self.add_commands_and_fault_points(&mut scenario, seed);
-        self.validate(&scenario).is_ok().then_some(scenario)
+        self.validate_scenario(&scenario).is_ok().then_some(scenario)
     }
 
     /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.

@@ -118,14 +118,14 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
     ];
     let outage = outages
         .into_iter()
-        .find_map(|(kinds, outage)| kinds.iter().all(|kind| capabilities.supports(*kind)).then_some(outage));
+        .find_map(|(kinds, outage)| kinds.iter().all(|kind| system.supports(*kind)).then_some(outage));
     let hits_leader = system.has_clients && !system.converges;
     let others_can_elect = design.quorums.size(Quorum::Both, nodes as usize) < nodes as usize;
     // The outage lasts for at least six election timeouts.
     let slowness = design.timeouts.map_or(1, |own| own.election_max.0.div_ceil(Span::millis(500).0));
     let template = Template {
         nodes,
-        has_loss: capabilities.supports(FaultKind::Drop),
+        has_loss: system.supports(FaultKind::Drop),
         has_clients: system.has_clients,
         outage,
         hits_leader,
@@ -168,7 +168,7 @@ mod tests {
                     system.declaration = system.declaration.completed().unwrap();
                     let text = template_for(&system.declaration, "my.json");
                     let (scenario, found) =
-                        system.parse("my.json", &text).unwrap_or_else(|all| panic!("{all}"));
+                        system.parse_scenario("my.json", &text).unwrap_or_else(|all| panic!("{all}"));
                     assert!(found.warnings.is_empty(), "{found}");
                     claims.insert(scenario.claim);
                 }

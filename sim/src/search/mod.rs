@@ -1,7 +1,6 @@
 //! Many runs: random scenarios, sweeps, shrinking, the search for injected bugs, and that of a fuzzer.
 
 pub(crate) mod generators;
-pub(crate) mod swarm;
 pub(crate) mod sweep;
 pub mod protocol_coverage;
 pub(crate) mod shrink;

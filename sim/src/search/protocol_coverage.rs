@@ -52,9 +52,9 @@ struct NodeState {
 
 impl Coverage {
     /// Makes a run, and records only what its coverage needs.
-    pub fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
+    pub(crate) fn of_new_run(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
         let options = Options { record: true, details: false, ..Options::default() };
-        let (report, recording) = simulator.run_with(scenario, Randomness::seeded(seed), seed, options);
+        let (report, recording) = simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options);
         let coverage = Self::of(&report, &recording);
         (report, coverage)
     }
@@ -145,13 +145,13 @@ fn size(count: u64) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::run_recorded;
-    use crate::search::swarm;
+    use crate::in_tests::generate;
+    use crate::in_tests::run_recorded;
 
     #[test]
     fn coverage_counts_the_events_of_a_run_and_adds_up_in_any_order() {
         let one = |seed| {
-            let (report, recording) = run_recorded(&swarm::generate(seed), seed);
+            let (report, recording) = run_recorded(&generate(seed), seed);
             let coverage = Coverage::of(&report, &recording);
             let delivered = coverage.deliveries.values().flat_map(BTreeMap::values).flatten().sum::<u64>();
             assert_eq!(delivered, report.messages.delivered, "seed {seed}");

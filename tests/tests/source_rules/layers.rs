@@ -71,8 +71,8 @@ fn an_import_from_above_or_through_the_root_is_found() {
 /// These defaults are our Raft, and need no import.
 #[test]
 fn no_layer_below_the_frontend_assumes_our_raft() {
-    // `parse`, `load` and `validate` are public shortcuts, whose path is that of their layer.
-    let allowed = ["sim/src/scenarios/mod.rs", "sim/src/scenarios/validation/mod.rs"];
+    // `parse` reads the bundled scenarios, which are written for our Raft.
+    let allowed = ["sim/src/scenarios/mod.rs"];
     let assumes =
         |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
     let found = sources(&["sim/src"]).into_iter().filter(|(_, text)| assumes(code(text)));

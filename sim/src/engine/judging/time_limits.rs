@@ -118,7 +118,7 @@ impl<R: Replica> Situation<'_, R> {
 
 #[cfg(test)]
 mod tests {
-    use crate::run::run;
+    use crate::in_tests::run;
     use crate::scenarios::parse;
 
     /// What is missed in a run with an action at 1 s, and a write to node 1, the leader, right after it.

@@ -90,6 +90,22 @@ impl Baseline {
             Fault::KillAt => self.kill_at(one(Target::Any)?, random, stream),
             Fault::FailSync => fail_sync(one(Target::Any)?),
             Fault::FillDisk => fill_disk(one(Target::Any)?),
+            Fault::Kill => kill(&[one(Target::Any)?]),
+            Fault::KillLeader => kill(&[one(Target::Leader)?]),
+            Fault::KillAll => kill(non_empty(&status.nodes_where(|node| node.up))?),
+            Fault::Stop => {
+                let node = Target::from(one(Target::Any)?);
+                FaultPlan::reversible(Action::Stop(node), Action::Restart(vec![node]))
+            }
+            Fault::ResetConnections => {
+                FaultPlan::instant(Action::ResetConnections(Target::from(one(Target::Any)?)))
+            }
+            Fault::CutClient => self.cut_client(status, random, stream),
+            Fault::Operate => {
+                let node = Target::from(one(Target::Any)?);
+                let command = random.below(stream, self.operator_commands.len() as u64) as usize;
+                FaultPlan::instant(Action::Operate { command: self.operator_commands[command].clone(), node })
+            }
         };
         Some(plan)
     }
@@ -148,6 +164,19 @@ impl Baseline {
         let mut plan = FaultPlan::new(kill(first), Undo::RestartAfterCrash(node));
         plan.then = Some((self.election_timeout_min, starts));
         plan
+    }
+
+    /// Cuts a client off from the leader, from some nodes, or from all.
+    fn cut_client(&self, status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> FaultPlan {
+        let client = random.between(stream, 1, self.clients.into()) as u32;
+        let from = match random.chance(stream, 500_000) {
+            true => vec![leader_or_any(status, random, stream)],
+            false => {
+                let size = random.between(stream, 1, status.nodes.len() as u64) as usize;
+                sample(status.all(), size, random, stream)
+            }
+        };
+        cut(Action::CutClient { client, from: targets(&from) })
     }
 
     fn slow_disk(&self, node: NodeId) -> FaultPlan {
@@ -217,6 +246,10 @@ fn leader_or_any(status: &ClusterStatus, random: &mut Randomness, stream: Stream
 
 fn crash(nodes: &[NodeId]) -> FaultPlan {
     FaultPlan::reversible(Action::Crash(targets(nodes)), Action::Restart(targets(nodes)))
+}
+
+fn kill(nodes: &[NodeId]) -> FaultPlan {
+    FaultPlan::reversible(Action::Kill(targets(nodes)), Action::Restart(targets(nodes)))
 }
 
 /// Crashes a node at a random point of its disk operations, in one of three cases while it starts.

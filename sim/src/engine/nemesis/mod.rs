@@ -46,7 +46,7 @@ const MIN_WAIT: Span = Span::micros(1);
 
 impl Nemeses {
     /// The nemeses of `scenario`.
-    pub fn new(scenario: &Scenario) -> Self {
+    pub(crate) fn of(scenario: &Scenario) -> Self {
         let state = |nemesis: &Nemesis| State {
             fault: nemesis.fault,
             every: Sampler::from(&nemesis.every),
@@ -54,6 +54,21 @@ impl Nemeses {
             plan: None,
         };
         Self { baseline: Baseline::new(scenario), each: scenario.nemesis.iter().map(state).collect() }
+    }
+
+    /// The same for a server that declares these commands.
+    pub(crate) fn with_operator_commands(mut self, commands: &[String]) -> Self {
+        self.baseline.operator_commands = commands.to_vec();
+        self
+    }
+
+    /// Leaves out the fault that a nemesis would begin now. Returns the time of its next wake.
+    pub(crate) fn skip(&self, position: usize, now: Time, random: &mut Randomness) -> Time {
+        // A nemesis without a pause between its faults would otherwise wake every microsecond.
+        now + self.each[position]
+            .every
+            .draw(random, Stream::Nemesis(position))
+            .max(self.baseline.heartbeat_interval)
     }
 
     /// The time of the first wake of each nemesis. A nemesis whose fault needs more nodes than there are never wakes.
@@ -73,7 +88,7 @@ impl Nemeses {
     ///
     /// # Panics
     /// If there is no nemesis at `position`.
-    pub fn wake(
+    pub(crate) fn advance(
         &mut self,
         position: usize,
         now: Time,

@@ -16,6 +16,9 @@ pub(super) struct Baseline {
     pub(super) loss: Ppm,
     pub(super) duplicate: Ppm,
     pub(super) latency: Distribution,
+    /// The number of clients of the workload.
+    pub(super) clients: u32,
+    pub(super) operator_commands: Vec<String>,
     disk: Disks,
 }
 
@@ -29,6 +32,8 @@ impl Baseline {
             loss: scenario.network.loss,
             duplicate: scenario.network.duplicate,
             latency: scenario.network.latency.clone(),
+            clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
+            operator_commands: Vec::new(),
             disk: scenario.disk.clone(),
         }
     }

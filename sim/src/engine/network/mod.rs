@@ -102,7 +102,7 @@ pub(crate) struct LinkState {
 
 impl Network {
     /// The network of `scenario`, without cuts.
-    pub fn new(scenario: &Scenario) -> Self {
+    pub(crate) fn of(scenario: &Scenario) -> Self {
         let model::Network { latency, loss, duplicate, fifo, capacity, client_latency, client_loss, links } =
             &scenario.network;
         let nodes = usize::try_from(scenario.cluster.servers()).expect("a cluster is small");
@@ -330,7 +330,7 @@ impl Network {
     }
 
     /// Ends all faults: cuts, rules, limits and losses. Latency and duplicates return to the scenario's settings.
-    pub fn end_faults(&mut self, scenario: &Scenario) {
+    pub(crate) fn end_faults_of(&mut self, scenario: &Scenario) {
         self.heal(Owner::Timeline);
         self.unclog(Owner::Timeline);
         self.rules.clear();

@@ -7,7 +7,7 @@ use seaworthy_core::types::{EntryId, Term};
 fn network(fields: &str) -> (Scenario, Network) {
     let text = format!(r#"{{"name": "net", "claim": "a test"{fields}}}"#);
     let scenario: Scenario = serde_json::from_str(&text).expect("a valid scenario");
-    let network = Network::new(&scenario);
+    let network = Network::of(&scenario);
     (scenario, network)
 }
 
@@ -176,7 +176,7 @@ fn a_link_keeps_its_own_settings_until_faults_end() {
         |network: &mut Network, to| network.route(Time(0), &message(1, to), &mut random).arrival;
     assert_eq!(arrival(&mut network, 2), Err(LossCause::Random));
     assert_eq!(arrival(&mut network, 3), Ok(Time(4_000_000)));
-    network.end_faults(&scenario);
+    network.end_faults_of(&scenario);
     assert_eq!(arrival(&mut network, 2), Ok(Time(9_000_000)));
     assert_eq!(arrival(&mut network, 3), Ok(Time(1_000_000)));
 }

@@ -8,7 +8,7 @@ mod text;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use crate::base::fault::FaultKind;
+use crate::base::fault::frozen::FaultKind;
 use crate::base::property::reported::{Violation, rule_in};
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::{Span, Time};
@@ -100,6 +100,12 @@ impl RunReport {
     /// Whether a signal may have ended the run, so that it says nothing about the system.
     pub(crate) fn is_interrupted(&self) -> bool {
         self.cutoff == Some(Cutoff::Steps) && crate::base::interruption::has_ended_a_run()
+    }
+
+    /// The names of all kinds of faults that the scenario enables.
+    pub(crate) fn names_of_enabled_faults(&self) -> impl Iterator<Item = &'static str> {
+        let added = self.reached.added_faults.iter().map(|kind| kind.name());
+        self.enabled_faults.iter().map(|kind| kind.name()).chain(added)
     }
 
     /// The [cause](FoundViolation::cause) of its violation, if any.

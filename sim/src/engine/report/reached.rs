@@ -1,6 +1,7 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
 use super::NotJudged;
+use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::scenarios::Unused;
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,9 @@ pub struct Reached {
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
     pub(crate) unused: Unused,
+    /// The faults that the scenario of a run enables, and that the released `enabled_faults` cannot hold. Empty for a sweep.
+    #[serde(skip)]
+    pub(crate) added_faults: Vec<FaultKind>,
 }
 
 impl Reached {

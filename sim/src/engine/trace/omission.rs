@@ -78,7 +78,7 @@ impl Recording {
                 continue;
             }
             let lines_before = carried.partition_point(|line| *line < placed.lines_before);
-            let is_fault = !matches!(self.actions[actions.len()].action, Action::Invoke { .. });
+            let is_fault = !matches!(self.applied[actions.len()].action, Action::Invoke { .. });
             let stays = carried.get(lines_before).is_some_and(|line| self.trace[*line].at == placed.at);
             self.omitted.faults += usize::from(is_fault && !stays);
             actions.push(stays);
@@ -98,7 +98,7 @@ impl Recording {
             step,
             detail: Detail::SoFar(node, Box::new(state)),
         }));
-        retain(&mut self.actions, &actions);
+        retain(&mut self.applied, &actions);
         self.details.iter_mut().for_each(|placed| placed.lines_before -= start - carried.len());
         self.details.splice(..0, kept);
         count

@@ -16,7 +16,9 @@ pub struct Recording {
     /// The operations of the clients.
     pub history: Vec<RecordedEvent>,
     /// The applied actions in order, with roles such as `leader` replaced by node numbers.
-    pub actions: Vec<AppliedAction>,
+    pub actions: Vec<frozen::AppliedAction>,
+    /// The same with those that the released type cannot express. The simulator reads only this.
+    pub(crate) applied: Vec<AppliedAction>,
     /// The expectation that was not met.
     pub missed: Option<Expectation>,
     /// The firings of fault points, in order.
@@ -54,11 +56,33 @@ pub(crate) struct Omitted {
 
 /// An action that was applied to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AppliedAction {
+pub(crate) struct AppliedAction {
     /// The virtual time.
-    pub at: Time,
+    pub(crate) at: Time,
     /// Where the action came from.
-    pub owner: Owner,
+    pub(crate) owner: Owner,
     /// The action.
-    pub action: Action,
+    pub(crate) action: Action,
+}
+
+impl AppliedAction {
+    pub(crate) fn frozen(&self) -> Option<frozen::AppliedAction> {
+        Some(frozen::AppliedAction { at: self.at, owner: self.owner, action: self.action.frozen()? })
+    }
+}
+
+pub(crate) mod frozen {
+    use super::{Owner, Time};
+    use crate::scenarios::model::frozen::Action;
+
+    /// An action that was applied to the cluster.
+    #[derive(Clone, Debug, PartialEq, Eq)]
+    pub struct AppliedAction {
+        /// The virtual time.
+        pub at: Time,
+        /// Where the action came from.
+        pub owner: Owner,
+        /// The action.
+        pub action: Action,
+    }
 }

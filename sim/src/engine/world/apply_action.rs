@@ -41,8 +41,11 @@ impl<R: Replica> World<'_, R> {
 
     /// Applies the action at this position of the timeline, and notes if it does nothing.
     fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
-        let scenario = self.scenario;
-        let action = &scenario.timeline[position].action;
+        let action = &self.scenario.timeline[position].action.clone();
+        if self.leaves_out(action) {
+            self.observers.judge.scenario_use.note_unused(UnusedPart::TooEarly(position));
+            return Ok(());
+        }
         let faults =
             |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
         let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.len());
@@ -72,14 +75,18 @@ impl<R: Replica> World<'_, R> {
         if self.phase == Phase::Healed {
             return Ok(());
         }
-        self.observers.steps += 1;
         let now = self.observers.now;
+        if self.awaits_first_answer() {
+            self.queue
+                .schedule(self.nemeses.skip(position, now, self.random), Event::NemesisWake { position });
+            return Ok(());
+        }
+        self.observers.steps += 1;
         let status = self.status();
         let mut actions = std::mem::take(&mut self.actions);
-        let next = self.nemeses.wake(position, now, &status, self.random, &mut actions);
+        let next = self.nemeses.advance(position, now, &status, self.random, &mut actions);
         // `rival_campaign` also crashes and pauses nodes, and makes requests of an operator.
-        let capabilities = &self.declaration.capabilities;
-        actions.retain(|action| action.fault_kind().is_none_or(|kind| capabilities.supports(kind)));
+        actions.retain(|action| self.declaration.supports_action(action));
         let done =
             actions.drain(..).try_for_each(|action| self.apply_action(Owner::Nemesis(position), &action));
         self.actions = actions;
@@ -235,6 +242,11 @@ impl<R: Replica> World<'_, R> {
             | Action::TransferLeadership(_)
             | Action::StepDown {}
             | Action::TakeSnapshot(_) => self.apply_operator_action(owner, action)?,
+            Action::Kill(_)
+            | Action::Stop(_)
+            | Action::ResetConnections(_)
+            | Action::CutClient { .. }
+            | Action::Operate { .. } => self.apply_server_action(action)?,
         }
         Ok(())
     }
@@ -288,7 +300,7 @@ impl<R: Replica> World<'_, R> {
                 let sync = Sampler::from(sync);
                 let is_new = host.disk.sync != sync;
                 self.change_disk_latency(position(node), sync);
-                let slower = sync != base_sync(self.scenario, node);
+                let slower = sync != base_sync(&self.scenario, node);
                 self.note(Record::DiskLatencyChanged { node });
                 self.count_fault_if(FaultKind::SlowDisk, is_new && slower);
             }
@@ -326,7 +338,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.judge.touch(Nodes::MAX, self.observers.now);
         let (judge, run) = self.judge();
         judge.scenario_use.note_unmatched_rules(&run);
-        self.network.end_faults(self.scenario);
+        self.network.end_faults_of(&self.scenario);
         self.observers.judge.note_change_of_links();
         self.release_clogged();
         if self.scenario.liveness.surviving_quorum {
@@ -338,7 +350,7 @@ impl<R: Replica> World<'_, R> {
             host.crash_mid_step = false;
             host.disk.disarm();
             host.disk.fill(false);
-            self.change_disk_latency(node, base_sync(self.scenario, id));
+            self.change_disk_latency(node, base_sync(&self.scenario, id));
             self.resume(id);
             self.restart(id)?;
         }

@@ -42,8 +42,7 @@ impl<R: Replica> World<'_, R> {
         let cluster = &self.scenario.cluster;
         let (shortest, longest) = (cluster.election_timeout_min.0, cluster.election_timeout_max.0);
         // An early timeout without a jump is no way out: a node may rely on it to know that a lease has ended.
-        let may_jump =
-            self.declaration.capabilities.supports(FaultKind::ClockJump) && cluster.lease_drift.is_none();
+        let may_jump = self.declaration.supports(FaultKind::ClockJump) && cluster.lease_drift.is_none();
         let Some(first) = self.activity(node).filter(|_| may_jump) else { return Ok(false) };
         let mut wait = self.time_until(node, first.deadline);
         if self.hosts[node].view.role == Role::Leader

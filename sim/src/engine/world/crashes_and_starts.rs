@@ -69,7 +69,7 @@ impl<R: Replica> World<'_, R> {
         }
         // Every start gets another seed, also when the recorded draws have run out and all are 0.
         let seed = drawn ^ (host.id.get() << 32 | u64::from(host.incarnation));
-        let config = config(self.scenario, &self.declaration.capabilities, host.id, seed);
+        let config = config(&self.scenario, &self.declaration.capabilities, host.id, seed);
         let boot = Boot {
             config: &config,
             founders: &self.founders,

@@ -45,7 +45,7 @@ fn random_runs_pass_and_keep_to_the_declared_sizes_while_members_change() {
             declaration.clone(),
             &(),
             &Store::specification(),
-            &scenario,
+            std::borrow::Cow::Borrowed(&scenario),
             random,
             Options::default(),
         );
@@ -157,8 +157,10 @@ fn a_removed_server_is_excused_if_it_cannot_know_of_its_removal() {
     aware.injected = vec!["removed_voter_campaigns".into()];
     for (scenario, is_excused) in [(unaware, true), (aware, false)] {
         let (random, options) = (&mut Randomness::seeded(1), Options { check: false, ..Options::default() });
-        let mut world = World::<RaftReplica<Store, seaworthy_core::injected_bug::InjectedBugs>>::new(
-            &scenario, random, options,
+        let mut world = World::<RaftReplica<Store, seaworthy_core::injected_bug::InjectedBugs>>::of(
+            std::borrow::Cow::Borrowed(&scenario),
+            random,
+            options,
         );
         while world.counts.elections < 3 {
             world.step().unwrap();

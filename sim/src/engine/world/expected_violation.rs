@@ -16,6 +16,7 @@ use crate::interface::replica::Replica;
 use crate::scenarios::model::{Expectation, Scenario};
 use seaworthy_core::Application;
 use std::any::Any;
+use std::borrow::Cow;
 
 /// What a run is repeated from.
 pub(super) struct StartOfRun<A: Application> {
@@ -59,7 +60,7 @@ impl<A: Application> StartOfRun<A> {
                 self.declaration.clone(),
                 context,
                 &self.specification,
-                scenario,
+                Cow::Borrowed(scenario),
                 &mut random,
                 options,
             );
@@ -94,7 +95,7 @@ mod tests {
     use crate::base::property::Property;
     use crate::base::time::Span;
     use crate::engine::report::{RunReport, Verdict};
-    use crate::run::{run, run_recorded};
+    use crate::in_tests::{run, run_recorded};
     use crate::scenarios::model::{Expectation, Predicate, Scenario, TimelineEvent};
     use crate::scenarios::{bundled, parse};
 

@@ -5,7 +5,7 @@ use crate::base::history::{ClientId, Completion};
 use crate::base::time::Time;
 use crate::engine::network::Owner;
 use crate::interface::replica::Replica;
-use crate::scenarios::model::Action;
+use crate::scenarios::model::{Action, frozen};
 use seaworthy_core::Application;
 
 impl<R: Replica> World<'_, R> {
@@ -22,11 +22,11 @@ impl<R: Replica> World<'_, R> {
     ///
     /// # Panics
     /// If `at` is in the past, or later than the next event.
-    pub fn apply_action_at(&mut self, at: Time, action: &Action) -> Result<(), Stop> {
+    pub fn apply_action_at(&mut self, at: Time, action: &frozen::Action) -> Result<(), Stop> {
         assert!(self.observers.now <= at, "actions cannot be applied in the past");
         assert!(at <= self.next_event_at(), "earlier events are handled first");
         self.observers.now = at;
-        self.apply_action(Owner::Timeline, action)
+        self.apply_action(Owner::Timeline, &Action::of_frozen(action))
     }
 
     /// The number of operations that clients have not completed, including those that wait for their client.
@@ -48,11 +48,13 @@ mod tests {
     use super::*;
     use crate::base::randomness::Randomness;
     use crate::base::time::Span;
+    use crate::engine::run::DEFAULT_MAX_STEPS;
     use crate::engine::world::Options;
-    use crate::run::{DEFAULT_MAX_STEPS, run};
+    use crate::in_tests::run;
     use crate::scenarios::model::{Scenario, TimelineEvent};
     use crate::scenarios::scalar::Target;
     use crate::systems::builtin::raft_replica::RaftReplica;
+    use std::borrow::Cow;
 
     #[test]
     fn an_interactive_run_equals_the_same_timeline() {
@@ -77,14 +79,14 @@ mod tests {
         for seed in 0..5 {
             let mut random = Randomness::seeded(seed);
             let options = Options { record: false, details: true, check: true, max_steps: DEFAULT_MAX_STEPS };
-            let mut world = World::<RaftReplica>::new(&by_hand, &mut random, options);
+            let mut world = World::<RaftReplica>::of(Cow::Borrowed(&by_hand), &mut random, options);
             let mut stop = Ok(());
             for moment in &moments {
                 let at = Time::ZERO + moment.at;
                 while stop.is_ok() && world.next_event_at() < at {
                     stop = world.step();
                 }
-                stop = stop.and_then(|()| world.apply_action_at(at, &moment.action));
+                stop = stop.and_then(|()| world.apply_action_at(at, &moment.action.frozen().unwrap()));
             }
             while stop.is_ok() {
                 stop = world.step();

@@ -121,11 +121,11 @@ mod tests {
     fn a_run_that_exceeds_a_limit_names_the_messages_that_multiply() {
         let simulator = System::<Echo>::new().simulator();
         let (scenario, _) =
-            simulator.system().parse("a.json", r#"{"name": "a", "claim": "It ends."}"#).unwrap();
-        let (_, text) = headline(&simulator.run(&scenario, 0));
+            simulator.system().parse_scenario("a.json", r#"{"name": "a", "claim": "It ends."}"#).unwrap();
+        let (_, text) = headline(&simulator.simulate(&scenario, 0));
         assert!(text.ends_with("messages in flight are 100 % Gossip(Ping)"), "{text}");
         let options = Options { max_steps: 20, record: true, ..Options::default() };
-        let (report, recording) = simulator.run_with(&scenario, Randomness::seeded(0), 0, options);
+        let (report, recording) = simulator.simulate_with(&scenario, Randomness::seeded(0), 0, options);
         assert!(headline(&report).1.ends_with("too many steps; the last inputs are 100 % Gossip"));
         assert!(recording.trace.iter().any(|line| line.text == "n1 → n2 Gossip(Ping)"));
     }

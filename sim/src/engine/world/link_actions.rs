@@ -57,22 +57,21 @@ impl<R: Replica> World<'_, R> {
     /// Changes loss, duplicates or latency of the whole network.
     pub(super) fn change_network(&mut self, action: &Action) {
         self.observers.judge.note_change_of_links();
-        let base = &self.scenario.network;
         match action {
             Action::Loss(loss) => {
                 self.network.set_loss(*loss);
                 self.note(Record::LossChanged { ppm: loss.get() });
-                self.count_fault_if(FaultKind::Loss, *loss != base.loss);
+                self.count_fault_if(FaultKind::Loss, *loss != self.scenario.network.loss);
             }
             Action::Duplicate(duplicate) => {
                 self.network.set_duplicate(*duplicate);
                 self.note(Record::DuplicateChanged { ppm: duplicate.get() });
-                self.count_fault_if(FaultKind::Duplication, *duplicate != base.duplicate);
+                self.count_fault_if(FaultKind::Duplication, *duplicate != self.scenario.network.duplicate);
             }
             Action::Latency(latency) => {
                 self.network.set_latency(latency);
                 self.note(Record::LatencyChanged);
-                self.count_fault_if(FaultKind::Latency, *latency != base.latency);
+                self.count_fault_if(FaultKind::Latency, *latency != self.scenario.network.latency);
             }
             _ => unreachable!("the caller passes only these actions"),
         }

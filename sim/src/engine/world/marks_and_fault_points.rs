@@ -30,6 +30,7 @@ impl<R: Replica> World<'_, R> {
     /// Prepares the effects for a step of a node.
     #[inline(always)]
     pub(super) fn begin_effects(&mut self, node: usize) {
+        self.effects.fault_points.withheld = self.awaits_first_answer();
         let host = &self.hosts[node];
         self.effects.written = host.disk.written();
         (self.effects.fault_points.node, self.effects.fault_points.now) = (host.id, self.observers.now);

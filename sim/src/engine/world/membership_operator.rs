@@ -269,7 +269,7 @@ impl<R: Replica> World<'_, R> {
         let Some(furthest) = furthest.filter(|view| view.membership_index <= view.commit) else {
             return Ok(false);
         };
-        let lately = patience(self.scenario).election;
+        let lately = patience(&self.scenario).election;
         let disrupts = |Host { view, campaigned_at, .. }: &&Host<R>| {
             let knows = knows_of_removal(view.node, (view.membership_index, &view.membership), view.applied);
             !furthest.membership.contains(view.node)

@@ -13,6 +13,8 @@ mod blocking_sync;
 mod operator_requests_after_faults;
 mod interactive;
 mod link_actions;
+mod server_actions;
+mod first_answer;
 mod marks_and_fault_points;
 mod node_events;
 mod step_effects;
@@ -66,6 +68,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
 use setup::{config, host};
 use std::any::Any;
+use std::borrow::Cow;
 use unwritten_changes::UnwrittenChanges;
 
 /// Options of a run.
@@ -87,7 +90,8 @@ const MAX_PENDING: usize = 200_000;
 
 /// A simulated cluster of replicas `R` with its hosts, network, clients and faults.
 pub struct World<'a, R: Replica> {
-    scenario: &'a Scenario,
+    /// It is owned if it was converted from the released form, or fitted to the design.
+    scenario: Cow<'a, Scenario>,
     declaration: Declaration,
     /// Each node gets this when it starts: the connection to a process.
     context: &'a dyn Any,
@@ -140,8 +144,8 @@ enum Phase {
 }
 
 impl<'a, R: Replica> World<'a, R> {
-    /// The world of `scenario`, which must be valid, before its first event.
-    pub fn new(scenario: &'a Scenario, random: &'a mut Randomness, options: Options) -> Self
+    /// The world of `scenario`, which must be valid, for the system that `R` declares.
+    pub(crate) fn of(scenario: Cow<'a, Scenario>, random: &'a mut Randomness, options: Options) -> Self
     where
         R::Application: TestedApplication,
     {
@@ -159,10 +163,11 @@ impl<'a, R: Replica> World<'a, R> {
         declaration: Declaration,
         context: &'a dyn Any,
         specification: &Specification<R::Application>,
-        scenario: &'a Scenario,
+        shared: Cow<'a, Scenario>,
         random: &'a mut Randomness,
         options: Options,
     ) -> Self {
+        let scenario = &*shared;
         let cluster = &scenario.cluster;
         let nodes: Vec<NodeId> = (1..=cluster.servers()).map(NodeId::new).collect();
         let learns = |node: &NodeId| cluster.learners.contains(&node.get());
@@ -173,7 +178,6 @@ impl<'a, R: Replica> World<'a, R> {
         let settings = config(scenario, &declaration.capabilities, nodes[0], 0);
         let judge = Judge::new(scenario, &declaration, specification, &settings, &membership, options.check);
         let mut world = Self {
-            scenario,
             context,
             bugs,
             break_at: crate::engine::breakpoint::begin_run(),
@@ -182,10 +186,10 @@ impl<'a, R: Replica> World<'a, R> {
             options,
             queue: Queue::default(),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
-            network: Network::new(scenario),
+            network: Network::of(scenario),
             clients: Clients::new(scenario, (specification.commands)(scenario))
                 .for_system(&declaration, scenario),
-            nemeses: Nemeses::new(scenario),
+            nemeses: Nemeses::of(scenario).with_operator_commands(declaration.operator_commands()),
             operators: Operators::default(),
             recovery_check: RecoveryCheck::new(
                 scenario.liveness.recovery_check && !scenario.liveness.surviving_quorum,
@@ -207,6 +211,7 @@ impl<'a, R: Replica> World<'a, R> {
             log: LogFacts::default(),
             client_effects: Vec::new(),
             actions: Vec::new(),
+            scenario: shared,
         };
         if world.declaration.capabilities.assumes_ordered_links {
             world.network.order_links();
@@ -357,7 +362,7 @@ impl<'a, R: Replica> World<'a, R> {
     fn judge(&mut self) -> (&mut Judge<R>, Situation<'_, R>) {
         let run = Situation {
             now: self.observers.now,
-            scenario: self.scenario,
+            scenario: &self.scenario,
             declaration: &self.declaration,
             hosts: &self.hosts,
             network: &self.network,

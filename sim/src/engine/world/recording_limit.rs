@@ -25,7 +25,7 @@ impl<R: Replica> World<'_, R> {
         }
         let mut rest = Recording {
             history: observers.history.take().unwrap_or_default(),
-            actions: observers.actions.take().unwrap_or_default(),
+            applied: observers.actions.take().unwrap_or_default(),
             details: observers.details.take().unwrap_or_default(),
             firings: take(&mut observers.firings),
             omitted: take(&mut observers.omitted),
@@ -36,7 +36,7 @@ impl<R: Replica> World<'_, R> {
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.omit_before(first, rest.details.len() - (details - first));
         }
-        (observers.history, observers.actions) = (Some(rest.history), Some(rest.actions));
+        (observers.history, observers.actions) = (Some(rest.history), Some(rest.applied));
         (observers.details, observers.firings) = (Some(rest.details), rest.firings);
         observers.omitted = rest.omitted;
     }
@@ -88,8 +88,8 @@ mod tests {
             "disk": {"sync": "4ms"},
             "timeline": [{"at": "50ms", "do": {"crash": [1, 2]}}, {"at": "90ms", "do": {"restart": 1}}]}"#;
         let simulator = System::<Adder>::new().simulator();
-        let (scenario, _) = simulator.system().parse("a.json", text).unwrap();
-        let (report, whole) = simulator.run_recorded(&scenario, 0);
+        let (scenario, _) = simulator.system().parse_scenario("a.json", text).unwrap();
+        let (report, whole) = simulator.simulate_recorded(&scenario, 0);
         let limit = RecordingLimit { lines: 200, ..RecordingLimit::END_ONLY };
         let (_, end) = simulator.run_recorded_within(limit, &scenario, 0);
         let disks = |recording: &Recording| {

@@ -16,10 +16,13 @@ impl<R: Replica> World<'_, R> {
     /// [`World::step`].
     pub fn run(mut self) -> (RunReport, Recording) {
         let start = self.start.take().filter(|_| self.steps() == 0);
-        let (context, scenario, options) = (self.context, self.scenario, self.options);
+        let start = start.map(|start| (start, self.scenario.clone()));
+        let (context, options) = (self.context, self.options);
         let first = self.run_to_first_stop();
         start
-            .and_then(|start| start.run_to_expected_violation::<R>(context, scenario, options, &first.0))
+            .and_then(|(start, scenario)| {
+                start.run_to_expected_violation::<R>(context, &scenario, options, &first.0)
+            })
             .unwrap_or(first)
     }
 
@@ -53,7 +56,7 @@ impl<R: Replica> World<'_, R> {
         self.describe_end();
         let (judge, run) = self.judge();
         let not_judged = judge.not_judged(&run, &stop);
-        let verdict = stop.verdict(self.scenario);
+        let verdict = stop.verdict(&self.scenario);
         let (violation, missed, cutoff) = match stop {
             Stop::Ended => (None, None, None),
             Stop::Violation(violation) => (Some(violation), None, None),
@@ -62,6 +65,7 @@ impl<R: Replica> World<'_, R> {
         };
         let (at, step) = (self.observers.now, self.observers.steps);
         let found = violation.map(|violation| FoundViolation::new(violation, at, step));
+        let enabled = self.scenario.enabled_faults();
         let report = RunReport {
             system: R::SYSTEM.to_owned(),
             scenario: self.scenario.name.clone(),
@@ -77,10 +81,11 @@ impl<R: Replica> World<'_, R> {
             operations: self.counts.operations,
             elections: self.counts.elections,
             faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
-            enabled_faults: self.scenario.enabled_faults(),
+            enabled_faults: enabled.iter().filter_map(|kind| kind.frozen()).collect(),
             reached: Reached {
                 cutoff_detail: cutoff.and_then(|cutoff| self.frequent_events(cutoff)),
                 not_judged,
+                added_faults: enabled.into_iter().filter(|kind| kind.frozen().is_none()).collect(),
                 ..self.take_reached()
             },
         };
@@ -92,7 +97,8 @@ impl<R: Replica> World<'_, R> {
             records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),
             history: self.observers.history.unwrap_or_default(),
-            actions: self.observers.actions.unwrap_or_default(),
+            actions: self.observers.actions.iter().flatten().filter_map(|applied| applied.frozen()).collect(),
+            applied: self.observers.actions.unwrap_or_default(),
             missed: judge.missed_expectation().map(|position| self.scenario.expect[position].clone()),
             omitted: self.observers.omitted,
             firings: self.observers.firings,

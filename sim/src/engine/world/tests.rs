@@ -1,7 +1,6 @@
 use super::toy_replica::ToyReplica;
 use super::*;
-use crate::base::fault::FAULT_KINDS;
-use crate::base::fault::FaultKind;
+use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::base::property::reported::Violation;
 use crate::base::time::Span;
@@ -20,7 +19,7 @@ fn scenario(fields: &str) -> Scenario {
 const UNCHECKED: Options = Options { record: false, details: true, check: false, max_steps: 200_000 };
 
 fn run(scenario: &Scenario, random: &mut Randomness, record: bool) -> (RunReport, Recording) {
-    World::<ToyReplica>::new(scenario, random, Options { record, ..UNCHECKED }).run()
+    World::<ToyReplica>::of(Cow::Borrowed(scenario), random, Options { record, ..UNCHECKED }).run()
 }
 
 fn seeded(scenario: &Scenario, seed: u64) -> RunReport {
@@ -134,13 +133,13 @@ fn every_kind_of_fault_is_counted_when_it_takes_effect() {
         assert_eq!((faults["crash"], faults["rule"], faults["wipe"]), (4, 2, 1));
     }
     let bad_disks = bad_disks();
-    reports.extend((0..20).map(|seed| crate::run::run(&bad_disks, seed)));
+    reports.extend((0..20).map(|seed| crate::in_tests::run(&bad_disks, seed)));
     let old_backup = scenario(
         r#""duration": "1s", "liveness": {"check": false}, "timeline": [
              {"at": "300ms", "do": {"back_up": "a follower"}},
              {"at": "300ms", "do": {"restore_backup": "all"}}]"#,
     );
-    reports.push(crate::run::run(&old_backup, 0));
+    reports.push(crate::in_tests::run(&old_backup, 0));
     let counted = reports.iter().flat_map(|report| report.faults.keys().copied());
     assert_eq!(counted.collect::<BTreeSet<_>>(), FAULT_KINDS.iter().map(|kind| kind.name()).collect());
     // What a crash loses, and whether recovery refuses a corrupted disk, is random. All other kinds are enabled by the
@@ -182,7 +181,7 @@ fn a_crash_loses_a_suffix_of_the_unsynced_writes_and_nothing_else() {
     let mut survivors = BTreeSet::new();
     for seed in 0..40 {
         let mut random = Randomness::seeded(seed);
-        let mut world = World::<ToyReplica>::new(&scenario, &mut random, UNCHECKED);
+        let mut world = World::<ToyReplica>::of(Cow::Borrowed(&scenario), &mut random, UNCHECKED);
         let (mut log, mut durable) = (Vec::new(), 0);
         while world.node(leader).0 || world.steps() == 0 {
             log = world.hosts[position(leader)].log();
@@ -316,7 +315,7 @@ fn expectations_are_checked_after_all_events_of_the_same_time() {
            "expect": [{"at": "1s", "that": {"log": {"node": 1, "terms": []}}}, {"that": {"elections_at_least": 1}}]"#,
     );
     let mut random = Randomness::seeded(1);
-    let mut world = World::<ToyReplica>::new(&scenario, &mut random, UNCHECKED);
+    let mut world = World::<ToyReplica>::of(Cow::Borrowed(&scenario), &mut random, UNCHECKED);
     while world.observers.judge.unchecked_expectation() == Some(0) {
         world.step().expect("checkers are off");
     }
@@ -338,7 +337,7 @@ fn only_an_expected_violation_gives_the_verdict_ok() {
     let end = |scenario: &Scenario, property| {
         let violation = Violation { property, node: None, detail: "so it is".into() };
         let mut random = Randomness::seeded(1);
-        let world = World::<ToyReplica>::new(scenario, &mut random, UNCHECKED);
+        let world = World::<ToyReplica>::of(Cow::Borrowed(scenario), &mut random, UNCHECKED);
         world.into_report(Stop::Violation(violation)).0
     };
     let expecting = scenario(r#""expect": [{"that": {"violated": "log_matching"}}]"#);
@@ -355,7 +354,7 @@ fn a_run_with_too_many_steps_is_undecided() {
     let scenario = scenario(r#""duration": "1h""#);
     let mut random = Randomness::seeded(1);
     let options = Options { max_steps: 1000, ..UNCHECKED };
-    let (report, _) = World::<ToyReplica>::new(&scenario, &mut random, options).run();
+    let (report, _) = World::<ToyReplica>::of(Cow::Borrowed(&scenario), &mut random, options).run();
     assert_eq!((report.verdict, report.cutoff, report.steps), (Verdict::Cutoff, Some(Cutoff::Steps), 1000));
 }
 
@@ -377,7 +376,7 @@ fn all_faults_end_with_the_duration() {
                         {"at": "300ms", "do": {"pause": 1}}, {"at": "1001ms", "do": {"crash": ["all"]}}]"#,
     );
     let mut random = Randomness::seeded(1);
-    let mut world = World::<ToyReplica>::new(&scenario, &mut random, UNCHECKED);
+    let mut world = World::<ToyReplica>::of(Cow::Borrowed(&scenario), &mut random, UNCHECKED);
     while world.step().is_ok() {}
     assert!(world.hosts.iter().all(|host| host.replica.is_some() && !host.paused));
     let lengths: Vec<usize> = (1..=3).map(|node| world.hosts[node - 1].log().len()).collect();
@@ -398,10 +397,10 @@ fn raft(injected: &str) -> Scenario {
 fn raft_survives_many_faults_and_a_seed_repeats_its_run() {
     let scenario = raft("");
     for seed in 0..10 {
-        let report = crate::run::run(&scenario, seed);
+        let report = crate::in_tests::run(&scenario, seed);
         assert_eq!((report.verdict, &report.violation), (Verdict::Ok, &None), "seed {seed}: {report:?}");
         assert!(report.operations.ok > 0 && report.elections > 0, "seed {seed}: {report:?}");
-        let (again, recording) = crate::run::run_recorded(&scenario, seed);
+        let (again, recording) = crate::in_tests::run_recorded(&scenario, seed);
         assert_eq!(again, report);
         assert_eq!(recording.trace.last().map(|line| line.step <= report.steps), Some(true));
     }
@@ -416,8 +415,11 @@ fn a_compacted_log_does_not_grow_with_the_run() {
                "duration": "{seconds}s", "liveness": {{"check": false}}"#
         ));
         let mut random = Randomness::seeded(1);
-        let mut world =
-            World::<RaftReplica>::new(&scenario, &mut random, Options { max_steps: u64::MAX, ..UNCHECKED });
+        let mut world = World::<RaftReplica>::of(
+            Cow::Borrowed(&scenario),
+            &mut random,
+            Options { max_steps: u64::MAX, ..UNCHECKED },
+        );
         let mut longest = 0;
         while world.step().is_ok() {
             let logs = world.hosts.iter().map(|host| host.view.usage.log_entries.unwrap());
@@ -433,7 +435,7 @@ fn a_compacted_log_does_not_grow_with_the_run() {
 
 #[test]
 fn an_injected_bug_is_found_by_its_property() {
-    let report = crate::run::run(&raft(r#""ack_not_gated""#), 0);
+    let report = crate::in_tests::run(&raft(r#""ack_not_gated""#), 0);
     let found = report.violation.expect("found");
     assert_eq!((report.verdict, found.property), (Verdict::Violation, Property::PersistBeforeSend));
 }

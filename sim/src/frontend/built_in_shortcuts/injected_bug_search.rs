@@ -3,7 +3,8 @@
 use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::interface::replica::InjectedBug;
-use crate::scenarios::{Scenario, SystemDescription};
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::frozen::Scenario;
 pub use crate::search::injected_bug_search::*;
 use crate::search::sweep::{Mix, Source, SourceError};
 use detection_study::ControlRuns;
@@ -48,11 +49,13 @@ impl ControlRuns {
 /// The random scenarios that a search of the built-in system over `seeds` runs, without an injected bug, each with the seed
 /// of its run.
 pub fn random_runs(seeds: Range<u64>) -> impl Iterator<Item = (Scenario, u64)> {
-    Mix::random(&SystemDescription::default()).into_scenarios(seeds)
+    Mix::random(&SystemDescription::default())
+        .into_scenarios(seeds)
+        .map(|(scenario, seed)| (scenario.frozen(), seed))
 }
 
 /// Runs `scenario` on the built-in system with the bugs that it injects, for at most [`MAX_STEPS`].
 #[cfg_attr(not(feature = "cli"), inline)]
 pub fn run_bounded(scenario: &Scenario, seed: u64) -> RunReport {
-    run_within_limit(&Simulator::default(), scenario, seed)
+    run_within_limit(&Simulator::default(), &scenario.current(), seed)
 }

@@ -1,11 +1,13 @@
-//! The defaults and functions that stand for `Raft` with the key-value store, each beside the items of its module. The
+//! The defaults and functions that stand for `Raft` with the key-value store. The
 //! layers below take the system as an argument.
 //!
 //! Without the feature `cli` they are `#[inline]`, so that a crate which tests another system compiles no world for this one.
 
-pub(crate) mod run;
 pub mod injected_bug_search;
+#[cfg(test)]
+pub(crate) mod in_tests;
 
+use crate::engine::run::Simulator;
 use crate::frontend::system::System;
 use crate::scenarios::SystemDescription;
 use seaworthy_core::Raft;
@@ -13,5 +15,12 @@ use seaworthy_core::Raft;
 impl Default for SystemDescription {
     fn default() -> Self {
         System::<Raft>::new().description()
+    }
+}
+
+impl Default for Simulator {
+    #[cfg_attr(not(feature = "cli"), inline)]
+    fn default() -> Self {
+        System::<Raft>::new().simulator()
     }
 }

@@ -34,12 +34,12 @@ fn first_run<'a>(
     let notice = CrashNotice::new();
     let run = |scenario: &Scenario, seed| {
         notice.set(&scenario.name, seed);
-        let report = simulator.run(scenario, seed);
+        let report = simulator.simulate(scenario, seed);
         // A later run could end the process before this one is reported.
         interrupt.fetch_or(wanted(&report), Ordering::Relaxed);
         report
     };
-    RunsInTurns::of_own_sources(batches).sweep(options, &run, &mut |batch, seed, outcome| {
+    RunsInTurns::new(batches).sweep(options, &run, &mut |batch, seed, outcome| {
         if let Outcome::Finished(report) = &outcome {
             count(batch, report);
             if !wanted(report) {
@@ -78,7 +78,7 @@ pub(super) fn check(
     marks: &DemandedMarks,
     out: &Path,
 ) -> Result<(), String> {
-    let mut summary = Summary::new(batches);
+    let mut summary = Summary::of(batches);
     let fails = |report: &RunReport| report.verdict != Verdict::Ok;
     let first =
         first_run(simulator, batches, fails, |position, report| summary.count_reached(position, report))?;

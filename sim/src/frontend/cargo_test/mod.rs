@@ -32,7 +32,7 @@ use crate::engine::report::FoundViolation;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::custom_property::{Cluster, PropertyResult};
 use crate::output::artifact::out_of_environment;
-use crate::scenarios::Scenario;
+use crate::scenarios::model::frozen::Scenario;
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use assertions::{check, find_violation};
 use demanded_marks::DemandedMarks;
@@ -80,7 +80,7 @@ impl<S: Simulated> Sweep<S> {
 
     /// A sweep of a scenario that was built in code.
     pub fn scenario(scenario: Scenario) -> Self {
-        Self::of(Scenarios::InCode(Box::new(scenario)))
+        Self::of(Scenarios::InCode(Box::new(scenario.current())))
     }
 
     /// A sweep of a scenario file, or of all `.json` files in a folder and below it. It names the other files, and fails if

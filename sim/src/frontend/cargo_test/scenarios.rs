@@ -48,7 +48,7 @@ pub(super) fn batches(
         Scenarios::AllBundled => bundled_sources(system),
         Scenarios::InCode(scenario) => {
             system
-                .validate(&scenario)
+                .validate_scenario(&scenario)
                 .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
             Ok(vec![Source::fixed(&scenario.name.clone(), *scenario)])
         }

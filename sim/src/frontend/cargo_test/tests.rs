@@ -4,7 +4,7 @@ use crate::engine::report::Verdict;
 use crate::engine::report::tests::{line, sample};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
-use crate::scenarios::parse;
+use crate::scenarios::{Scenario, parse};
 use crate::search::generators::GENERATORS;
 use crate::search::sweep::{Batch, Outcome, Source};
 use std::fs;

@@ -53,6 +53,8 @@ pub(crate) struct Firing {
 pub(crate) struct FaultPoints {
     pub(crate) triggers: Vec<Trigger>,
     pub(crate) seed: u64,
+    /// Whether faults have not begun yet. Questions are counted all the same.
+    pub(crate) withheld: bool,
     /// Whether all faults have ended.
     pub(crate) ended: bool,
     /// The node that takes the current step.
@@ -64,7 +66,15 @@ pub(crate) struct FaultPoints {
 impl Default for FaultPoints {
     fn default() -> Self {
         let (triggers, points) = (Vec::new(), Vec::new());
-        Self { triggers, seed: 0, ended: false, node: NodeId::new(1), now: Time::ZERO, points }
+        Self {
+            triggers,
+            seed: 0,
+            withheld: false,
+            ended: false,
+            node: NodeId::new(1),
+            now: Time::ZERO,
+            points,
+        }
     }
 }
 
@@ -121,6 +131,7 @@ impl FaultPoints {
             xxh3_64_with_seed(&(nth << 8 | self.node.get()).to_le_bytes(), of_point) % 1_000_000
         };
         !self.ended
+            && !self.withheld
             && trigger.matches(name, self.node, self.now)
             && trigger.nth.is_none_or(|wanted| wanted == trigger.matched + 1)
             && draw() < u64::from(trigger.ppm)

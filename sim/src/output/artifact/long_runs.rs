@@ -56,11 +56,11 @@ mod tests {
     use super::*;
     use crate::base::time::Span;
     use crate::engine::run::Simulator;
+    use crate::in_tests::generate;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
     use crate::scenarios::parse;
     use crate::search::shrink::Size;
-    use crate::search::swarm;
 
     fn history_and_trace(recording: &Recording) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -73,10 +73,10 @@ mod tests {
     fn a_limit_changes_neither_history_and_trace_nor_the_nodes_at_the_end() {
         let (simulator, limit) =
             (Simulator::default(), RecordingLimit { lines: 150, ..RecordingLimit::WHOLE_TRACE });
-        let short = (0..40).map(swarm::random_message_order::generate);
-        let long = (0..).map(swarm::generate).filter(|scenario| scenario.duration < Span::seconds(5));
+        let short = (0..40).map(|seed| crate::swarm::random_message_order::generate(seed).current());
+        let long = (0..).map(generate).filter(|scenario| scenario.duration < Span::seconds(5));
         for scenario in short.chain(long.take(3)) {
-            let (report, whole) = simulator.run_recorded(&scenario, 0);
+            let (report, whole) = simulator.simulate_recorded(&scenario, 0);
             let (again, end) = simulator.run_recorded_within(limit, &scenario, 0);
             assert_eq!(report, again);
             assert!(end.trace.len() < 1000 && end.details.len() < 1000, "{}", scenario.name);
@@ -87,7 +87,7 @@ mod tests {
                     states.iter().flat_map(|state| state.split("; ")).filter(|part| !part.contains("since"));
                 (
                     Vec::from_iter(states.map(str::to_owned)),
-                    Size::of(&scenario, &report, recording).operations,
+                    Size::of_run(&scenario, &report, recording).operations,
                 )
             };
             assert_eq!(summary(&whole), summary(&end), "{}", scenario.name);
@@ -106,7 +106,7 @@ mod tests {
         let limit = RecordingLimit { lines: 1000, ..RecordingLimit::END_ONLY };
         let (report, end) = simulator.run_recorded_within(limit, &scenario, 0);
         let explanation = Explanation::new(&report, &end).text_lines().join("\n");
-        let page = viewer::page(&scenario, &report, &simulator.run_recorded(&scenario, 0).1);
+        let page = viewer::page(&scenario, &report, &simulator.simulate_recorded(&scenario, 0).1);
         for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "The run is long"]
         {
             assert!(explanation.contains(part) && page.contains(part), "no {part:?} in {explanation}");

@@ -23,9 +23,11 @@ mod platform;
 
 pub(crate) use fuzz_input::FuzzInput;
 pub use json_lines_reader::JsonLines;
-pub use read::{Artifact, find_artifact, read};
+pub use read::find_artifact;
+pub(crate) use read::{Artifact, read};
 pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
-pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare, compare_traces};
+pub(crate) use replay_comparison::compare;
+pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare_traces};
 
 use crate::base::program::{program, test_command};
 use crate::base::property::Property;
@@ -100,7 +102,7 @@ pub enum ArtifactError {
 }
 
 /// The function that runs a scenario with recording: [`crate::run::run_recorded`], or a stub in tests.
-pub type Recorder<'a> = &'a dyn Fn(&Scenario, u64) -> (RunReport, Recording);
+pub(crate) type Recorder<'a> = &'a dyn Fn(&Scenario, u64) -> (RunReport, Recording);
 
 /// The repetition of a failing run with recording.
 #[derive(Debug)]
@@ -122,7 +124,12 @@ pub enum Capture {
 }
 
 /// Repeats a failing run with recording, and saves it below `out`.
-pub fn capture(out: &Path, scenario: &Scenario, report: &RunReport, recorder: Recorder<'_>) -> Capture {
+pub(crate) fn capture(
+    out: &Path,
+    scenario: &Scenario,
+    report: &RunReport,
+    recorder: Recorder<'_>,
+) -> Capture {
     let (again, recording) = recorder(scenario, report.seed);
     if !is_repetition(report, &again) {
         return Capture::Differed { report: Box::new(again), recording };
@@ -139,7 +146,7 @@ pub(crate) fn is_repetition(first: &RunReport, second: &RunReport) -> bool {
 
 /// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces the files of an earlier artifact of the same
 /// run, and leaves all others.
-pub fn write(
+pub(crate) fn write(
     out: &Path,
     scenario: &Scenario,
     report: &RunReport,

@@ -15,13 +15,13 @@ const RESULT_MAX: u64 = 1 << 20;
 
 /// A saved run.
 #[derive(Clone, Debug)]
-pub struct Artifact {
+pub(crate) struct Artifact {
     /// Its folder.
-    pub dir: PathBuf,
+    pub(crate) dir: PathBuf,
     /// Its scenario.
-    pub scenario: Scenario,
+    pub(crate) scenario: Scenario,
     /// Its seed, verdict and counts.
-    pub result: ResultRecord,
+    pub(crate) result: ResultRecord,
 }
 
 /// The folder of the artifact at `path`, which may be that folder or the scenario file in it; `None` if there is none.
@@ -39,7 +39,7 @@ pub fn find_artifact(path: &Path) -> Option<PathBuf> {
 
 /// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
 /// rest.
-pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
+pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
     let path = dir.join(RESULT);
     let bytes = bounded(&path)?;
     let malformed = |error: serde_json::Error| ArtifactError::Malformed {
@@ -54,7 +54,7 @@ pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, Artifact
     let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
     check_program(dir, &result, system)?;
     let path = dir.join(SCENARIO);
-    let (scenario, _) = system.load(&path)?;
+    let (scenario, _) = system.load_scenario(&path)?;
     // It was written in UTF-8, so a byte that would be Latin-1 in a user's file is damage here.
     if let Err(error) = String::from_utf8(std::fs::read(&path).map_err(at(&path))?) {
         let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
@@ -103,7 +103,7 @@ impl Artifact {
     }
 
     /// A warning if another version made the run, so that a comparison may be misleading.
-    pub fn warning(&self) -> Option<String> {
+    pub(crate) fn warning(&self) -> Option<String> {
         let version = printable(&self.result.version, usize::MAX);
         self.is_of_another_version().then(|| {
             format!(
@@ -113,13 +113,13 @@ impl Artifact {
     }
 
     /// The records of the trace, as a stream; `None` if the file was deleted.
-    pub fn trace(&self) -> Result<Option<JsonLines<TraceRecord>>, ArtifactError> {
+    pub(crate) fn trace(&self) -> Result<Option<JsonLines<TraceRecord>>, ArtifactError> {
         let path = self.dir.join(TRACE);
         if path.exists() { JsonLines::compressed(&path).map(Some) } else { Ok(None) }
     }
 
     /// The records of the history, as a stream.
-    pub fn history(&self) -> Result<JsonLines<HistoryRecord>, ArtifactError> {
+    pub(crate) fn history(&self) -> Result<JsonLines<HistoryRecord>, ArtifactError> {
         JsonLines::plain(&self.dir.join(HISTORY))
     }
 }

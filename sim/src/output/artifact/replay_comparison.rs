@@ -51,7 +51,7 @@ pub struct Difference {
 ///
 /// # Errors
 /// If the saved trace is needed and cannot be read.
-pub fn compare(
+pub(crate) fn compare(
     artifact: &Artifact,
     report: &RunReport,
     trace: &[TraceLine],

@@ -33,6 +33,11 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
             format!("operator: {}", parts.join("; "))
         }
         Action::TransferLeadership(node) => format!("operator: transfer leadership to {}", name(node)),
+        Action::Kill(nodes) => format!("kill -9 {}", names(nodes)),
+        Action::Stop(node) => format!("SIGTERM to {}", name(node)),
+        Action::ResetConnections(node) => format!("connections of {} reset", name(node)),
+        Action::CutClient { client, from } => format!("links c{client} ↔ {} cut", names(from)),
+        Action::Operate { command, node } => format!("operator: {command} at {}", name(node)),
         Action::Clog(_)
         | Action::Unclog {}
         | Action::Heal {}

@@ -37,7 +37,7 @@ impl<'a> Steps<'a> {
             at: Time::ZERO,
             number: 0,
             line: 0,
-            actions: recording.actions.iter(),
+            actions: recording.applied.iter(),
             history: recording.history.iter(),
             sending_lines: sending_lines(trace),
             pending: Pending::default(),

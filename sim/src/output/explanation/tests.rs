@@ -5,7 +5,7 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
 use crate::engine::trace::{Detail, TraceLine};
-use crate::run::run_recorded;
+use crate::in_tests::run_recorded;
 use crate::scenarios::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
@@ -71,7 +71,7 @@ fn a_late_answer_is_explained_by_the_requests_of_its_operation() {
 
 #[test]
 fn a_deposed_leader_is_explained_by_the_heartbeats_that_a_follower_missed() {
-    let mut scenario = crate::search::swarm::random_message_order::generate(516);
+    let mut scenario = crate::swarm::random_message_order::generate(516).current();
     scenario.injected = vec!["heartbeats_end_at_snapshot".into()];
     let (report, recording) = run_recorded(&scenario, 516);
     insta::assert_snapshot!(explain(&report, &recording).join("\n"));
@@ -106,7 +106,7 @@ fn every_injected_bug_has_a_short_explanation_in_the_notation() {
 #[test]
 fn steps_agree_with_the_run() {
     for seed in 0..8 {
-        let (report, recording) = run_recorded(&crate::search::swarm::generate(seed), seed);
+        let (report, recording) = run_recorded(&crate::in_tests::generate(seed), seed);
         let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
         for step in &run.steps {
             assert!(step.after.is_none_or(|view| step.is_at(view.node)), "seed {seed}: {}", step.text);
@@ -246,7 +246,7 @@ fn the_work_of_explaining_and_drawing_a_run_grows_linearly() {
         assert!(milliseconds / 10 < held && milliseconds / 4 < sent - delivered, "{held}, {report:?}");
         let work = work_of(|| {
             causal_depth(&report, &recording);
-            crate::viewer::data(&scenario, &report, &recording);
+            crate::output::viewer::data(&scenario, &report, &recording);
         });
         work / recording.trace.len() as u64
     };

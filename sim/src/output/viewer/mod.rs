@@ -41,7 +41,7 @@ const SCRIPT: &str = concat!(
 
 /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
 /// from a file is only shown as text. Of a long run, the page shows the end.
-pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+pub(crate) fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
     let mut bytes = 0;
     let too_many = recording.trace.iter().rposition(|line| {
         bytes += BYTES_PER_LINE + line.text.len();
@@ -56,7 +56,11 @@ pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> S
 }
 
 /// The data of that page, which `showRun` takes as JSON.
-pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> impl serde::Serialize + use<> {
+pub(crate) fn data(
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &Recording,
+) -> impl serde::Serialize + use<> {
     PageData::new(scenario, report, recording)
 }
 

@@ -1,6 +1,6 @@
 use super::*;
+use crate::in_tests::{run, run_recorded};
 use crate::output::explanation::Explanation;
-use crate::run::{run, run_recorded};
 use crate::scenarios::parse;
 use serde_json::{Value, json};
 

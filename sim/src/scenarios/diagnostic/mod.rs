@@ -88,7 +88,7 @@ impl Diagnostics {
     }
 
     /// The error for a file that could not be read.
-    pub(super) fn unread(name: &str, code: &'static str, message: String, help: &str) -> Self {
+    pub(crate) fn unread(name: &str, code: &'static str, message: String, help: &str) -> Self {
         let diagnostic = Diagnostic {
             code,
             message,

@@ -1,6 +1,9 @@
 //! The types of scenario files. Their doc comments are the descriptions in the JSON Schema. Every field but `name` and
 //! `claim` has a default; unknown fields are errors.
 
+mod scenario;
+mod actions;
+pub(crate) mod frozen;
 mod retarget_action;
 mod possible_faults;
 mod scale;
@@ -11,16 +14,17 @@ mod disk_crash_point;
 mod environment;
 mod fault_points;
 
-pub use actions_and_faults::{Action, Nemesis, Rule, TimelineEvent, Verdict};
+pub(crate) use actions::Action;
+pub(crate) use actions_and_faults::{Nemesis, TimelineEvent};
+pub use actions_and_faults::{Rule, Verdict};
 pub use disk_crash_point::{CRASH_POINTS, CrashPoint};
 pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, Network};
 pub use expectations::{Expectation, Liveness, Predicate};
 pub use fault_points::FaultPointRule;
+pub(crate) use scenario::Scenario;
 
-use super::scalar::{MAX_SPAN, Ppm};
-use crate::base::capabilities::Feature;
-pub use crate::base::fault::Fault;
-use crate::base::property::Property;
+use super::scalar::Ppm;
+pub(crate) use crate::base::fault::Fault;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use schemars::JsonSchema;
@@ -29,76 +33,6 @@ use seaworthy_core::state_machine::Limits;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::num::{NonZeroU32, NonZeroU64};
-
-/// A cluster, its environment, the faults and operations of a run, and what must hold.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Scenario {
-    /// The path or address of the JSON Schema, for editors. Nothing else reads it.
-    #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
-    pub schema: Option<String>,
-    /// A short name in lower case with dashes. A bundled scenario has the name of its file.
-    pub name: String,
-    /// What this scenario shows, in one or two sentences.
-    pub claim: String,
-    /// The systems for which the claim holds. A sweep without arguments runs the bundled scenarios that hold for its
-    /// system.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub holds_for: Option<HoldsFor>,
-    /// Features without which the claim does not hold, although the scenario can be run. A sweep leaves out a bundled
-    /// scenario if the system lacks one of them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub needs_features: Vec<Feature>,
-    /// Seeds at which this scenario has failed. Every sweep runs them first, whatever its range of seeds.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub seeds: Vec<u64>,
-    /// The length of the run before the liveness phase. Nothing in the scenario is scheduled later.
-    #[serde(default = "Scenario::default_duration")]
-    pub duration: Span,
-    /// The nodes and their settings.
-    #[serde(default)]
-    pub cluster: Cluster,
-    /// Latency, loss and duplication of messages.
-    #[serde(default)]
-    pub network: Network,
-    /// How disks work, and how fast they are.
-    #[serde(default)]
-    pub disk: Disks,
-    /// How long nodes work on what they receive. By default work takes no time.
-    #[serde(default, skip_serializing_if = "Cpus::is_default")]
-    pub cpu: Cpus,
-    /// Nodes whose clocks are wrong.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub clocks: Vec<Clock>,
-    /// Clients that issue operations at random. Without a workload, only the timeline issues operations.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub workload: Option<Workload>,
-    /// Actions at fixed times.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub timeline: Vec<TimelineEvent>,
-    /// Rules for single messages. The first rule that matches a message decides.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub rules: Vec<Rule>,
-    /// Faults at random times.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub nemesis: Vec<Nemesis>,
-    /// When the fault points in the code of the system fire. A point fires if any of its rules says so, and is off
-    /// without one.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub fault_points: Vec<FaultPointRule>,
-    /// The check after `duration`: all faults are healed, and the cluster must make progress in time.
-    #[serde(default)]
-    pub liveness: Liveness,
-    /// What must hold at given times, or at the end of the run.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub expect: Vec<Expectation>,
-    /// Custom properties that the scenario is about. A program that lacks one refuses the scenario, instead of passing it.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub needs_properties: Vec<String>,
-    /// Injected bugs, by their names in the catalogue (`seaworthy bugs`).
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub injected: Vec<String>,
-}
 
 /// The systems for which the claim of a scenario holds, provided that they support what it uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -309,84 +243,6 @@ impl From<ReadModeName> for ReadMode {
     }
 }
 
-impl Scenario {
-    /// A scenario with every default: three nodes, no clients, no faults.
-    pub fn named(name: &str, claim: &str) -> Self {
-        Self {
-            schema: None,
-            name: name.into(),
-            claim: claim.into(),
-            holds_for: None,
-            needs_features: Vec::new(),
-            seeds: Vec::new(),
-            duration: Self::default_duration(),
-            cluster: Cluster::default(),
-            network: Network::default(),
-            disk: Disks::default(),
-            cpu: Cpus::default(),
-            clocks: Vec::new(),
-            workload: None,
-            timeline: Vec::new(),
-            rules: Vec::new(),
-            nemesis: Vec::new(),
-            fault_points: Vec::new(),
-            liveness: Liveness::default(),
-            expect: Vec::new(),
-            needs_properties: Vec::new(),
-            injected: Vec::new(),
-        }
-    }
-
-    /// The same scenario with correct code: without its injected bugs, and without the violations that it expects from
-    /// them.
-    #[must_use]
-    pub fn without_bugs(&self) -> Self {
-        let mut scenario = self.clone();
-        scenario.injected.clear();
-        scenario.expect.retain(|expectation| !expectation.is_violation());
-        scenario
-    }
-
-    /// Whether it has the expectation and the claim that shrinking gives the scenario of a violation.
-    pub(crate) fn is_shrunk(&self) -> bool {
-        self.expect.iter().any(Expectation::is_violation) && self.claim.contains(" Result: ")
-    }
-
-    /// The scenario that shows that an expected violation comes from the injected bugs.
-    ///
-    /// With the bugs, the run ends before the cluster has to recover. So its author had no reason to set a time for that,
-    /// and the default may be too short for even one election. A time that is set, or that the expected violation is
-    /// about, stays.
-    pub(crate) fn control(&self) -> Self {
-        const ELECTIONS: u64 = 10;
-        let mut control = self.without_bugs();
-        let (within, timeout) = (self.liveness.within, self.cluster.election_timeout_max);
-        let ends_early =
-            control.expect.len() < self.expect.len() && !self.expects_violation_of(Property::Liveness);
-        if ends_early && within == Liveness::default().within && within < timeout {
-            control.liveness.within = Span(timeout.0.saturating_mul(ELECTIONS)).min(MAX_SPAN);
-        }
-        control
-    }
-
-    /// Whether clients use stale reads.
-    pub(crate) fn has_stale_reads(&self) -> bool {
-        let stale = ReadModeName::Stale;
-        let draws = self.workload.as_ref().is_some_and(|workload| workload.reads.contains_key(&stale));
-        let asks =
-            |action: &Action| matches!(action, Action::Invoke { read: Some(read), .. } if *read == stale);
-        draws || self.timeline.iter().any(|moment| asks(&moment.action))
-    }
-
-    pub(crate) fn expects_violation_of(&self, property: Property) -> bool {
-        self.expect.iter().any(|expected| expected.that == Predicate::Violated(property))
-    }
-
-    fn default_duration() -> Span {
-        Span::seconds(10)
-    }
-}
-
 impl Default for Cluster {
     fn default() -> Self {
         Self {
@@ -476,7 +332,3 @@ impl Default for Workload {
         }
     }
 }
-
-#[doc(hidden)]
-#[deprecated = "use `TimelineEvent`"]
-pub type Moment = TimelineEvent;

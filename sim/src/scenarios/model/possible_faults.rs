@@ -1,15 +1,16 @@
 //! The kinds of faults that a scenario enables.
 
-use super::{Action, Scenario};
-use crate::base::fault::FaultKind;
+use super::{Action, Scenario, frozen};
+use crate::base::fault::{self, FaultKind};
 use crate::base::shared_sort::tree_of;
 use crate::scenarios::scalar::Ppm;
 use std::collections::BTreeSet;
 
-impl Action {
-    /// The kind under which reports count the action; `None` if they do not count it.
-    pub const fn fault_kind(&self) -> Option<FaultKind> {
-        Some(match self {
+/// The kind of either form of an action, given the arms for its added variants. The released function is `const`, so it cannot
+/// convert the action first.
+macro_rules! kind_of {
+    ($action:expr, $($added:tt)*) => {
+        Some(match $action {
             Self::Partition { .. } => FaultKind::Partition,
             Self::Cut { .. } => FaultKind::Cut,
             Self::Sever { .. } => FaultKind::Sever,
@@ -40,14 +41,37 @@ impl Action {
             Self::Unclog {} | Self::FreeDisk(_) | Self::Resume(_) | Self::BackUp(_) | Self::Invoke { .. } => {
                 return None;
             }
+            $($added)*
         })
+    };
+}
+
+impl frozen::Action {
+    /// The kind under which reports count the action; `None` if they do not count it.
+    pub const fn fault_kind(&self) -> Option<fault::frozen::FaultKind> {
+        use fault::frozen::FaultKind;
+        kind_of!(self,)
+    }
+}
+
+impl Action {
+    /// The kind under which reports count the action; `None` if they do not count it.
+    pub(crate) const fn fault_kind(&self) -> Option<FaultKind> {
+        kind_of! {
+            self,
+            Self::Kill(_) => FaultKind::Kill,
+            Self::Stop(_) => FaultKind::Stop,
+            Self::ResetConnections(_) => FaultKind::ResetConnections,
+            Self::CutClient { .. } => FaultKind::CutClient,
+            Self::Operate { .. } => FaultKind::Operate,
+        }
     }
 }
 
 impl Scenario {
     /// The kinds of faults that can happen in this scenario: by its nemeses, its timeline, its network and its rules.
     /// Consequences of faults, such as writes that a crash loses, are not included.
-    pub fn enabled_faults(&self) -> BTreeSet<FaultKind> {
+    pub(crate) fn enabled_faults(&self) -> BTreeSet<FaultKind> {
         let random = self.nemesis.iter().flat_map(|nemesis| nemesis.fault.properties().counted_as).copied();
         let scheduled = self.timeline.iter().filter_map(|event| event.action.fault_kind());
         let network = &self.network;

@@ -7,7 +7,7 @@ impl Action {
     /// The same action with each target replaced by those that `aim` returns for it. An action with a single target
     /// becomes one action per new target. The result is empty if `aim` returns none for a target that the action needs.
     /// `aim` is called for the targets in the order of the fields.
-    pub fn map_targets(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
+    pub(crate) fn map_targets(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
         let mut list = |targets: &[Target]| distinct(targets, aim);
         match self {
             Self::Partition { groups } => partition(groups.iter().map(|group| list(group)).collect()),
@@ -22,6 +22,14 @@ impl Action {
             Self::Crash(targets) => {
                 let targets = list(targets);
                 some_if(!targets.is_empty(), Self::Crash(targets))
+            }
+            Self::Kill(targets) => {
+                let targets = list(targets);
+                some_if(!targets.is_empty(), Self::Kill(targets))
+            }
+            Self::CutClient { client, from } => {
+                let from = list(from);
+                some_if(!from.is_empty(), Self::CutClient { client: *client, from })
             }
             Self::Restart(targets) => {
                 let targets = list(targets);
@@ -72,6 +80,11 @@ impl Action {
             Self::Wipe(target) => each(*target, aim, Self::Wipe),
             Self::BackUp(target) => each(*target, aim, Self::BackUp),
             Self::RestoreBackup(target) => each(*target, aim, Self::RestoreBackup),
+            Self::Stop(target) => each(*target, aim, Self::Stop),
+            Self::ResetConnections(target) => each(*target, aim, Self::ResetConnections),
+            Self::Operate { command, node } => {
+                each(*node, aim, |node| Self::Operate { command: command.clone(), node })
+            }
             Self::Unclog {}
             | Self::Heal {}
             | Self::Loss(_)

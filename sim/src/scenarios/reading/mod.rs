@@ -21,11 +21,12 @@ use std::io::Read;
 use std::path::Path;
 
 impl SystemDescription {
-    /// As [`parse_with_warnings`](super::parse_with_warnings), for this system.
-    ///
-    /// # Errors
-    /// As [`parse`](super::parse).
-    pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
+    /// Reads a scenario from the text of the file `name`, with its warnings.
+    pub(crate) fn parse_scenario(
+        &self,
+        name: &str,
+        text: &str,
+    ) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
@@ -62,11 +63,8 @@ impl SystemDescription {
         Err(diagnostics)
     }
 
-    /// As [`load`](super::load), for this system and with warnings.
-    ///
-    /// # Errors
-    /// As [`load`](super::load).
-    pub fn load(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
+    /// The same from a file.
+    pub(crate) fn load_scenario(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let name = path.display().to_string();
         let unread = |error| unreadable(&name, &error);
         let file = File::open(path).map_err(unread)?;
@@ -81,7 +79,7 @@ impl SystemDescription {
         self.read(&name, file)
     }
 
-    /// As [`SystemDescription::load`], from a file or a pipe that is open. `name` is only used in messages.
+    /// As [`SystemDescription::load_scenario`], from a file or a pipe that is open. `name` is only used in messages.
     pub(crate) fn read(&self, name: &str, file: impl Read) -> Result<(Scenario, Diagnostics), Diagnostics> {
         // The length of a device or a pipe is not known in advance.
         let mut bytes = Vec::new();
@@ -93,9 +91,19 @@ impl SystemDescription {
         }
         match seaworthy_history::formats::decode_text(&bytes) {
             Ok(text) if text.contains('\0') => Err(not_text(name, "the file is not a text".into())),
-            Ok(text) => self.parse(name, &text),
+            Ok(text) => self.parse_scenario(name, &text),
             Err(error) => Err(not_text(name, error.to_string())),
         }
+    }
+}
+
+impl Diagnostics {
+    /// Adds an error at its path in a text that has been read as JSON.
+    pub(crate) fn with_problem(mut self, problem: Problem) -> Self {
+        let (name, text) = self.file();
+        let span = json_syntax::tree(name, text).map_or(0..0, |tree| json_path::locate(&tree, &problem.path));
+        self.add(problem, span);
+        self
     }
 }
 

@@ -32,6 +32,8 @@ pub(crate) enum UnusedPart {
     NoTarget(usize),
     /// An action that changed nothing.
     NoChange(usize),
+    /// A fault that was left out, because no client had had an answer.
+    TooEarly(usize),
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
     /// An expectation about something that the system has not shown, with what would show it.
@@ -94,6 +96,10 @@ impl Unused {
             UnusedPart::NoChange(position) => {
                 action(position, why_no_change(&scenario.timeline[position].action))
             }
+            UnusedPart::TooEarly(position) => action(
+                position,
+                "no client had had an answer yet, so `faults_after_first_answer` left it out",
+            ),
             UnusedPart::NeverDue(position) => {
                 action(position, "the node did not get to such a step or disk operation afterwards")
             }
@@ -142,21 +148,28 @@ pub(crate) fn instead_of(name: &str, seen: &str, names: &[String]) -> String {
 
 fn why_no_change(action: &Action) -> &'static str {
     match action {
-        Action::Partition { .. } | Action::Cut { .. } | Action::Sever { .. } | Action::Isolate(_) => {
-            "these links were cut already"
-        }
+        Action::Partition { .. }
+        | Action::CutClient { .. }
+        | Action::Cut { .. }
+        | Action::Sever { .. }
+        | Action::Isolate(_) => "these links were cut already",
         Action::Heal {} => "no link was cut; `restart`, `resume` and `unclog` end other faults",
         Action::Clog(_) => "its messages were held back already",
         Action::Unclog {} => "no node was clogged",
         Action::Restart(_) => "the node was running, or was shut down permanently; `crash` stops a node",
         Action::Pause(_) | Action::PauseFor { .. } => "the node was down, or paused already",
         Action::Resume(_) => "the node was not paused; a role can stand for another node than at the `pause`",
+        Action::ResetConnections(_) => "the node had no connection",
         Action::FillDisk(_) => "the disk was full already",
         Action::FreeDisk(_) => "the disk was not full",
         Action::RestoreBackup(_) => "the node had no backup; `back_up` makes one",
         Action::TransferLeadership(_) | Action::StepDown {} => "there was no leader at that time",
         Action::ChangeMembership { .. } => "the node was down, or had nothing to change",
-        Action::Crash(_) | Action::Campaign(_) | Action::TakeSnapshot(_) => "the node was down",
+        Action::Crash(_)
+        | Action::Kill(_)
+        | Action::Operate { .. }
+        | Action::Campaign(_)
+        | Action::TakeSnapshot(_) => "the node was down",
         _ => "the node was down, or had this fault already",
     }
 }

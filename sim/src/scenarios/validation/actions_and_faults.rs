@@ -4,8 +4,8 @@ use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
 use crate::base::fault::FaultProperties;
 use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::diagnostic::message_wording::{count, shown};
-use crate::scenarios::model::{Action, Nemesis, ReadModeName};
+use crate::scenarios::diagnostic::message_wording::{count, quoted, shown};
+use crate::scenarios::model::{Action, Fault, Nemesis, ReadModeName};
 use crate::scenarios::scalar::Target;
 
 impl Validator<'_> {
@@ -86,7 +86,31 @@ impl Validator<'_> {
                 }
                 self.command(&path.key("command"), command);
             }
+            Action::Kill(targets) => self.targets(&path.key("kill"), targets),
+            Action::Stop(target) => self.target(&path.key("stop"), *target),
+            Action::ResetConnections(target) => self.target(&path.key("reset_connections"), *target),
+            Action::CutClient { client, from } => self.cut_client(&path.key("cut_client"), *client, from),
+            Action::Operate { command, node } => self.operate(&path.key("operate"), command, *node),
         }
+    }
+
+    fn cut_client(&mut self, path: &Path<'_>, client: u32, from: &[Target]) {
+        if !self.scenario.has_client(client) {
+            let help = "name a client of the workload, or one that has an `invoke` on the timeline";
+            self.report("E0202", &path.key("client"), format!("there is no client {client}"), help);
+        }
+        self.targets(&path.key("from"), from);
+    }
+
+    fn operate(&mut self, path: &Path<'_>, command: &str, node: Target) {
+        let declared = self.system.declaration.operator_commands();
+        // A system without any does not support the action, which is reported as such.
+        if !declared.is_empty() && !declared.iter().any(|name| name == command) {
+            let message = format!("there is no operator command {}", quoted(command));
+            let help = format!("{} declares: {}", self.system.name, declared.join(", "));
+            self.report("E0203", &path.key("command"), message, help);
+        }
+        self.target(&path.key("node"), node);
     }
 
     fn disk_fault(&mut self, path: &Path<'_>, name: &str, target: Target) {
@@ -259,6 +283,14 @@ impl Validator<'_> {
             let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
             if needs_files {
                 self.files(&path.key("fault"));
+            }
+            if *fault == Fault::CutClient && self.scenario.workload.is_none() {
+                self.report(
+                    "E0216",
+                    &path.key("fault"),
+                    "this fault needs the clients of a workload",
+                    "add `\"workload\": {}`",
+                );
             }
             let nodes = self.scenario.cluster.servers();
             if nodes < min_nodes {

@@ -41,20 +41,9 @@ pub(crate) const MAX_CLIENT: u32 = 200;
 /// The most seeds that a scenario may list.
 const MAX_SEEDS: usize = 100;
 
-/// Checks a scenario that was built in Rust, as [`super::parse`] does for files.
-///
-/// # Errors
-/// All mistakes, at most 100.
-pub fn validate(scenario: &Scenario) -> Result<(), Vec<Problem>> {
-    SystemDescription::default().validate(scenario)
-}
-
 impl SystemDescription {
-    /// As [`validate`], for this system.
-    ///
-    /// # Errors
-    /// All mistakes, at most 100.
-    pub fn validate(&self, scenario: &Scenario) -> Result<(), Vec<Problem>> {
+    /// Checks a scenario that was not read from text. The error has at most 100 mistakes.
+    pub(crate) fn validate_scenario(&self, scenario: &Scenario) -> Result<(), Vec<Problem>> {
         let (problems, _) = problems(scenario, self);
         if problems.is_empty() { Ok(()) } else { Err(problems) }
     }
@@ -143,10 +132,13 @@ impl Validator<'_> {
             let help = format!("its `cluster_sizes` are {:?}", self.system.declaration.design.cluster_sizes);
             self.report("E0220", &Path::ROOT.key("cluster").key("nodes"), message, help);
         }
-        let unsupported = remove_unsupported(&mut self.scenario.clone(), capabilities);
+        let unsupported = remove_unsupported(&mut self.scenario.clone(), &self.system.declaration);
         for part in unsupported.into_iter().take(LIMIT - self.problems.len()) {
             let message = format!("{name} does not support {}", part.needs);
-            let help = "remove this, or change the `CAPABILITIES` of the replica".into();
+            let help = match self.system.declaration.server {
+                Some(_) => "remove this, or change what the server declares".into(),
+                None => "remove this, or change the `CAPABILITIES` of the replica".into(),
+            };
             self.problems.push(Problem { code: "E0220", message, path: part.path, help });
         }
     }

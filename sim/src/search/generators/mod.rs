@@ -25,6 +25,7 @@ use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::fault::FaultKind;
 use crate::engine::specification::TestedApplication;
+use crate::scenarios::model::frozen;
 use crate::scenarios::{Scenario, SystemDescription};
 use language::draw::Draw;
 use language::script::Script;
@@ -46,7 +47,7 @@ pub(crate) struct Generator {
     /// Makes its moves on an empty script, which has the seed and the description of the system.
     write: fn(&mut Script<'_>),
     /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column.
-    pub(crate) for_full_raft: fn(u64) -> Scenario,
+    pub(crate) for_full_raft: fn(u64) -> frozen::Scenario,
 }
 
 /// The runs of a generator per seed of the mix. Scripts rely on the sum for each system, so a new generator takes its share
@@ -64,7 +65,7 @@ pub(crate) struct Shares {
 macro_rules! generators {
     ($($row:ident { $($column:ident: $value:expr,)* })*) => {
         $(pub(crate) const $row: Generator =
-            Generator { $($column: $value,)* for_full_raft: |seed| $row.scenario(seed, &FULL_RAFT) };)*
+            Generator { $($column: $value,)* for_full_raft: |seed| $row.scenario(seed, &FULL_RAFT).frozen() };)*
 
         /// All generators, in the order in which lists and sweeps have them.
         pub(crate) static GENERATORS: &[Generator] = &[$($row),*];
@@ -153,7 +154,7 @@ generators! {
         name: "crash-test/loss",
         description: "Random scenarios with lost messages.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::Drop),
+        applies_to: |system| system.allows(FaultKind::Drop),
         write: fault_classes::loss,
     }
     REORDERING {
@@ -167,62 +168,62 @@ generators! {
         name: "crash-test/duplicates",
         description: "Random scenarios with messages that arrive twice.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::Duplicate),
+        applies_to: |system| system.allows(FaultKind::Duplicate),
         write: fault_classes::duplicates,
     }
     PARTIAL_PARTITIONS {
         name: "crash-test/partial-partitions",
         description: "Random scenarios with nodes that reach only some others.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::Sever),
+        applies_to: |system| system.allows(FaultKind::Sever),
         write: fault_classes::partial_partitions,
     }
     CRASHES {
         name: "crash-test/crashes",
         description: "Random scenarios with crashes and restarts.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::Crash),
+        applies_to: |system| system.allows(FaultKind::Crash),
         write: fault_classes::crashes,
     }
     DISKS {
         name: "crash-test/disks",
         description: "Random scenarios with faults of disks.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::SlowDisk),
+        applies_to: |system| system.allows(FaultKind::SlowDisk),
         write: fault_classes::disks,
     }
     CLOCKS {
         name: "crash-test/clocks",
         description: "Random scenarios with errors of clocks.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::ClockJump),
+        applies_to: |system| system.allows(FaultKind::ClockJump),
         write: fault_classes::clocks,
     }
     MEMBERSHIP {
         name: "crash-test/membership",
         description: "Random scenarios with membership changes.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::ChangeMembership),
+        applies_to: |system| system.allows(FaultKind::ChangeMembership),
         write: fault_classes::membership,
     }
     SNAPSHOTS {
         name: "crash-test/snapshots",
         description: "Random scenarios with snapshots.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::TakeSnapshot),
+        applies_to: |system| system.allows(FaultKind::TakeSnapshot),
         write: fault_classes::snapshots,
     }
     TRANSFERS {
         name: "crash-test/transfers",
         description: "Random scenarios with leadership transfers.",
         shares: Shares::NONE,
-        applies_to: |system| system.supports(FaultKind::TransferLeadership),
+        applies_to: |system| system.allows(FaultKind::TransferLeadership),
         write: fault_classes::transfers,
     }
 }
 
 /// The system for which scenarios are drawn if a program names none.
-static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
+pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     let commands = Arc::new(Store::specification());
     SystemDescription::new(
         "a Raft with all features".into(),

@@ -71,7 +71,7 @@ impl Script<'_> {
     /// One of the faults that the system supports, for up to more than half of the time.
     fn overlapping(&mut self, faults: &[(Fault, u32)], unit: Span) {
         let mut supported = faults.to_vec();
-        supported.retain(|(fault, _)| self.system.declaration.capabilities.supports_nemesis(*fault));
+        supported.retain(|(fault, _)| self.system.declaration.supports_nemesis(*fault));
         if !supported.is_empty() {
             let fault = self.draw.of(&supported);
             let duration = up_to(Span(self.draw.any_of(&[1, 4, 6]) * unit.0));

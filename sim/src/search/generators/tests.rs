@@ -1,9 +1,9 @@
 use super::*;
 use crate::base::capabilities::Shows;
 use crate::base::design::Design;
-use crate::base::fault::FAULT_KINDS;
+use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
 use crate::engine::report::{RunReport, Verdict};
-use crate::run::run;
+use crate::in_tests::run;
 use crate::scenarios::CommandText;
 use crate::scenarios::model::Action;
 use std::time::Duration;
@@ -82,7 +82,7 @@ fn each_scenario_keeps_to_the_design_of_its_system() {
         for generator in GENERATORS {
             for seed in number * 10..(number + 1) * 10 {
                 let scenario = generator.scenario(seed, &system);
-                assert_eq!(system.validate(&scenario), Ok(()), "{} for {design:?}", scenario.name);
+                assert_eq!(system.validate_scenario(&scenario), Ok(()), "{} for {design:?}", scenario.name);
                 assert_eq!(*design.in_force(&scenario), scenario, "{design:?}");
             }
         }
@@ -98,7 +98,7 @@ fn each_scenario_is_valid_as_it_is_drawn() {
             for seed in number * count..(number + 1) * count {
                 let scenario = generator.scenario(seed, &system);
                 assert_eq!(
-                    system.validate(&scenario),
+                    system.validate_scenario(&scenario),
                     Ok(()),
                     "{} for {:?}",
                     scenario.name,
@@ -125,7 +125,7 @@ fn a_seed_gives_all_systems_the_same_actions_as_far_as_they_support_them() {
         let generator = Generator { shares: Shares::NONE, ..generator };
         for seed in 0..300 {
             let mut supported = generator.scenario(seed, &FULL_RAFT).timeline;
-            supported.retain(|event| basic.declaration.capabilities.supports_action(&event.action));
+            supported.retain(|event| basic.declaration.supports_action(&event.action));
             assert_eq!(generator.scenario(seed, &basic).timeline, supported, "{} {seed}", generator.name);
         }
     }
@@ -164,7 +164,7 @@ fn leaders_change_and_clients_are_answered() {
     for Generator { name, for_full_raft, .. } in
         [STAGED, LEADER_CHANGES, RECONFIGURATIONS, AFTERMATHS, STORMS, STORAGE_HISTORIES, HANDOVERS]
     {
-        let reports = Vec::from_iter((0..40).map(|seed| run(&for_full_raft(seed), seed)));
+        let reports = Vec::from_iter((0..40).map(|seed| run(&for_full_raft(seed).current(), seed)));
         let count = |holds: fn(&RunReport) -> bool| reports.iter().filter(|report| holds(report)).count();
         // A run that damages a disk ends with its faults, perhaps before the first answer.
         let is_served = |report: &RunReport| {
@@ -190,7 +190,8 @@ fn messages_are_held_on_ordered_links_too() {
 fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
     use crate::base::time::Span;
     use language::schedule::{Impairment, Messages, Schedule};
-    let mut schedule = Schedule::new(&Capabilities::BASIC);
+    let system = Declaration::new(Capabilities::BASIC);
+    let mut schedule = Schedule::new(&system);
     schedule.wait(Span::millis(10));
     let messages = Messages { within: Some(Span::millis(50)), ..Messages::to(1) };
     schedule.impair_for(&[Impairment::Hold(messages)], Span::millis(5));
@@ -208,7 +209,7 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
 fn every_generator_of_the_mix_has_learners_even_clusters_and_demotions() {
     use crate::scenarios::model::Fault;
     for generator in GENERATORS.iter().filter(|generator| 0 < generator.shares.raft) {
-        let scenarios = Vec::from_iter((0..500).map(generator.for_full_raft));
+        let scenarios = Vec::from_iter((0..500).map(|seed| generator.scenario(seed, &FULL_RAFT)));
         let demotes_in_a_joint_change = |action: &Action| matches!(action, Action::ChangeMembership { add, learn, remove, .. } if !learn.is_empty() && 1 < add.len() + learn.len() + remove.len());
         let changes = |it: &Scenario| {
             it.timeline.iter().any(|event| demotes_in_a_joint_change(&event.action))

@@ -50,7 +50,7 @@ pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, 
     let nodes = scenario.cluster.nodes;
     let other = (aim.leader + script.draw.below(nodes.max(2) - 1)) % nodes + 1;
     script.scenario.cluster = scenario.cluster.clone();
-    script.schedule = Schedule::within(&system.declaration.capabilities, &scenario.timeline, aim.at);
+    script.schedule = Schedule::within(&system.declaration, &scenario.timeline, aim.at);
     script.leader = aim.leader;
     script.victim = if aim.node == aim.leader { other } else { aim.node };
     script.voters = voters_at(scenario, aim.at);

@@ -87,8 +87,8 @@ fn mutations_alone_find_a_bug_that_needs_faults() {
     let (FuzzInput { scenario, seed }, report) = found.expect("the bug is found");
     assert!(matches!(report.violated(), Some(Property::Linearizability | Property::LeaseExclusivity)));
     assert_eq!(scenario.name, "fuzzed");
-    assert_eq!(Simulator::default().run(&scenario, seed), report);
-    assert_eq!(Simulator::default().run(&scenario.without_bugs(), seed).verdict, Verdict::Ok);
+    assert_eq!(Simulator::default().simulate(&scenario, seed), report);
+    assert_eq!(Simulator::default().simulate(&scenario.without_bugs(), seed).verdict, Verdict::Ok);
 }
 
 #[test]
@@ -110,8 +110,7 @@ fn correct_code_passes_and_the_same_random_numbers_give_the_same_inputs() {
 
 #[test]
 fn each_mark_of_a_run_is_a_facet() {
-    let (input, mut reached) =
-        (FuzzInput { scenario: crate::search::swarm::generate(3), seed: 3 }, Vec::new());
+    let (input, mut reached) = (FuzzInput { scenario: crate::in_tests::generate(3), seed: 3 }, Vec::new());
     let marks = search(None, false).run(&input, &mut |facet| reached.push(facet)).reached.marks;
     assert!(!marks.is_empty());
     assert!(marks.iter().all(|(name, count)| reached.contains(&facets::of_mark(name, *count))));

@@ -148,7 +148,7 @@ impl ControlRuns {
             .into_scenarios(seeds)
             .take_while(|_| !interrupt.load(Ordering::Relaxed))
         {
-            let report = simulator.run(&scenario, seed);
+            let report = simulator.simulate(&scenario, seed);
             control.runs += 1;
             control.steps += report.steps;
             control.failed += u64::from(report.verdict != Verdict::Ok);

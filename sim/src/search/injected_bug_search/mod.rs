@@ -13,7 +13,7 @@ use crate::engine::run::Simulator;
 use crate::engine::world::Options;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Mix, Panic, SWARM, Selection, Source, SourceError, catch_panic};
+use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
@@ -129,23 +129,23 @@ impl BugSearch {
     /// Where it is searched for: `"swarm"` for the mix of all generators, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
         match self.first_source() {
-            Selection::Fixed { argument, .. } => argument,
-            Selection::Random(_) => SWARM,
+            Source::Fixed { argument, .. } => argument,
+            Source::Generated(_) => SWARM,
         }
     }
 
-    fn first_source(&self) -> &Selection {
+    fn first_source(&self) -> &Source {
         self.mix.sources().next().expect("a mix has a source")
     }
 
     /// The scenario that is run with `seed`, with this bug injected and no other. `source` is the
     /// [`found_in`](SearchResult::found_in) of a result.
-    pub fn scenario(&self, source: &str, seed: u64) -> Scenario {
+    pub(crate) fn scenario_of(&self, source: &str, seed: u64) -> Scenario {
         let named = self.mix.sources().find(|known| known.argument() == source);
         self.inject(named.unwrap_or(self.first_source()), seed)
     }
 
-    fn inject(&self, source: &Selection, seed: u64) -> Scenario {
+    fn inject(&self, source: &Source, seed: u64) -> Scenario {
         Scenario { injected: vec![self.bug.name.into()], ..source.scenario(seed).into_owned() }
     }
 
@@ -238,7 +238,7 @@ impl BugSearch {
     }
 
     /// Runs one seed. `None` if it finds nothing.
-    fn check_seed(&self, simulator: &Simulator, source: &Selection, seed: u64) -> Option<SearchEnd> {
+    fn check_seed(&self, simulator: &Simulator, source: &Source, seed: u64) -> Option<SearchEnd> {
         let run = |scenario: &Scenario| run_within_limit(simulator, scenario, seed);
         let end = catch_panic(|| {
             let scenario = self.inject(source, seed);
@@ -286,7 +286,7 @@ impl SearchResult {
 /// Runs `scenario` for at most [`MAX_STEPS`].
 pub(crate) fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -> RunReport {
     let options = Options { max_steps: MAX_STEPS, ..Options::default() };
-    simulator.run_with(scenario, Randomness::seeded(seed), seed, options).0
+    simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options).0
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ pub(super) fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Sce
     shorter.timeline.retain(|event| event.at <= duration);
     shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
     shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-    if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
+    if simulator.system().validate_scenario(&shorter).is_ok() { shorter } else { scenario }
 }
 
 /// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
@@ -56,7 +56,7 @@ pub(super) fn at_all(
 /// Runs a scenario without recording it.
 fn simulate(simulator: &Simulator, scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
     let options = WorldOptions { max_steps, ..WorldOptions::default() };
-    simulator.run_with(&ending_at_first_violation(scenario), Randomness::seeded(seed), seed, options).0
+    simulator.simulate_with(&ending_at_first_violation(scenario), Randomness::seeded(seed), seed, options).0
 }
 
 /// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the

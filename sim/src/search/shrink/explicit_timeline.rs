@@ -5,7 +5,8 @@ use super::drop_events::{drop_rules, drop_timeline_events};
 use super::environment::{constant_at_most, make_constant, sync_of};
 use super::firings::name_firings;
 use super::recording_to_scenario::{
-    campaigns, healing, message_rules, operations, renumber, timeline_of, write_instructions,
+    campaigns, healing, message_rules, operations, renumber, timeline_of, without_cuts_of_absent_clients,
+    write_instructions,
 };
 use super::search::Search;
 use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_slow_disks, reset_settings};
@@ -144,6 +145,8 @@ fn kinds_of(action: &Action) -> Vec<String> {
             let name = command.split([' ', ':']).next().unwrap_or_default();
             vec![format!("client {client}"), format!("command {name}")]
         }
+        Action::CutClient { client, .. } => vec![format!("client {client}"), "cut_client".into()],
+        Action::Operate { command, .. } => vec![format!("operate {command}")],
         other => other.fault_kind().into_iter().map(|kind| kind.name().to_owned()).collect(),
     }
 }
@@ -156,7 +159,7 @@ fn written(
     writing: TimelineOptions,
 ) -> Option<Scenario> {
     let mut written = Scenario { nemesis: Vec::new(), ..scenario.clone() };
-    let mut events = timeline_of(&recording.actions, writing.end);
+    let mut events = timeline_of(&recording.applied, writing.end);
     if writing.end {
         written.duration = report.virtual_time;
         written.liveness = Liveness { check: false, ..Liveness::default() };
@@ -185,6 +188,8 @@ fn written(
             events.retain(|event| !matches!(event.action, Action::Campaign(_)));
         }
         events.extend(campaigns(recording, plain));
+        // The first campaign comes before any answer.
+        written.faults_after_first_answer = false;
     }
     let timing = match writing.messages {
         Messages::Alike(timing) => Some(timing),
@@ -225,5 +230,5 @@ fn written(
     events.sort_shared_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
     events.retain(|event| event.at <= written.duration);
     written.timeline = events;
-    Some(written)
+    Some(without_cuts_of_absent_clients(written))
 }

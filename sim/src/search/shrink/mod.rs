@@ -138,21 +138,21 @@ impl fmt::Display for Failure {
 
 /// The result of shrinking.
 #[derive(Clone, Debug)]
-pub struct ShrunkScenario {
+pub(crate) struct ShrunkScenario {
     /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
-    pub scenario: Scenario,
+    pub(crate) scenario: Scenario,
     /// A seed at which it fails.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// Whether it fails at all seeds that were tried.
-    pub any_seed: bool,
+    pub(crate) any_seed: bool,
     /// How it fails.
-    pub failure: Failure,
+    pub(crate) failure: Failure,
     /// The size of the scenario.
-    pub size: Size,
+    pub(crate) size: Size,
     /// The number of candidates tried.
-    pub candidates: u64,
+    pub(crate) candidates: u64,
     /// Whether [`Options::stop`] ended the search early.
-    pub stopped: bool,
+    pub(crate) stopped: bool,
 }
 
 /// The reason why a run cannot be shrunk.
@@ -190,11 +190,15 @@ pub enum ShrinkError {
 ///
 /// # Errors
 /// If the scenario is not valid, or the run does not fail.
-pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<ShrunkScenario, ShrinkError> {
+pub(crate) fn shrink(
+    scenario: &Scenario,
+    seed: u64,
+    options: &Options<'_>,
+) -> Result<ShrunkScenario, ShrinkError> {
     options
         .simulator
         .system()
-        .validate(scenario)
+        .validate_scenario(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
     let mut search = Search::begin(scenario, seed, options)?;
     simplify_scenario::drop_features(&mut search);

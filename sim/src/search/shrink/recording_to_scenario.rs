@@ -6,7 +6,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::network::{LossCause, Owner};
 use crate::engine::trace::{AppliedAction, Record, Recording};
 use crate::interface::replica::{MessageFacts, MessageKind};
-use crate::scenarios::model::{Action, ReadModeName, Rule, TimelineEvent, Verdict};
+use crate::scenarios::model::{Action, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
 use crate::scenarios::scalar::Target;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
@@ -23,7 +23,11 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
         let cuts = |action: &Action| {
             matches!(
                 action,
-                Action::Partition { .. } | Action::Cut { .. } | Action::Sever { .. } | Action::Isolate(_)
+                Action::Partition { .. }
+                    | Action::Cut { .. }
+                    | Action::Sever { .. }
+                    | Action::Isolate(_)
+                    | Action::CutClient { .. }
             )
         };
         let clogs = |action: &Action| matches!(action, Action::Clog(_));
@@ -54,7 +58,7 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
 pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
-    let undone = recording.actions.iter().filter_map(|applied| match &applied.action {
+    let undone = recording.applied.iter().filter_map(|applied| match &applied.action {
         Action::Pause(node) => Some(Action::Resume(*node)),
         Action::FillDisk(node) => Some(Action::FreeDisk(*node)),
         _ => None,
@@ -155,11 +159,17 @@ fn invoke(client: ClientId, command: &str, mode: ReadMode, node: NodeId) -> Acti
     }
 }
 
-/// Changes the number of the client, if the action is an operation.
+/// Changes the number of the client, if the action has one.
 pub(super) fn renumber(action: &mut Action, number: impl FnOnce(u32) -> u32) {
-    if let Action::Invoke { client, .. } = action {
+    if let Action::Invoke { client, .. } | Action::CutClient { client, .. } = action {
         *client = number(*client);
     }
+}
+
+/// Removes the cuts of clients that are gone, with which the scenario would not be valid.
+pub(super) fn without_cuts_of_absent_clients(scenario: Scenario) -> Scenario {
+    let stays = |event: &&TimelineEvent| !matches!(event.action, Action::CutClient { client, .. } if !scenario.has_client(client));
+    Scenario { timeline: scenario.timeline.iter().filter(stays).cloned().collect(), ..scenario }
 }
 
 /// All campaigns of the run. If `plain`, only those that went beyond PreVote, without those of leadership transfers.

@@ -31,7 +31,7 @@ impl ShrunkScenario {
                 seed,
                 any_seed: scenario.seeds.is_empty(),
                 failure: Failure::Violates(property),
-                size: Size::of(scenario, &report, &recording),
+                size: Size::of_run(scenario, &report, &recording),
                 candidates: 0,
                 stopped: false,
             },
@@ -40,14 +40,14 @@ impl ShrunkScenario {
 
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
     /// it lists a few of them.
-    pub fn regression(&self, simulator: &Simulator) -> Scenario {
+    pub(crate) fn regression(&self, simulator: &Simulator) -> Scenario {
         let mut scenario = self.scenario.clone();
         let Some(property) = self.failure.property() else { return scenario };
         scenario.expect.retain(|expectation| !expectation.is_violation());
         if let Some(name) = property.custom_name() {
             scenario.needs_properties = vec![name.to_owned()];
         }
-        let report = simulator.run(&scenario, self.seed);
+        let report = simulator.simulate(&scenario, self.seed);
         if !report.is_interrupted() {
             scenario.claim = regression_claim(simulator.system(), &scenario, property, &report);
         }
@@ -56,9 +56,12 @@ impl ShrunkScenario {
         }
         if !self.any_seed {
             let fails = |seed: &u64| {
-                simulator.run(&scenario, *seed).cause().is_some_and(|cause| Some(cause) == report.cause())
+                simulator
+                    .simulate(&scenario, *seed)
+                    .cause()
+                    .is_some_and(|cause| Some(cause) == report.cause())
                     && (scenario.injected.is_empty()
-                        || simulator.run(&scenario.without_bugs(), *seed).violation.is_none())
+                        || simulator.simulate(&scenario.without_bugs(), *seed).violation.is_none())
             };
             let others =
                 (0..TRIED).take_while(|_| !has_ended_a_run()).filter(|seed| *seed != self.seed).filter(fails);

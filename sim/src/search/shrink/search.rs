@@ -134,7 +134,12 @@ impl<'a> Search<'a> {
         let panics = |panic| ShrinkError::Panics { seed, panic };
         let run = |scenario: &Scenario, seed| {
             let scenario = ending_at_first_violation(scenario);
-            options.simulator.run_with(&scenario, Randomness::seeded(seed), seed, WorldOptions::default())
+            options.simulator.simulate_with(
+                &scenario,
+                Randomness::seeded(seed),
+                seed,
+                WorldOptions::default(),
+            )
         };
         let (first, recording) = catch_panic(|| run(scenario, seed)).map_err(panics)?;
         if first.is_interrupted() {
@@ -360,7 +365,7 @@ impl<'a> Search<'a> {
         if report.is_interrupted() {
             return None;
         }
-        self.size = Size::of(&best, &report, &recording);
+        self.size = Size::of_run(&best, &report, &recording);
         (self.best, self.seed, self.report) = (best, seed, report);
         self.report_progress();
         Some(trial.candidate)
@@ -401,7 +406,9 @@ impl<'a> Search<'a> {
             let longest = self.longest.max(scenario.duration);
             scenario.duration = Span(2 * scenario.duration.0 + GRACE.0).min(longest);
         }
-        if self.options.simulator.system().validate(&scenario).is_err() || self.drops_premise(&scenario) {
+        if self.options.simulator.system().validate_scenario(&scenario).is_err()
+            || self.drops_premise(&scenario)
+        {
             return Outcome::Skipped;
         }
         // A panic is another bug than the one that is shrunk.
@@ -424,7 +431,7 @@ impl<'a> Search<'a> {
     /// The latest time at which the scenario fails, if it does at all seeds, and violates nothing without the injected bugs.
     fn breaks(&self, scenario: &Scenario, seeds: &[u64]) -> Option<Time> {
         let mut latest = Time::ZERO;
-        let run = |scenario: &Scenario, seed| self.options.simulator.run(scenario, seed);
+        let run = |scenario: &Scenario, seed| self.options.simulator.simulate(scenario, seed);
         let breaks = at_all(self.options.simulator, scenario, seeds, self.max_steps, |report| {
             latest = latest.max(Time::ZERO + report.virtual_time);
             match self.failure {

@@ -2,6 +2,7 @@
 
 use super::environment::{make_constant, median};
 use super::firings::drop_points;
+use super::recording_to_scenario::without_cuts_of_absent_clients;
 use super::search::Search;
 use crate::base::property::Property;
 use crate::base::shared_sort::tree_of;
@@ -78,11 +79,13 @@ const SIMPLIFICATIONS: [Simplification; 38] = [
 ///
 /// Clients that issue operations without end reach any limit, only later. Therefore these simplifications are last,
 /// when the operations are on the timeline.
-const USUAL_LIMITS: [Simplification; 4] = [
+const USUAL_LIMITS: [Simplification; 5] = [
     |scenario| scenario.cluster.max_sessions = Cluster::default().max_sessions,
     |scenario| scenario.cluster.session_lifetime = Cluster::default().session_lifetime,
     |scenario| scenario.cluster.snapshot_interval = Cluster::default().snapshot_interval,
     |scenario| scenario.cluster.trailing_entries = Cluster::default().trailing_entries,
+    // By then the timeline has only the faults that happened. With the flag, an answered operation would have to stay.
+    |scenario| scenario.faults_after_first_answer = false,
 ];
 
 /// The latency between nodes where it does not matter.
@@ -237,7 +240,10 @@ fn drop_nemeses(search: &mut Search<'_>) {
 /// Removes clients: all of them, all but one that starts at the end, or some.
 pub(super) fn drop_clients(search: &mut Search<'_>) {
     search.take(1, &|scenario, _| {
-        scenario.workload.is_some().then(|| Scenario { workload: None, ..scenario.clone() })
+        scenario
+            .workload
+            .is_some()
+            .then(|| without_cuts_of_absent_clients(Scenario { workload: None, ..scenario.clone() }))
     });
     // An operation at the end that is never answered may be what shows that the cluster makes no progress.
     if search.is_about(Property::Liveness) {
@@ -245,7 +251,9 @@ pub(super) fn drop_clients(search: &mut Search<'_>) {
             let start = scenario.duration;
             let last = Workload { clients: 1, start, ..Workload::default() };
             let more = scenario.workload.as_ref()?.start < start;
-            more.then(|| Scenario { workload: Some(last), ..scenario.clone() })
+            more.then(|| {
+                without_cuts_of_absent_clients(Scenario { workload: Some(last), ..scenario.clone() })
+            })
         });
     }
     const COUNTS: [u32; 3] = [1, 2, 3];
@@ -255,7 +263,7 @@ pub(super) fn drop_clients(search: &mut Search<'_>) {
         workload.clients = COUNTS[number].min(workload.clients);
         workload.sticky_readers = workload.sticky_readers.min(workload.clients);
         workload.sticky_writers = workload.sticky_writers.min(workload.clients - workload.sticky_readers);
-        (fewer != *scenario).then_some(fewer)
+        (fewer != *scenario).then(|| without_cuts_of_absent_clients(fewer))
     });
 }
 

@@ -87,6 +87,9 @@ fn shorten_names(search: &mut Search<'_>) {
         let (mut clients, mut words) = (Vec::new(), SortedMap::new());
         for event in &mut renamed.timeline {
             renumber(&mut event.action, |client| {
+                if client < first {
+                    return client;
+                }
                 let known = clients.iter().position(|other| *other == client);
                 let place = known.unwrap_or_else(|| {
                     clients.push(client);

@@ -27,12 +27,12 @@ pub struct Size {
 
 impl Size {
     /// The size of a run of `scenario`.
-    pub fn of(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
+    pub(crate) fn of_run(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
         // The actions of the recovery check are not on the timeline.
         let is_fault = |applied: &&AppliedAction| {
             !matches!(applied.action, Action::Invoke { .. }) && applied.owner != Owner::RecoveryCheck
         };
-        let faults = recording.actions.iter().filter(is_fault).count() + recording.omitted.faults;
+        let faults = recording.applied.iter().filter(is_fault).count() + recording.omitted.faults;
         let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),

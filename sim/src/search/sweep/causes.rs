@@ -149,7 +149,7 @@ mod tests {
             violation(Property::Monotonicity, 65, "n2 [monotonicity.vote]"),
         ];
         let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
-        let mut summary = Summary::new(&[Batch { source, seeds: (0..20).into() }]);
+        let mut summary = Summary::of(&[Batch { source, seeds: (0..20).into() }]);
         for (seed, outcome) in (0..).zip(&outcomes) {
             let failure = summary.count(0, seed, outcome);
             summary.failures.extend(failure);

@@ -195,7 +195,7 @@ fn not_deterministic(
             None => "the traces of two recorded runs are equal: the difference is not in the trace".into(),
         }
     };
-    lines.push(simulator.first_difference(&scenario, seed).unwrap_or_else(|| {
+    lines.push(simulator.find_difference(&scenario, seed).unwrap_or_else(|| {
         catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
     }));
     let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));

@@ -17,7 +17,7 @@ const MISSING_NAMED: usize = 50;
 pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
     let shards = one_of_each(results)?;
     let plan = &shards[0].plan;
-    let mut whole = Summary::new(&[]);
+    let mut whole = Summary::of(&[]);
     whole.skipped_scenarios.clone_from(&shards[0].summary.skipped_scenarios);
     let mut failures: Vec<_> = shards.iter().map(|result| result.summary.failures.iter()).collect();
     for (position, batch) in plan.batches.iter().enumerate() {

@@ -1,7 +1,6 @@
 //! The kinds of scenarios that a search runs, and the share of each.
 
 use super::scenario_source::Source;
-use super::selection::Selection;
 use super::turns::Turns;
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
 use crate::search::generators::{GENERATORS, Generator, SWARM};
@@ -10,7 +9,7 @@ use std::ops::Range;
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
 #[derive(Clone, Debug)]
 pub(crate) struct Mix {
-    parts: Vec<Selection>,
+    parts: Vec<Source>,
     /// A seed is one round.
     turns: Turns,
 }
@@ -19,8 +18,8 @@ impl Mix {
     /// The runs per seed of [`Mix::random`], if every generator applies to the system.
     pub(crate) const RANDOM_RUNS_PER_SEED: u64 = 100;
 
-    fn new(parts: Vec<Selection>) -> Self {
-        Self { turns: Turns::of(&parts), parts }
+    fn new(parts: Vec<Source>) -> Self {
+        Self { turns: Turns::of(parts.iter()), parts }
     }
 
     /// The random scenarios of `sweep`, of `bugs` and of `Sweep::random`.
@@ -30,9 +29,7 @@ impl Mix {
         let is_part = |generator: &&Generator| {
             0 < generator.shares.of(system) && (generator.applies_to)(&system.declaration.capabilities)
         };
-        Self::new(
-            generators.iter().filter(is_part).map(|part| Selection::of_generator(part, system)).collect(),
-        )
+        Self::new(generators.iter().filter(is_part).map(|part| Source::of_generator(part, system)).collect())
     }
 
     /// The same with only the sources that have one of these arguments; `None` if none has.
@@ -44,11 +41,11 @@ impl Mix {
 
     /// One run of `source` per seed.
     pub(crate) fn only(source: Source) -> Self {
-        Self { parts: vec![source.selection()], turns: Turns::single() }
+        Self { parts: vec![source], turns: Turns::single() }
     }
 
     /// Its sources; at least one.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = &Selection> {
+    pub(crate) fn sources(&self) -> impl Iterator<Item = &Source> {
         self.parts.iter()
     }
 
@@ -58,24 +55,20 @@ impl Mix {
 
     /// Each source with its own seeds, for these seeds of the mix.
     pub(crate) fn into_parts(self, seeds: Range<u64>) -> impl Iterator<Item = (Source, Range<u64>)> {
-        self.with_seeds(seeds).map(|(part, seeds)| (Source::of_selection(part), seeds))
+        let scaled = move |runs| seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
+        self.parts.into_iter().zip(self.turns.shares.into_iter().map(scaled))
     }
 
     /// Each scenario for these seeds of the mix, with the seed of its run.
     pub(crate) fn into_scenarios(self, seeds: Range<u64>) -> impl Iterator<Item = (Scenario, u64)> {
-        self.with_seeds(seeds)
+        self.into_parts(seeds)
             .flat_map(|(part, seeds)| seeds.map(move |seed| (part.scenario(seed).into_owned(), seed)))
     }
 
     /// The source and the seed of a run, by its number among those from `first_seed` on. The sources take turns.
-    pub(crate) fn locate(&self, first_seed: u64, number: u64) -> (&Selection, u64) {
+    pub(crate) fn locate(&self, first_seed: u64, number: u64) -> (&Source, u64) {
         let (part, seed) = self.turns.locate(first_seed, number);
         (&self.parts[part], seed)
-    }
-
-    fn with_seeds(self, seeds: Range<u64>) -> impl Iterator<Item = (Selection, Range<u64>)> {
-        let scaled = move |runs| seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
-        self.parts.into_iter().zip(self.turns.shares.into_iter().map(scaled))
     }
 }
 

@@ -43,12 +43,13 @@ pub use parallel::run_parallel_ordered;
 pub(crate) use parallel::spawn_for_runs;
 pub use plan::{Plan, PlannedBatch};
 pub use scenario_names::built_in_names;
-pub use scenario_source::{MESSAGE_ORDERS, SWARM, Source};
+pub(crate) use scenario_source::{INJECT, Source};
+pub use scenario_source::{MESSAGE_ORDERS, SWARM};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
-pub(crate) use selection::Selection;
+pub(crate) use selection::{Origin, RandomSelection};
 pub use shard_result::ShardResult;
-pub use source_lookup::{SourceError, bundled_sources, find_sources};
-pub(crate) use source_lookup::{bundled_name, refuse_topic, skipped_paths};
+pub use source_lookup::SourceError;
+pub(crate) use source_lookup::{bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths};
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, difference, replay_command,
     verify_command,
@@ -62,22 +63,22 @@ use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
 use turns::{FiniteTurns, Turns};
 
-/// The function that runs a scenario with a seed: [`crate::run::run`], or a stub in tests.
-pub type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
+/// The function that runs a scenario with a seed.
+pub(crate) type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
 
 /// One scenario, or the swarm, and the seeds to run it with.
 #[derive(Clone, Debug)]
-pub struct Batch {
+pub(crate) struct Batch {
     /// The scenario.
-    pub source: Source,
+    pub(crate) source: Source,
     /// The seeds.
-    pub seeds: Seeds,
+    pub(crate) seeds: Seeds,
 }
 
 impl Batch {
     /// The seeds of `range`, after those at which the scenario is known to have failed. With `shard`, only the part of
     /// them that belongs to it.
-    pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
+    pub(crate) fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
         let seeds = shard.map_or_else(|| range.clone().into(), |shard| Seeds::of_shard(range, shard));
         Self { seeds: seeds.after(source.listed_seeds(), shard), source }
     }
@@ -85,13 +86,13 @@ impl Batch {
 
 /// How a sweep is made. No option changes an outcome.
 #[derive(Clone, Copy)]
-pub struct Options<'a> {
+pub(crate) struct Options<'a> {
     /// Number of threads that run scenarios.
-    pub jobs: NonZeroUsize,
+    pub(crate) jobs: NonZeroUsize,
     /// To verify determinism: runs each seed a second time. The two runs must be equal.
-    pub second_run: Option<Runner<'a>>,
+    pub(crate) second_run: Option<Runner<'a>>,
     /// Once this is true, no further run is started. Those that have started are finished and consumed.
-    pub interrupt: &'a AtomicBool,
+    pub(crate) interrupt: &'a AtomicBool,
 }
 
 /// The outcome of one seed.
@@ -119,34 +120,23 @@ impl Outcome {
 }
 
 /// Number of runs of all batches together.
-pub fn runs(batches: &[Batch]) -> u64 {
+pub(crate) fn runs(batches: &[Batch]) -> u64 {
     batches.iter().fold(0, |sum: u64, batch| sum.saturating_add(batch.seeds.len()))
 }
 
 /// Runs every seed of every batch. Calls `consume` with the position of the batch, the seed and its outcome, in order
 /// and on the calling thread, until it returns `Break`.
-pub fn sweep(
+pub(crate) fn sweep(
     batches: &[Batch],
     options: Options<'_>,
     runner: Runner<'_>,
     consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
 ) {
-    let sources = Vec::from_iter(batches.iter().map(|batch| batch.source.selection()));
     let run = |index| {
         let (batch, seed) = locate(batches, index);
-        (batch, seed, run_selected(&sources[batch], seed, options.second_run, runner))
+        (batch, seed, run_seed(&batches[batch].source, seed, options.second_run, runner))
     };
     sweep_by(&run, runs(batches), options, consume);
-}
-
-/// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
-pub fn sweep_in_turns(
-    batches: &[Batch],
-    options: Options<'_>,
-    runner: Runner<'_>,
-    consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
-) {
-    RunsInTurns::new(batches, Source::selection).sweep(options, runner, consume);
 }
 
 fn sweep_by(
@@ -163,23 +153,16 @@ fn sweep_by(
 /// The runs of some batches, numbered so that the batches take turns.
 pub(crate) struct RunsInTurns<'a> {
     batches: &'a [Batch],
-    sources: Vec<Selection>,
     turns: FiniteTurns,
 }
 
 impl<'a> RunsInTurns<'a> {
-    /// For batches whose sources this crate has looked up.
-    pub(crate) fn of_own_sources(batches: &'a [Batch]) -> Self {
-        Self::new(batches, |source| source.selection().trusting_its_name())
-    }
-
-    fn new(batches: &'a [Batch], selection: fn(&Source) -> Selection) -> Self {
-        let sources = Vec::from_iter(batches.iter().map(|batch| selection(&batch.source)));
+    pub(crate) fn new(batches: &'a [Batch]) -> Self {
         let lengths = Vec::from_iter(batches.iter().map(|batch| batch.seeds.len()));
-        Self { batches, turns: Turns::of(&sources).within(&lengths), sources }
+        Self { batches, turns: Turns::of(batches.iter().map(|batch| &batch.source)).within(&lengths) }
     }
 
-    /// See [`sweep_in_turns`].
+    /// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
     pub(crate) fn sweep(
         &self,
         options: Options<'_>,
@@ -198,17 +181,13 @@ impl<'a> RunsInTurns<'a> {
     ) -> (usize, u64, Outcome) {
         let (batch, number) = self.turns.locate(index);
         let seed = self.batches[batch].seeds.at(number);
-        (batch, seed, run_selected(&self.sources[batch], seed, second_run, runner))
+        (batch, seed, run_seed(&self.batches[batch].source, seed, second_run, runner))
     }
 }
 
 /// Runs one seed with `runner`, and compares the report with that of `second_run`.
-pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runner: Runner<'_>) -> Outcome {
-    run_selected(&source.selection(), seed, second_run, runner)
-}
-
-fn run_selected(
-    source: &Selection,
+pub(crate) fn run_seed(
+    source: &Source,
     seed: u64,
     second_run: Option<Runner<'_>>,
     runner: Runner<'_>,

@@ -27,9 +27,9 @@ pub struct Plan {
 /// A scenario, and its seeds in all shards together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlannedBatch {
-    /// [`Source::argument`].
+    /// The argument that selects the scenario.
     pub argument: String,
-    /// [`Source::file`].
+    /// Its file; `None` for random scenarios, and for one made in code.
     pub file: Option<String>,
     /// A hash of the scenario; `None` for random ones.
     content: Option<Fingerprint>,
@@ -61,8 +61,8 @@ impl Plan {
 }
 
 impl PlannedBatch {
-    /// The plan of what [`Batch::new`](super::Batch::new) divides among the shards.
-    pub fn new(source: &Source, seeds: &Range<u64>) -> Self {
+    /// The plan of what `Batch::new` divides among the shards.
+    pub(crate) fn of(source: &Source, seeds: &Range<u64>) -> Self {
         Self {
             argument: source.argument().to_owned(),
             file: source.file().map(str::to_owned),

@@ -17,7 +17,7 @@ pub(super) fn parse_if_it_holds(
     entry: &Bundled,
     system: &SystemDescription,
 ) -> Option<(Scenario, Diagnostics)> {
-    system.parse(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
+    system.parse_scenario(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
 }
 
 /// The names of the random and the bundled scenarios that are wanted.

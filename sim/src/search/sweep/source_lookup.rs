@@ -73,7 +73,7 @@ fn supported_instead(argument: &str) -> String {
 impl Source {
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its name, with or without its topic.
     /// `#without-bugs` after it leaves out its injected bugs, and `#inject=NAME` adds one. `-` is the standard input.
-    pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+    pub(crate) fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
             let control = Self::find(argument, system)?.without_bugs();
             return control.ok_or_else(|| SourceError::NoBugs { argument: argument.to_owned() });
@@ -90,13 +90,13 @@ impl Source {
                     system: system.name.clone(),
                 });
             }
-            return Ok(Self::random(generator).for_system(system));
+            return Ok(Self::of_generator(generator, system));
         }
         let path = Path::new(argument);
         let (parsed, file) = if argument == "-" {
             (system.read("standard input", std::io::stdin())?, None)
         } else if path.exists() && !path.is_dir() {
-            (system.load(path)?, Some(argument.to_owned()))
+            (system.load_scenario(path)?, Some(argument.to_owned()))
         } else if name_in_path(argument) == argument {
             return Self::bundled(argument, system);
         } else {
@@ -107,7 +107,7 @@ impl Source {
 
     /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
     /// `elections` for those of its scenarios that the system must pass.
-    pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
+    pub(crate) fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
         let files = folder_of(argument).files;
         if !files.is_empty() {
             return files.iter().map(|file| Self::find(&file.to_string_lossy(), system)).collect();
@@ -119,9 +119,11 @@ impl Source {
     }
 
     /// The bundled scenario that `argument` names, with or without `scenarios/` before it and `.json` after it.
-    pub fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+    pub(crate) fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         match bundled_with_name(bare(argument)).as_slice() {
-            [(_, entry)] => Ok(Self::of_bundled(entry, system.parse(entry.path, entry.text)?, system)),
+            [(_, entry)] => {
+                Ok(Self::of_bundled(entry, system.parse_scenario(entry.path, entry.text)?, system))
+            }
             [] => Err(not_found(argument, system)),
             several => {
                 let candidates = several.iter().map(|(name, _)| (*name).to_owned()).collect();
@@ -213,7 +215,7 @@ pub(crate) fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(),
 ///
 /// # Errors
 /// If one is not valid.
-pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+pub(crate) fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     let source = |entry| Some(Source::of_bundled(entry, parse_if_it_holds(entry, system)?, system));
     Ok(with_controls(bundled().iter().filter_map(source).collect()))
 }
@@ -223,7 +225,7 @@ pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, Source
 ///
 /// # Errors
 /// If it names no scenario, or one that is not valid.
-pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+pub(crate) fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     Source::find_all(argument, system).map(with_controls)
 }
 
@@ -239,8 +241,8 @@ fn with_controls(sources: Vec<Source>) -> Vec<Source> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::swarm::RandomScenarios;
     use crate::search::sweep::built_in_names;
+    use crate::swarm::RandomScenarios;
 
     #[test]
     fn a_bundled_scenario_is_found_by_its_path_its_name_and_its_file() {
@@ -261,7 +263,8 @@ mod tests {
         for random in RandomScenarios::all() {
             let source = Source::find(random.argument, &system).unwrap();
             for seed in 0..200 {
-                let (mut ours, public) = (source.scenario(seed).into_owned(), (random.generate)(seed));
+                let (mut ours, public) =
+                    (source.scenario(seed).into_owned(), (random.generate)(seed).current());
                 if random.argument == "storage-histories" {
                     // The public form is for any Raft, which need not have our fault points.
                     (ours.fault_points, ours.claim) = (Vec::new(), public.claim.clone());

@@ -181,7 +181,7 @@ pub enum FailureCause {
 
 impl Summary {
     /// An empty summary of `batches`.
-    pub fn new(batches: &[Batch]) -> Self {
+    pub(crate) fn of(batches: &[Batch]) -> Self {
         let scenarios = batches.iter().map(|batch| ScenarioFigures {
             scenario: batch.source.name().to_owned(),
             argument: batch.source.argument().to_owned(),
@@ -317,7 +317,7 @@ impl Tally {
                 operations: report.operations,
                 elections: report.elections,
                 faults: report.faults.clone(),
-                never_fired: tree_of(report.enabled_faults.iter().map(|kind| (kind.name(), 1))),
+                never_fired: tree_of(report.names_of_enabled_faults().map(|name| (name, 1))),
                 ..one
             },
         }

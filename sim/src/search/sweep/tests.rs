@@ -1,6 +1,6 @@
 use super::parallel::AHEAD_MAX;
 use super::*;
-use crate::base::fault::FaultKind;
+use crate::base::fault::frozen::FaultKind;
 use crate::engine::report::Verdict;
 use crate::engine::report::tests::sample;
 use crate::scenarios::parse;
@@ -18,11 +18,15 @@ fn batch(name: &str, seeds: Range<u64>) -> Batch {
 }
 
 fn batches() -> Vec<Batch> {
-    let generated = Source::Generated {
+    let generated = Source::Generated(RandomSelection {
         system: None,
         argument: "generated",
-        generate: |seed| scenario(&format!("generated-{seed}")),
-    };
+        origin: Origin::Function {
+            generate: |seed| scenario(&format!("generated-{seed}")).frozen(),
+            namesake: None,
+        },
+        injected: Vec::new(),
+    });
     vec![batch("calm", 0..40), batch("storm", 5..60), Batch { source: generated, seeds: (100..150).into() }]
 }
 
@@ -51,7 +55,7 @@ fn summary(jobs: usize, failures_max: usize) -> Summary {
 }
 
 fn summary_of(batches: &[Batch], jobs: usize, failures_max: usize) -> Summary {
-    let mut summary = Summary::new(batches);
+    let mut summary = Summary::of(batches);
     sweep(batches, options(jobs), &runner, &mut |position, seed, outcome| {
         let failure = summary.count(position, seed, &outcome);
         summary.failures.extend(failure);
@@ -80,7 +84,7 @@ fn merged_shards_have_the_panics_and_the_first_undecided_runs_of_the_whole_sweep
         summary
     };
     let plan = Plan {
-        batches: sources.iter().map(|source| PlannedBatch::new(source, &seeds)).collect(),
+        batches: sources.iter().map(|source| PlannedBatch::of(source, &seeds)).collect(),
         ..Plan::default()
     };
     let results = ["3/3", "1/3", "2/3"].map(|name| {
@@ -96,7 +100,7 @@ fn merged_shards_have_the_panics_and_the_first_undecided_runs_of_the_whole_sweep
 #[test]
 fn the_fingerprint_of_a_sweep_depends_on_its_runs_and_their_order() {
     let of = |fingerprints: &[u64]| {
-        let mut summary = Summary::new(&batches());
+        let mut summary = Summary::of(&batches());
         for fingerprint in fingerprints {
             let report = RunReport { fingerprint: *fingerprint, ..sample(0, Verdict::Ok) };
             summary.count(0, 0, &Outcome::Finished(report));
@@ -113,7 +117,7 @@ fn the_fingerprint_of_a_sweep_depends_on_its_runs_and_their_order() {
 /// A fault is only listed if it happened in none of the runs.
 #[test]
 fn a_fault_that_was_enabled_but_never_happened_is_listed() {
-    let mut summary = Summary::new(&[batch("calm", 0..9)]);
+    let mut summary = Summary::of(&[batch("calm", 0..9)]);
     let mut never_fired = |enabled_faults: &[FaultKind], happened: &[FaultKind]| {
         let faults = happened.iter().map(|kind| (kind.name(), 1)).collect();
         let enabled_faults = enabled_faults.iter().copied().collect();
@@ -179,7 +183,7 @@ fn a_run_that_is_not_deterministic_is_found_by_running_it_twice() {
         RunReport { fingerprint: if seed == 3 { call } else { seed }, ..sample(seed, Verdict::Ok) }
     };
     let batches = [batch("nondeterministic", 0..5)];
-    let mut summary = Summary::new(&batches);
+    let mut summary = Summary::of(&batches);
     let options = Options { second_run: Some(&nondeterministic), ..options(2) };
     sweep(&batches, options, &nondeterministic, &mut |position, seed, outcome| {
         let failure = summary.count(position, seed, &outcome);
@@ -244,7 +248,7 @@ fn a_sweep_of_nothing_ends_at_once() {
 #[test]
 fn the_json_of_a_sweep_has_the_documented_fields() {
     let batches = [batch("storm", 7..9)];
-    let mut summary = Summary::new(&batches);
+    let mut summary = Summary::of(&batches);
     sweep(
         &batches,
         options(1),

@@ -1,6 +1,6 @@
 //! The order in which several sources take turns, so that a search which ends early has had some runs of each.
 
-use super::selection::Selection;
+use super::Source;
 use std::collections::BTreeSet;
 
 /// A generator with at most so many runs per seed has long ones. They begin in this turn, because a few short runs find most
@@ -34,12 +34,13 @@ struct Stage {
 }
 
 impl Turns {
-    pub(super) fn of(sources: &[Selection]) -> Self {
+    pub(super) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
         let (mut fixed, mut generators) = (Vec::new(), Vec::new());
-        for (position, source) in sources.iter().enumerate() {
+        let shares = vec![0; sources.len()];
+        for (position, source) in sources.enumerate() {
             match source {
-                Selection::Fixed { .. } => fixed.push(position),
-                Selection::Random(random) => {
+                Source::Fixed { .. } => fixed.push(position),
+                Source::Generated(random) => {
                     let first = if random.share() <= LONG_RUNS_MAX { FIRST_LONG_TURN } else { 0 };
                     generators.push((position, first..first + random.share()));
                 }
@@ -52,7 +53,7 @@ impl Turns {
             );
         }
         let random = seed.repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
-        let mut turns = Self { shares: vec![0; sources.len()], round: Vec::new() };
+        let mut turns = Self { shares, round: Vec::new() };
         // The two kinds alternate, so that many fixed scenarios do not delay the generators.
         for place in 0..fixed.len().max(random.len()) {
             for &source in fixed.get(place).into_iter().chain(random.get(place)) {
@@ -114,11 +115,13 @@ impl FiniteTurns {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::sweep::Source;
+    use crate::search::generators::{FULL_RAFT, MESSAGE_ORDERS, SWARM, TRANSITIONS};
 
     fn turns() -> Turns {
         Turns::of(
-            &[Source::SWARM, Source::TRANSITIONS, Source::MESSAGE_ORDERS].map(|source| source.selection()),
+            [&SWARM, &TRANSITIONS, &MESSAGE_ORDERS]
+                .map(|generator| Source::of_generator(generator, &FULL_RAFT))
+                .iter(),
         )
     }
 

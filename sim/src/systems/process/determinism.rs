@@ -141,7 +141,7 @@ impl ProcessSystem {
     }
 
     pub(crate) fn compare_sample(&self) -> Result<(), DeterminismFailure> {
-        self.compare(self.transcript(&self.sample(), 0))
+        self.compare(self.transcript_of(&self.sample(), 0))
     }
 
     /// A short scenario with clients, snapshots and a restart, as far as the system supports them.

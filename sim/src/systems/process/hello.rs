@@ -8,7 +8,7 @@ use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
-use crate::base::fault::{FAULT_KINDS, FaultKind};
+use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::base::quorums::MAX_NODES;
 use crate::interface::replica::InjectedBug;

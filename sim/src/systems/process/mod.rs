@@ -6,7 +6,7 @@
 //!
 //! let simulator = ProcessSystem::start("node raft.js", TIMEOUT)?.simulator();
 //! let scenario = seaworthy_sim::scenario::Scenario::named("calm", "A leader is elected.");
-//! assert_eq!(simulator.run(&scenario, 7).violation, None);
+//! assert_eq!(simulator.simulate(&scenario, 7).violation, None);
 //! # Ok::<(), seaworthy_sim::process::StartError>(())
 //! ```
 //!
@@ -146,7 +146,7 @@ impl ProcessSystem {
     }
 
     /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB.
-    pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
+    pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
         self.transcript_with(scenario, seed, Settings::of(&self.description))
     }
 

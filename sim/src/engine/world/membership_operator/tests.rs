@@ -7,6 +7,7 @@ use crate::scenarios::{Scenario, parse};
 use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Term};
+use std::borrow::Cow;
 
 const CHECKED: Options = Options { record: false, details: true, check: true, max_steps: 1_000_000 };
 
@@ -24,7 +25,7 @@ fn look<T>(
     look: impl FnOnce(&World<'_, RaftReplica>) -> T,
 ) -> (T, RunReport) {
     let mut random = Randomness::seeded(seed);
-    let mut world = World::new(scenario, &mut random, CHECKED);
+    let mut world = World::of(Cow::Borrowed(scenario), &mut random, CHECKED);
     let stop = loop {
         if let Err(stop) = world.step() {
             break stop;
@@ -36,7 +37,7 @@ fn look<T>(
 
 fn trace(scenario: &Scenario, seed: u64) -> Vec<TraceLine> {
     let options = Options { record: true, ..CHECKED };
-    World::<RaftReplica>::new(scenario, &mut Randomness::seeded(seed), options).run().1.trace
+    World::<RaftReplica>::of(Cow::Borrowed(scenario), &mut Randomness::seeded(seed), options).run().1.trace
 }
 
 /// The leader itself is replaced, and crashes right after it received the change.

@@ -3,7 +3,7 @@ use crate::base::time::Span;
 use crate::engine::network::Owner;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::{AppliedAction, TraceLine};
-use crate::run::run_recorded;
+use crate::in_tests::run_recorded;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, parse};
@@ -46,7 +46,7 @@ fn a_leader_transfers_leadership_steps_down_is_replaced_and_rejoins() {
 #[test]
 fn instructions_of_the_recovery_check_are_recorded_as_actions() {
     let (_, recording) = run_recorded(&scenario(r#""nodes": 1, "spares": 1"#, RECOVERY_CHECK), 1);
-    let applied = recording.actions.into_iter().filter(|applied| applied.owner == Owner::RecoveryCheck);
+    let applied = recording.applied.into_iter().filter(|applied| applied.owner == Owner::RecoveryCheck);
     let mut actions: Vec<Action> = applied.map(|applied| applied.action).collect();
     actions.dedup();
     let change = |add: u64, remove: &[u64]| {
@@ -58,7 +58,7 @@ fn instructions_of_the_recovery_check_are_recorded_as_actions() {
     let (_, recording) = run_recorded(&scenario(r#""nodes": 2"#, RECOVERY_CHECK), 1);
     let transfers =
         |applied: &AppliedAction| matches!(applied.action, Action::TransferLeadership(Target::Node(_)));
-    assert!(recording.actions.iter().any(transfers), "{:?}", recording.actions);
+    assert!(recording.applied.iter().any(transfers), "{:?}", recording.applied);
 }
 
 /// There is no other server to replace it.
@@ -98,7 +98,7 @@ fn a_transfer_to_a_server_that_lost_its_vote_is_not_awaited() {
             })
     };
     let runs = (0..5_000).map(|seed| run_recorded(&scenario, seed));
-    let crossed = { runs }.find(|(_, recording)| crosses(&recording.actions, &recording.trace));
+    let crossed = { runs }.find(|(_, recording)| crosses(&recording.applied, &recording.trace));
     let (report, _) = crossed.expect("in some runs the two instructions cross");
     assert_eq!((report.verdict, report.violation), (Verdict::Ok, None));
 }

@@ -68,7 +68,7 @@ fn regression(
 ) -> Result<Option<Scenario>, Error> {
     let NamedRun { scenario, seed } = failure;
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
-    let report = catch_panic(|| simulator.run(scenario, *seed)).ok();
+    let report = catch_panic(|| simulator.simulate(scenario, *seed)).ok();
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
         return Ok(Some(whole()));
     }

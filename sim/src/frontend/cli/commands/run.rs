@@ -39,7 +39,7 @@ pub(crate) fn run(
     let batches = sources.map(|source| source.map(batch)).collect::<Result<Vec<_>, _>>()?;
     let interrupted = interrupt::watch_and_end_long_runs();
     let started = Instant::now();
-    let mut summary = Summary::new(&batches);
+    let mut summary = Summary::of(&batches);
     for (position, batch) in batches.iter().enumerate() {
         if interrupted.load(Ordering::Relaxed) {
             summary.interrupted = true;
@@ -86,12 +86,12 @@ fn run_one(
 ) -> Result<(), Error> {
     let (seed, format) = (seeds.at(0), arguments.outcome.format);
     let started = Instant::now();
-    let run_again = |scenario: &Scenario, seed| simulator.run_again(scenario, seed);
+    let run_again = |scenario: &Scenario, seed| simulator.simulate_again(scenario, seed);
     let outcome = run_seed(
         source,
         seed,
         arguments.outcome.verify_determinism.then_some(&run_again),
-        &|scenario, seed| simulator.run(scenario, seed),
+        &|scenario, seed| simulator.simulate(scenario, seed),
     );
     if outcome.is_interrupted() {
         stderr_line!(

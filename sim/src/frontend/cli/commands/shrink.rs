@@ -85,7 +85,7 @@ fn line(progress: &Progress) -> String {
 
 /// The scenario without its injected bugs, if its violation needs none of them.
 fn without_needless_bugs(simulator: &Simulator, NamedRun { scenario, seed }: &NamedRun) -> Option<Scenario> {
-    let cause = |scenario| catch_panic(|| simulator.run(scenario, *seed)).ok()?.cause();
+    let cause = |scenario| catch_panic(|| simulator.simulate(scenario, *seed)).ok()?.cause();
     let without = (!scenario.injected.is_empty()).then(|| scenario.without_bugs())?;
     (cause(&without)? == cause(scenario)?).then_some(without)
 }

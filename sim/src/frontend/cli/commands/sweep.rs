@@ -103,6 +103,6 @@ fn plan(simulator: &Simulator, arguments: &SweepArguments, requested: &[(Source,
         verify_determinism: arguments.outcome.verify_determinism,
         coverage: arguments.coverage,
         time_limit: arguments.time_limit,
-        batches: requested.iter().map(|(source, seeds)| PlannedBatch::new(source, seeds)).collect(),
+        batches: requested.iter().map(|(source, seeds)| PlannedBatch::of(source, seeds)).collect(),
     }
 }

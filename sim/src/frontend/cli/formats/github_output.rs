@@ -50,7 +50,7 @@ mod tests {
     fn a_failure_is_an_error_with_its_replay_command() {
         let scenario = parse("x.json", r#"{"name": "x", "claim": "Something."}"#).unwrap();
         let batches = [Batch { source: Source::fixed("a, b.json", scenario), seeds: Seeds::only(7) }];
-        let mut summary = Summary::new(&batches);
+        let mut summary = Summary::of(&batches);
         let panic = Panic { message: "100% wrong\nreally".to_owned(), location: "a.rs:1:2".to_owned() };
         let failure = summary.count(0, 7, &Outcome::Panicked(panic)).unwrap();
         let text = printed(|output| {

@@ -300,7 +300,7 @@ pub(crate) const LINE_MAX: usize = 1_000;
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use crate::base::fault::FaultKind;
+    use crate::base::fault::frozen::FaultKind;
     use crate::base::property::Property;
     use crate::base::time::Time;
     use crate::engine::report::{Cutoff, FoundViolation, MessageCounts, OperationCounts, Verdict};
@@ -368,7 +368,7 @@ pub(crate) mod tests {
             let scenario = crate::scenarios::parse("x.json", &text).unwrap();
             Batch { source: Source::fixed(name, scenario), seeds: (0..100).into() }
         });
-        let mut summary = Summary::new(&batches);
+        let mut summary = Summary::of(&batches);
         for seed in 0..12_345 {
             let verdict = if seed == 77 { Verdict::Violation } else { Verdict::Ok };
             let report = RunReport { seed, fingerprint: seed % 1_000, ..report(verdict) };
@@ -399,7 +399,7 @@ pub(crate) mod tests {
     #[test]
     fn a_sweep_that_ended_early_says_how_many_runs_are_missing() {
         let batches = batches();
-        let mut summary = Summary::new(&batches);
+        let mut summary = Summary::of(&batches);
         summary.count(0, 0, &Outcome::Finished(report(Verdict::Cutoff)));
         let verdict = |summary: &Summary| {
             let [_, verdict] = sweep_verdict(summary);
@@ -411,7 +411,7 @@ pub(crate) mod tests {
         assert_eq!(verdict(&summary), expected.replace("stopped", "interrupted"));
         summary.shard = "2/3".parse().ok();
         assert_eq!(verdict(&summary), expected.replace("stopped", "shard 2/3; interrupted"));
-        let mut interrupted = Summary::new(&batches);
+        let mut interrupted = Summary::of(&batches);
         interrupted.interrupted = true;
         interrupted.count(0, 0, &Outcome::Finished(report(Verdict::Ok)));
         assert_eq!(verdict(&interrupted), "INTERRUPTED: 1 run, 1 ok, 1 distinct; 1,999 runs not started\n");
@@ -423,7 +423,7 @@ pub(crate) mod tests {
 
     #[test]
     fn undecided_runs_are_named_and_counted_when_there_are_many() {
-        let mut summary = Summary::new(&batches());
+        let mut summary = Summary::of(&batches());
         let text = |summary: &Summary| printed(|output| undecided(output, summary));
         summary.count(0, 6, &Outcome::Finished(report(Verdict::Ok)));
         assert_eq!(text(&summary), "");
@@ -438,7 +438,7 @@ pub(crate) mod tests {
 
     #[test]
     fn a_fault_that_was_enabled_but_never_happened_is_named() {
-        let mut summary = Summary::new(&batches());
+        let mut summary = Summary::of(&batches());
         let text = |summary: &Summary| printed(|output| untested_faults(output, summary));
         assert_eq!(text(&summary), "");
         let one = report(Verdict::Ok);
@@ -449,7 +449,7 @@ pub(crate) mod tests {
             untested faults: clock_jump (enabled in 1,234 runs),
                              wipe (enabled in 1,234 runs)
         "#);
-        let kinds = crate::base::fault::FAULT_KINDS.iter().copied();
+        let kinds = crate::base::fault::frozen::FAULT_KINDS.iter().copied();
         let all = RunReport { enabled_faults: kinds.collect(), ..one };
         summary.count(0, 0, &Outcome::Finished(all));
         assert!(text(&summary).lines().all(|line| line.chars().count() <= 80), "{}", text(&summary));

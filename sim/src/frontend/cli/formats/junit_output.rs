@@ -226,7 +226,7 @@ mod tests {
             let scenario = parse("x.json", r#"{"name": "x", "claim": "Something."}"#).unwrap();
             Batch { source: Source::fixed(argument, scenario), seeds: (0..2_000).into() }
         });
-        let mut summary = Summary::new(&batches);
+        let mut summary = Summary::of(&batches);
         summary.shard = "2/3".parse().ok();
         for seed in 0..4_000 {
             let outcome = match seed {

@@ -82,7 +82,7 @@ impl Run {
             .as_deref()
             .map_or_else(|| Randomness::seeded(self.seed), Randomness::from_bytes);
         let options = Options { record: true, ..Options::default() };
-        catch_panic(|| simulator.run_with(&self.scenario, random, self.seed, options))
+        catch_panic(|| simulator.simulate_with(&self.scenario, random, self.seed, options))
     }
 
     /// A seed with which the scenario violates the property of `report`.
@@ -90,7 +90,7 @@ impl Run {
         if self.random_bytes.is_none() {
             return Some(self.seed);
         }
-        let violated = |seed| catch_panic(|| simulator.run(&self.scenario, seed).violated());
+        let violated = |seed| catch_panic(|| simulator.simulate(&self.scenario, seed).violated());
         let seed = (0..SEEDS).find(|seed| violated(*seed) == Ok(report.violated()))?;
         note(format_args!(
             "seed {seed} violates the same property as the random bytes of this input, and takes their place"

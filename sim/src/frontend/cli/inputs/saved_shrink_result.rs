@@ -26,7 +26,7 @@ pub(crate) fn save(
     let had_too_few = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
     if !shrunk.stopped
         && !had_too_few
-        && let Ok(report) = catch_panic(|| simulator.run(&failure.scenario, failure.seed))
+        && let Ok(report) = catch_panic(|| simulator.simulate(&failure.scenario, failure.seed))
         && let Some(path) = path(arguments, &report)
         && OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).is_ok()
     {
@@ -45,10 +45,10 @@ pub(crate) fn find(
     report: &RunReport,
 ) -> Option<ShrunkScenario> {
     let saved = || {
-        let (scenario, _) = simulator.system().load(&path(arguments, report)?).ok()?;
+        let (scenario, _) = simulator.system().load_scenario(&path(arguments, report)?).ok()?;
         let seed = scenario.seeds.first().copied().unwrap_or(failure.seed);
         let shrunk = ShrunkScenario::recognize(simulator, &scenario, seed)?;
-        (simulator.run(&scenario, seed).cause() == report.cause()
+        (simulator.simulate(&scenario, seed).cause() == report.cause()
             && scenario.injected == failure.scenario.injected)
             .then_some(shrunk)
     };

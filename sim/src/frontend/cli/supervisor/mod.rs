@@ -66,13 +66,13 @@ fn repeat(simulator: &Simulator, run: NotedRun<'_>, out: &Path) -> Result<(), Er
     match run {
         NotedRun::Named(argument, seed) => {
             let source = Source::find(&argument, simulator.system())?;
-            let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
+            let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.simulate(scenario, seed));
             super::formats::failure::save(
                 &mut ExaminedRun::new(simulator, (&source, seed), outcome, None),
                 out,
             );
         }
-        NotedRun::Whole(scenario, seed) => drop(simulator.run(&scenario, seed)),
+        NotedRun::Whole(scenario, seed) => drop(simulator.simulate(&scenario, seed)),
     }
     Ok(())
 }

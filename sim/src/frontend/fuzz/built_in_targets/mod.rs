@@ -18,7 +18,8 @@ pub use parse_history::parse_history;
 pub use parse_scenario::parse_scenario;
 pub use recorded_history::recorded_history;
 pub use restart_equivalence::restart_equivalence;
-pub use schedule::{long_schedule, read as read_schedule, schedule};
+pub(crate) use schedule::read as read_schedule;
+pub use schedule::{long_schedule, schedule};
 
 /// A fuzz target.
 #[derive(Clone, Copy, Debug)]

@@ -69,7 +69,7 @@ fn assert_holds<S: Simulated>(
         system.declaration(),
         &(),
         &system.specification,
-        &scenario,
+        std::borrow::Cow::Borrowed(&scenario),
         &mut random,
         options,
     );
@@ -97,7 +97,7 @@ fn assert_holds<S: Simulated>(
 }
 
 /// Reads a scenario from the bytes. Returns it with the remaining bytes, which are the random numbers of the run.
-pub fn read(bytes: &[u8]) -> (Scenario, &[u8]) {
+pub(crate) fn read(bytes: &[u8]) -> (Scenario, &[u8]) {
     let mut input = Unstructured::new(bytes);
     let plan = Plan::read(&mut input).expect("missing bytes are read as zeros");
     (plan.scenario(), input.take_rest())

@@ -14,7 +14,7 @@ pub(crate) fn claim(system: &SystemDescription, scenario: &Scenario) -> String {
 
 /// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
 /// crash, one_way`.
-pub fn describe(scenario: &Scenario) -> String {
+pub(crate) fn describe(scenario: &Scenario) -> String {
     let Scenario { cluster, network, .. } = scenario;
     let mut features = vec![count(cluster.nodes, "node")];
     let mut add = |condition: bool, feature: &str| {

@@ -1,7 +1,7 @@
 //! A timeline and its rules, written from the start to the end. Faults that last are begun and released, and become actions
 //! and rules at the end, when their lengths are known.
 
-use crate::base::capabilities::Capabilities;
+use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
@@ -25,7 +25,7 @@ pub(crate) const FIRST_CLIENT: u32 = 10;
 const APPENDS_MAX: u32 = 6;
 
 pub(crate) struct Schedule<'a> {
-    system: &'a Capabilities,
+    system: &'a Declaration,
     pub(crate) now: Span,
     /// The end of the faults, if it is set in advance. Actions from then on are left out.
     pub(super) end: Option<Span>,
@@ -102,9 +102,9 @@ impl Impairment {
         matches!(self, Self::Hold(_) | Self::Repeat(_) | Self::Clog(_))
     }
 
-    fn is_supported(self, system: &Capabilities) -> bool {
+    fn is_supported(self, system: &Declaration) -> bool {
         let all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
-        let reorders = !system.assumes_ordered_links;
+        let reorders = !system.capabilities.assumes_ordered_links;
         match self {
             // In a small cluster, one node may have two roles.
             Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.from == link.to => false,
@@ -122,7 +122,7 @@ impl Impairment {
 }
 
 impl<'a> Schedule<'a> {
-    pub(crate) fn new(system: &'a Capabilities) -> Self {
+    pub(crate) fn new(system: &'a Declaration) -> Self {
         Self {
             system,
             now: Span::ZERO,
@@ -136,7 +136,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
-    pub(crate) fn within(system: &'a Capabilities, timeline: &[TimelineEvent], now: Span) -> Self {
+    pub(crate) fn within(system: &'a Declaration, timeline: &[TimelineEvent], now: Span) -> Self {
         let operations =
             timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
         Self { now, operations: operations as u32, ..Self::new(system) }

@@ -69,7 +69,7 @@ impl<'a> Script<'a> {
             variations: None,
             system,
             scenario,
-            schedule: Schedule::new(&system.declaration.capabilities),
+            schedule: Schedule::new(&system.declaration),
             leader: FIRST_LEADER,
             victim: FIRST_LEADER + 1,
             voters: Vec::new(),
@@ -97,7 +97,7 @@ impl<'a> Script<'a> {
 
     /// Adds a fault at random times, unless the system does not support it.
     pub(crate) fn add_nemesis(&mut self, nemesis: Nemesis) {
-        if self.system.declaration.capabilities.supports_nemesis(nemesis.fault)
+        if self.system.declaration.supports_nemesis(nemesis.fault)
             && nemesis.fault.properties().min_nodes <= self.scenario.cluster.servers()
             && (nemesis.fault != Fault::Stragglers || self.allows_stragglers())
         {
@@ -136,7 +136,7 @@ impl<'a> Script<'a> {
     /// The scenario, named `<name>-<seed>`, with the commands and fault points of the system.
     pub(crate) fn finish(mut self, name: &str) -> Scenario {
         let patience = self.time_to_recover();
-        let empty = Schedule::new(&self.system.declaration.capabilities);
+        let empty = Schedule::new(&self.system.declaration);
         let (schedule, scenario) = (std::mem::replace(&mut self.schedule, empty), &mut self.scenario);
         let ends_after_last_move = schedule.end.is_none();
         (scenario.timeline, scenario.rules, scenario.duration) = schedule.finish();

@@ -26,8 +26,7 @@ impl Script<'_> {
     pub(super) fn vary(&mut self) {
         let Some(draw) = self.variations.take() else { return };
         self.draw = draw;
-        self.schedule =
-            Schedule::within(&self.system.declaration.capabilities, &self.scenario.timeline, Span::ZERO);
+        self.schedule = Schedule::within(&self.system.declaration, &self.scenario.timeline, Span::ZERO);
         self.schedule.end = Some(self.scenario.duration);
         // Runs with a lasting fault are few, and only they show a leader that its learners keep from stepping down.
         let is_long = self.time_to_notice(0) <= self.scenario.duration;

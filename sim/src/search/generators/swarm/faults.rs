@@ -1,6 +1,6 @@
 //! Draws the faults that happen at random, their frequency and their duration.
 
-use crate::base::fault::{FAULTS, FaultProperties};
+use crate::base::fault::{FaultProperties, SWARM_FAULTS};
 use crate::base::time::Span;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
@@ -38,7 +38,7 @@ impl Draw {
             1 => (1, true),
             _ => (self.of(&[(1, 2), (2, 4), (3, 4), (4, 2), (5, 1)]), false),
         };
-        let mut faults = FAULTS.to_vec();
+        let mut faults = SWARM_FAULTS.to_vec();
         faults.retain(|fault| {
             let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
             !needs_files && min_nodes <= cluster.nodes
@@ -74,7 +74,7 @@ impl Script<'_> {
         if !self.wanted.files || nemeses.is_empty() {
             return;
         }
-        let mut faults = FAULTS.to_vec();
+        let mut faults = SWARM_FAULTS.to_vec();
         faults.retain(|fault| {
             let FaultProperties { min_nodes, needs_files, .. } = fault.properties();
             needs_files && min_nodes <= cluster.nodes

@@ -1,10 +1,12 @@
 use super::*;
-use crate::base::fault::FAULTS;
+use crate::base::fault::SWARM_FAULTS;
+use crate::in_tests::generate;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
 use crate::scenarios::scalar::Ppm;
-use crate::search::swarm::{describe, generate, random_message_order, transitions};
+use crate::search::generators::language::claim::describe;
+use crate::search::generators::{FULL_RAFT, MESSAGE_ORDERS, TRANSITIONS};
 use std::collections::{BTreeMap, BTreeSet};
 
 const DRAWS: u64 = 2_000;
@@ -101,7 +103,7 @@ fn every_feature_occurs_and_none_always() {
     // Up to five, two more for disks, and one for leadership transfers.
     assert_eq!(counts, (0..=8).collect());
     assert_eq!(shapes.len(), 4, "{shapes:?}");
-    for fault in FAULTS {
+    for fault in SWARM_FAULTS {
         let name = serde_json::to_string(&fault).unwrap();
         assert!(seen.contains_key(name.trim_matches('"')), "{name} never comes up");
     }
@@ -207,7 +209,7 @@ fn a_seed_always_gives_the_same_scenario() {
 fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected: &[&str]) {
     let (mut steps, mut faults) = (0, BTreeSet::new());
     for seed in 0..runs {
-        let report = crate::run::run(&generate(seed), seed);
+        let report = crate::in_tests::run(&generate(seed), seed);
         steps += report.steps;
         faults.extend(report.faults.into_keys());
     }
@@ -220,11 +222,11 @@ fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected
 #[test]
 fn runs_of_message_orders_are_short_and_each_fault_has_an_effect_in_some() {
     let faults = ["crash", "isolate", "sever", "pause", "wipe", "slow_disk", "campaign"];
-    assert_short_and_effective(random_message_order::generate, 1_000, &faults);
+    assert_short_and_effective(|seed| MESSAGE_ORDERS.scenario(seed, &FULL_RAFT), 1_000, &faults);
 }
 
 #[test]
 fn runs_of_transitions_are_short_and_each_fault_has_an_effect_in_some() {
     let faults = ["crash", "isolate", "sever", "clog", "slow_disk", "campaign"];
-    assert_short_and_effective(transitions::generate, 300, &faults);
+    assert_short_and_effective(|seed| TRANSITIONS.scenario(seed, &FULL_RAFT), 300, &faults);
 }

@@ -64,7 +64,7 @@ pub(crate) fn mutate(
         _ => mutation.change_events()?,
     };
     let scenario = mutation.scenario;
-    (scenario.timeline.len() <= EVENTS_MAX && system.validate(&scenario).is_ok())
+    (scenario.timeline.len() <= EVENTS_MAX && system.validate_scenario(&scenario).is_ok())
         .then_some(Mutant { scenario, differs_from })
 }
 

@@ -91,7 +91,7 @@ fn unknown_fields(system: &ProcessSystem) -> CheckResult {
     let result =
         scenario(system, json!({"duration": "1us", "liveness": {"check": false}})).and_then(|scenario| {
             let first =
-                system.transcript(&scenario, 0).into_iter().next().ok_or("the process does not start")?;
+                system.transcript_of(&scenario, 0).into_iter().next().ok_or("the process does not start")?;
             let input = format!(r#"{{"added_in_a_later_version":{{"list":[1]}},{}"#, &first.input[1..]);
             let mut connection =
                 Connection::new(&system.pool, &system.hello, scenario.cluster.nodes, Placement::OneProcess);
@@ -158,7 +158,7 @@ fn scenario(system: &ProcessSystem, mut fields: Value) -> Result<Scenario, Strin
     if let Some(fields) = fields.as_object_mut().filter(|_| !system.description.declaration.has_clients) {
         fields.remove("workload");
     }
-    let parsed = system.description.parse("conformance.json", &fields.to_string());
+    let parsed = system.description.parse_scenario("conformance.json", &fields.to_string());
     let (mut scenario, _) = parsed.map_err(|diagnostics| diagnostics.to_string())?;
     system.description.declaration.design.scale(&mut scenario);
     Ok(scenario)

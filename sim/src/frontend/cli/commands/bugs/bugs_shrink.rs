@@ -36,7 +36,7 @@ pub(super) fn shrink_all(
                 first_seed: Some(seed),
                 first_source: Some(source),
                 ..
-            } => shrink_run(simulator, &search.scenario(source, *seed), *seed, arguments, interrupt),
+            } => shrink_run(simulator, &search.scenario_of(source, *seed), *seed, arguments, interrupt),
             _ => None,
         };
         report.add_shrunk(position, run);

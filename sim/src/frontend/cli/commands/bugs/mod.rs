@@ -129,8 +129,8 @@ fn save_found(
     output: &mut Output,
 ) -> io::Result<()> {
     let (Some(seed), Some(found_in)) = (bug.first_seed, &bug.first_source) else { return Ok(()) };
-    let source = Source::fixed(bug.bug, search.scenario(found_in, seed));
-    let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
+    let source = Source::fixed(bug.bug, search.scenario_of(found_in, seed));
+    let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.simulate(scenario, seed));
     let mut run = ExaminedRun::new(simulator, (&source, seed), outcome, None);
     save(&mut run, &out_of_environment());
     match (format, run.failure()) {

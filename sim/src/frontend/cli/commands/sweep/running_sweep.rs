@@ -36,14 +36,13 @@ pub(super) fn run_batches<'a>(
         interrupt: interrupt::watch_and_end_long_runs(),
         end_started_runs: &end_started_runs,
     };
-    let mut summary = Summary::new(batches);
+    let mut summary = Summary::of(batches);
     summary.shard = arguments.shard;
     summary.coverage = arguments.coverage.then(Coverage::default);
     summary.declare(simulator.system());
     summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
     let live = Mutex::new(LiveOutput::new(arguments.time_limit.is_none().then_some(total)));
-    let sweep =
-        RunningSweep { simulator, arguments, batches, turns: RunsInTurns::of_own_sources(batches), live };
+    let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
         written = sweep.count(run, &mut summary, &mut failures, output);
@@ -87,11 +86,11 @@ impl NumberedRuns for RunningSweep<'_> {
             if !self.arguments.coverage {
                 return self.simulator.run_keeping_outputs(scenario, seed);
             }
-            let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);
+            let (report, coverage) = Coverage::of_new_run(self.simulator, scenario, seed);
             covered.get_or_init(|| coverage);
             report
         };
-        let run_again: Runner<'_> = &|scenario, seed| self.simulator.run_again(scenario, seed);
+        let run_again: Runner<'_> = &|scenario, seed| self.simulator.simulate_again(scenario, seed);
         let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
         let (position, seed, outcome) = self.turns.run(number, second_run, &run);
         let source = &self.batches[position].source;

@@ -1,9 +1,9 @@
 //! The public form of the generators: their scenarios for a Raft with all features.
 
-pub use super::generators::language::claim::describe;
-use super::generators::{GENERATORS, Generator, SWARM};
 use crate::base::capabilities::Capabilities;
-use crate::scenarios::Scenario;
+use crate::scenario::Scenario;
+use crate::search::generators::language::claim;
+use crate::search::generators::{GENERATORS, Generator, SWARM};
 
 /// A generator of random scenarios.
 #[derive(Clone, Copy)]
@@ -40,9 +40,15 @@ pub fn generate(seed: u64) -> Scenario {
     (SWARM.for_full_raft)(seed)
 }
 
+/// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
+/// crash, one_way`.
+pub fn describe(scenario: &Scenario) -> String {
+    claim::describe(&scenario.current())
+}
+
 /// Small scenarios in which messages arrive in any order.
 pub mod random_message_order {
-    use crate::scenarios::Scenario;
+    use crate::scenario::Scenario;
     use crate::search::generators::MESSAGE_ORDERS;
 
     /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
@@ -56,7 +62,7 @@ pub mod random_message_order {
 
 /// Small scenarios with faults while a node catches up or the leader changes.
 pub mod transitions {
-    use crate::scenarios::Scenario;
+    use crate::scenario::Scenario;
     use crate::search::generators::TRANSITIONS;
 
     /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.

@@ -1,0 +1,20 @@
+//! The shortcuts for unit tests, which work with the private form of scenarios.
+
+use crate::engine::report::RunReport;
+use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
+use crate::scenarios::Scenario;
+use crate::search::generators::{FULL_RAFT, SWARM};
+
+pub(crate) fn run(scenario: &Scenario, seed: u64) -> RunReport {
+    Simulator::default().simulate(scenario, seed)
+}
+
+pub(crate) fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+    Simulator::default().simulate_recorded(scenario, seed)
+}
+
+/// The scenario of the swarm.
+pub(crate) fn generate(seed: u64) -> Scenario {
+    SWARM.scenario(seed, &FULL_RAFT)
+}

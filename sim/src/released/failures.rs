@@ -1,0 +1,171 @@
+//! The released types and functions that save, show and shrink the run of a scenario.
+
+pub(super) mod artifact {
+    use crate::engine::report::RunReport;
+    use crate::engine::trace::{Recording, TraceLine};
+    use crate::output::artifact::{
+        self as current, ArtifactError, Capture, Comparison, HistoryRecord, JsonLines, ResultRecord,
+        TraceRecord,
+    };
+    use crate::released::scenario::inexpressible;
+    use crate::scenarios::SystemDescription;
+    use crate::scenarios::model::frozen::Scenario;
+    use std::path::{Path, PathBuf};
+
+    /// A saved run.
+    #[derive(Clone, Debug)]
+    pub struct Artifact {
+        /// Its folder.
+        pub dir: PathBuf,
+        /// Its scenario.
+        pub scenario: Scenario,
+        /// Its seed, verdict and counts.
+        pub result: ResultRecord,
+    }
+
+    impl Artifact {
+        /// A warning if another version made the run, so that a comparison may be misleading.
+        pub fn warning(&self) -> Option<String> {
+            self.current().warning()
+        }
+
+        /// The records of the trace, as a stream; `None` if the file was deleted.
+        pub fn trace(&self) -> Result<Option<JsonLines<TraceRecord>>, ArtifactError> {
+            self.current().trace()
+        }
+
+        /// The records of the history, as a stream.
+        pub fn history(&self) -> Result<JsonLines<HistoryRecord>, ArtifactError> {
+            self.current().history()
+        }
+
+        fn current(&self) -> current::Artifact {
+            current::Artifact {
+                dir: self.dir.clone(),
+                scenario: self.scenario.current(),
+                result: self.result.clone(),
+            }
+        }
+    }
+
+    /// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
+    /// rest.
+    pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
+        let current::Artifact { dir, scenario, result } = current::read(dir, system)?;
+        let refuse = |part: String| inexpressible(&dir.join(current::SCENARIO).to_string_lossy(), &part);
+        Ok(Artifact { scenario: scenario.try_frozen().map_err(refuse)?, dir, result })
+    }
+
+    /// Compares `artifact` with a repetition of its run.
+    ///
+    /// # Errors
+    /// If the saved trace is needed and cannot be read.
+    pub fn compare(
+        artifact: &Artifact,
+        report: &RunReport,
+        trace: &[TraceLine],
+    ) -> Result<Comparison, ArtifactError> {
+        current::compare(&artifact.current(), report, trace)
+    }
+
+    /// The function that runs a scenario with recording: [`crate::run::run_recorded`], or a stub in tests.
+    pub type Recorder<'a> = &'a dyn Fn(&Scenario, u64) -> (RunReport, Recording);
+
+    /// Repeats a failing run with recording, and saves it below `out`.
+    pub fn capture(out: &Path, scenario: &Scenario, report: &RunReport, recorder: Recorder<'_>) -> Capture {
+        current::capture(out, &scenario.current(), report, &|_, seed| recorder(scenario, seed))
+    }
+
+    /// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces the files of an earlier artifact of the same
+    /// run, and leaves all others.
+    pub fn write(
+        out: &Path,
+        scenario: &Scenario,
+        report: &RunReport,
+        recording: &Recording,
+    ) -> Result<PathBuf, ArtifactError> {
+        current::write(out, &scenario.current(), report, recording)
+    }
+}
+
+pub(super) mod viewer {
+    use crate::engine::report::RunReport;
+    use crate::engine::trace::Recording;
+    use crate::output::viewer as current;
+    use crate::scenarios::model::frozen::Scenario;
+
+    /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
+    /// from a file is only shown as text. Of a long run, the page shows the end.
+    pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+        current::page(&scenario.current(), report, recording)
+    }
+
+    /// The data of that page, which `showRun` takes as JSON.
+    pub fn data(
+        scenario: &Scenario,
+        report: &RunReport,
+        recording: &Recording,
+    ) -> impl serde::Serialize + use<> {
+        current::data(&scenario.current(), report, recording)
+    }
+}
+
+pub(super) mod shrink {
+    use crate::engine::report::RunReport;
+    use crate::engine::run::Simulator;
+    use crate::engine::trace::Recording;
+    use crate::scenarios::model::frozen::Scenario;
+    use crate::search::shrink::{self as current, Failure, Options, ShrinkError, Size};
+
+    /// The result of shrinking.
+    #[derive(Clone, Debug)]
+    pub struct ShrunkScenario {
+        /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
+        pub scenario: Scenario,
+        /// A seed at which it fails.
+        pub seed: u64,
+        /// Whether it fails at all seeds that were tried.
+        pub any_seed: bool,
+        /// How it fails.
+        pub failure: Failure,
+        /// The size of the scenario.
+        pub size: Size,
+        /// The number of candidates tried.
+        pub candidates: u64,
+        /// Whether [`Options::stop`] ended the search early.
+        pub stopped: bool,
+    }
+
+    impl ShrunkScenario {
+        /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
+        /// it lists a few of them.
+        pub fn regression(&self, simulator: &Simulator) -> Scenario {
+            let Self { scenario, seed, any_seed, failure, size, candidates, stopped } = self.clone();
+            let scenario = scenario.current();
+            current::ShrunkScenario { scenario, seed, any_seed, failure, size, candidates, stopped }
+                .regression(simulator)
+                .frozen()
+        }
+    }
+
+    /// Shrinks the run of `scenario` at `seed`.
+    ///
+    /// # Errors
+    /// If the scenario is not valid, or the run does not fail.
+    pub fn shrink(
+        scenario: &Scenario,
+        seed: u64,
+        options: &Options<'_>,
+    ) -> Result<ShrunkScenario, ShrinkError> {
+        let current::ShrunkScenario { scenario, seed, any_seed, failure, size, candidates, stopped } =
+            current::shrink(&scenario.current(), seed, options)?;
+        Ok(ShrunkScenario { scenario: scenario.frozen(), seed, any_seed, failure, size, candidates, stopped })
+    }
+
+    impl Size {
+        /// The size of a run of `scenario`.
+        pub fn of(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
+            Self::of_run(&scenario.current(), report, recording)
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! The released forms of the types that grow, and the conversions. A layer names them only where a released signature has one.
+
+pub use super::actions::frozen::Action;
+pub use super::scenario::frozen::Scenario;
+pub use crate::base::fault::frozen::Fault;
+
+use super::Distribution;
+use crate::base::time::Span;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// An action at a fixed time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TimelineEvent {
+    /// The time since the start of the run.
+    pub at: Span,
+    /// What happens at this time.
+    #[serde(rename = "do")]
+    pub action: Action,
+}
+
+/// A fault that happens repeatedly at random times.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Nemesis {
+    /// The kind of fault.
+    pub fault: Fault,
+    /// The time between the end of one fault and the start of the next.
+    pub every: Distribution,
+    /// How long one fault lasts.
+    #[serde(rename = "for")]
+    pub duration: Distribution,
+}
+
+/// A scenario of this type with the given fields, and a copy of all that have the same type in both forms.
+macro_rules! copy {
+    ($from:ident, $type:ident { $($given:tt)* }) => {
+        copy!($from, $type { $($given)* }, schema name claim holds_for needs_features seeds duration cluster network disk cpu
+            clocks workload rules fault_points liveness expect needs_properties injected)
+    };
+    ($from:ident, $type:ident { $($given:tt)* }, $($field:ident)*) => {
+        $type { $($field: Clone::clone(&$from.$field),)* $($given)* }
+    };
+}
+
+impl Scenario {
+    /// The form with which the simulator works.
+    pub(crate) fn current(&self) -> super::Scenario {
+        use super::{Action, Fault, Nemesis, Scenario, TimelineEvent};
+        let timeline = self
+            .timeline
+            .iter()
+            .map(|event| TimelineEvent { at: event.at, action: Action::of_frozen(&event.action) });
+        let nemesis = self.nemesis.iter().map(|nemesis| Nemesis {
+            fault: Fault::of_frozen(nemesis.fault),
+            every: nemesis.every.clone(),
+            duration: nemesis.duration.clone(),
+        });
+        copy!(
+            self,
+            Scenario {
+                timeline: timeline.collect(),
+                nemesis: nemesis.collect(),
+                faults_after_first_answer: false
+            }
+        )
+    }
+}
+
+impl super::Scenario {
+    /// The released form, or the path of the first part that it cannot express.
+    pub(crate) fn try_frozen(&self) -> Result<Scenario, String> {
+        if self.faults_after_first_answer {
+            return Err("faults_after_first_answer".into());
+        }
+        let timeline = self.timeline.iter().enumerate().map(|(position, event)| {
+            let action = event.action.frozen().ok_or_else(|| format!("timeline[{position}].do"))?;
+            Ok(TimelineEvent { at: event.at, action })
+        });
+        let nemesis = self.nemesis.iter().enumerate().map(|(position, nemesis)| {
+            let fault = nemesis.fault.frozen().ok_or_else(|| format!("nemesis[{position}].fault"))?;
+            Ok(Nemesis { fault, every: nemesis.every.clone(), duration: nemesis.duration.clone() })
+        });
+        let (timeline, nemesis) =
+            (timeline.collect::<Result<_, String>>()?, nemesis.collect::<Result<_, String>>()?);
+        Ok(copy!(self, Scenario { timeline, nemesis }))
+    }
+
+    /// The released form of a scenario that was made from one, or by a generator that has one.
+    pub(crate) fn frozen(&self) -> Scenario {
+        self.try_frozen()
+            .unwrap_or_else(|path| panic!("the type `Scenario` cannot express {path} of {}", self.name))
+    }
+}
