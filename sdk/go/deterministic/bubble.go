@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"sync"
 	"time"
+
+	"seaworthy/go/internal/server"
 )
 
 const needsBuild = "this program needs the deterministic runtime: build it with `seaworthy go build`"
@@ -47,7 +49,9 @@ func NewBubble(seed uint64, options Options) *Bubble {
 	prepareProcess()
 	b := &Bubble{host{options: options, stdio: nodeStdio, pollInterval: 5 * time.Millisecond}}
 	b.group = newGroup(seed, &b.host)
-	b.inits = b.group.OwnVariables()
+	if server.Host == nil {
+		b.inits = b.group.OwnVariables()
+	}
 	b.stdout, b.stderr = &b.printed, &b.printed
 	if options.DiscardPrints {
 		b.stdout, b.stderr = io.Discard, io.Discard
@@ -79,8 +83,10 @@ func (b *Bubble) Run(now time.Duration, f func()) {
 		_, _ = b.printed.WriteTo(os.Stderr)
 	}
 	if culprit, cause := b.group.Halted(); culprit != 0 {
-		b.hasEnded = true
-		panic(b.describeFailure(culprit, cause))
+		// The kernel of a server halts it without a failure when it exits.
+		if b.hasEnded = true; cause != "" || b.failure != "" {
+			panic(b.describeFailure(culprit, cause))
+		}
 	}
 }
 

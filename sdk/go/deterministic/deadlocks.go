@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"seaworthy/go/internal/server"
 )
 
 // A later input can end nearly any wait, so only a circle of mutexes is a failure at once. Other long waits make this
@@ -42,6 +44,10 @@ func (n *node) watchForDeadlock() {
 	if n.patience() <= longest.contended && n.bubble.waitsInCircle(longest.goroutine) {
 		panic("deadlock: goroutines wait for mutexes that they hold themselves or for each other" +
 			n.bubble.describeGoroutines(n.bubble.goroutines()))
+	}
+	// A library may well keep a mutex locked while it waits for a peer.
+	if server.Host != nil {
+		return
 	}
 	isStuck := blockedHandlersMin <= w.messages.count && w.messages.since+n.patience() <= now
 	if longest.contended < n.patience()/4 && !isStuck {

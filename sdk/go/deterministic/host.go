@@ -8,6 +8,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"seaworthy/go/internal/server"
 )
 
 // host has the methods that the changed runtime calls from the goroutines of a bubble.
@@ -32,6 +34,7 @@ type host struct {
 	locks
 	interleaver *interleaver // nil without Serve.
 	mapOrder    *mapOrder    // The same.
+	sites       sites
 	processID   int
 }
 
@@ -55,6 +58,10 @@ func (h *host) AfterUnlock(pc, mutex uintptr) {
 // Point is a place where other goroutines may go first. Points in libraries would not repeat: their caches take locks
 // only in the first run of a process.
 func (h *host) Point(pc uintptr) {
+	if server.Host != nil {
+		h.pointOfServer(pc)
+		return
+	}
 	if !isOwnCode(pc) {
 		return
 	}
@@ -67,7 +74,9 @@ func (h *host) Point(pc uintptr) {
 // Preempt is like Point, for atomics, sync.Map and the other operations that do not block. It has a fault point of its
 // own and counts as no work, so that the rules for the other fault points in a stored scenario keep their meaning.
 func (h *host) Preempt(pc uintptr) {
-	if h.interleaver != nil && isOwnCode(pc) {
+	if server.Host != nil {
+		h.pointOfServer(pc)
+	} else if h.interleaver != nil && isOwnCode(pc) {
 		h.interleaver.atPreemptionPoint(h, pc)
 	}
 }
@@ -118,6 +127,9 @@ func (h *host) AccessFile(name string) {
 }
 
 func (h *host) swapStdio() {
+	if server.Host != nil {
+		return
+	}
 	os.Stdin, os.Stdout, os.Stderr, h.stdio = h.stdio[0], h.stdio[1], h.stdio[2], [3]*os.File{os.Stdin, os.Stdout, os.Stderr}
 }
 

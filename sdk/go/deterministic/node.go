@@ -45,7 +45,9 @@ func newNode(base *seaworthy.BaseNode, seed uint64, system *seaworthy.System, op
 		if n.interleaver.exempt = n.bubble.group.Current(); !options.NoInterleavings {
 			n.bubble.interleaver = &n.interleaver
 			// Many programs have no preemption point, and a sweep warns of a fault point that is never asked.
-			n.interleaver.askPreempt()
+			if server.Host == nil {
+				n.interleaver.askPreempt()
+			}
 		}
 		n.handler = newHandler()
 		if observer, ok := n.handler.(seaworthy.Observer); ok {
@@ -81,6 +83,9 @@ func (n *node) Observe() {
 		}
 		// A loop with sleeps of nanoseconds would take too long.
 		n.bubble.Run(min(now, max(next, n.bubble.now+n.bubble.options.TimerSlack/64+time.Microsecond)), nil)
+	}
+	if server.Host != nil && server.Host.HasEvents() {
+		n.bubble.Run(now, server.Host.Deliver)
 	}
 	if n.handler != nil {
 		for _, call := range n.calls {

@@ -13,6 +13,6 @@ func newGroup(seed uint64, h *host) group { return runtime.NewBubble(seed, h) }
 
 func ownFolders() []string { return runtime.BubbleFolders }
 
-func mayHandOff() bool { return runtime.BubbleMayHandOff }
+func mayHandOff() bool { return runtime.BubbleMayHandOff || runtime.IsServer }
 
 var nodeStdio = [3]*os.File{os.BubbleFile(stdinName), os.BubbleFile(stdoutName), os.BubbleFile("/dev/stderr")}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"seaworthy/go/internal/server"
 	"seaworthy/go/seaworthy"
 )
 
@@ -58,6 +59,10 @@ func declare(system seaworthy.System, options Options) seaworthy.System {
 		os.Exit(2)
 	}
 	system.FaultPoints = slices.Clip(system.FaultPoints)
+	if server.Declaration != nil {
+		system.FaultPoints = append(system.FaultPoints, pointYield, pointStall, pointMapOrder)
+		return system
+	}
 	if !options.NoInterleavings {
 		system.FaultPoints = append(system.FaultPoints, pointYield, pointStall, pointPreempt)
 	}

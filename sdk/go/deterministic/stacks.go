@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"reflect"
 	"runtime"
 	"slices"
 	"strings"
+
+	"seaworthy/go/internal/server"
 )
 
 // Reports have neither addresses nor ids of goroutines, which differ between processes.
@@ -38,7 +39,7 @@ func originOf(pc uintptr) origin {
 		folder := path.Dir(frameAt(pc).File)
 		*entry = origin{
 			pc: pc, isOwn: slices.Contains(ownFolders(), folder),
-			isIterator: slices.Contains(iteratorPackages, strings.TrimPrefix(folder, standardFolder)),
+			isIterator: slices.Contains(iteratorPackages, strings.TrimPrefix(folder, server.StandardFolder)),
 		}
 	}
 	return *entry
@@ -63,17 +64,12 @@ func ownCaller(pc uintptr) uintptr {
 	return pc
 }
 
-func placeOf(pc uintptr) string { return describeFrame(frameAt(pc)) }
-
-func describeFrame(frame runtime.Frame) string {
-	return fmt.Sprintf("%s:%d in %s", path.Base(frame.File), frame.Line, path.Base(frame.Function))
-}
-
-var standardFolder = path.Dir(path.Dir(frameAt(reflect.ValueOf(runtime.GC).Pointer()+1).File)) + "/"
-
-func isShown(frame runtime.Frame) bool {
-	return frame.File != "" && !strings.HasPrefix(frame.File, standardFolder) &&
-		!strings.HasPrefix(frame.Function, "seaworthy/go/")
+func placeOf(pc uintptr) string {
+	if pc >= server.SystemCallsMax {
+		return server.DescribeFrame(frameAt(pc))
+	}
+	frame, callee := server.UserFrame()
+	return server.DescribeFrame(frame) + ", before " + callee
 }
 
 // describeStack has a line for each call outside of the standard library and the SDK, and one for the go statement.
@@ -81,13 +77,13 @@ func describeStack(stack []uintptr) (text string) {
 	frames := runtime.CallersFrames(stack[:len(stack)-1])
 	for count, more := 0, true; more && count < framesMax; {
 		var frame runtime.Frame
-		if frame, more = frames.Next(); isShown(frame) {
-			text += "\n  at " + describeFrame(frame)
+		if frame, more = frames.Next(); server.IsUserFrame(frame) {
+			text += "\n  at " + server.DescribeFrame(frame)
 			count++
 		}
 	}
-	if start := frameAt(stack[len(stack)-1]); isShown(start) {
-		text += "\n  started at " + describeFrame(start)
+	if start := frameAt(stack[len(stack)-1]); server.IsUserFrame(start) {
+		text += "\n  started at " + server.DescribeFrame(start)
 	}
 	return text
 }
@@ -101,7 +97,7 @@ func (h *host) goroutines() (all []goroutine) {
 	h.group.Goroutines(func(id uint64, waitsFor string, stack []uintptr) {
 		state := cmp.Or(strings.TrimSuffix(waitsFor, " (durable)"), "ready")
 		for _, use := range h.held {
-			if use.goroutine == id && isShown(frameAt(use.pc)) {
+			if use.goroutine == id && server.IsUserFrame(frameAt(use.pc)) {
 				state += ", holds the mutex locked at " + placeOf(use.pc)
 			}
 		}

@@ -53,38 +53,50 @@ func (b Build) Run() (shared []string, err error) {
 	maps.Copy(changed, b.Files)
 	packages, err := b.listWithRelocation(tools, changed)
 	if err != nil {
-		return nil, err
+		return nil, b.explainCgo(tools, changed, err)
 	}
 	if err := changed.changeStandardLibrary(tools); err != nil {
 		return nil, err
 	}
-	isShared := b.sharedPackages(tools, packages)
+	isShared, kernelPackages := b.sharedPackages(tools, packages), packagesOfKernel(packages)
+	isServer := kernelPackages != nil
 	for _, p := range packages {
 		switch {
 		case p.Standard && standardVariables[p.ImportPath] == nil:
 		case p.Module.Path == "seaworthy/go" && p.Name != "main":
+		case isServer && (tools.isInModuleCache(p.Dir) || isShared[p.ImportPath]):
 		case tools.isInModuleCache(p.Dir):
 			shared = append(shared, p.Module.Path)
 		case isShared[p.ImportPath]:
 			shared = append(shared, p.ImportPath)
 		default:
-			if err := changed.changePackage(p, b.OnlyInNodes); err != nil {
+			if err := changed.changePackage(p, b.OnlyInNodes, isServer); err != nil {
 				return nil, err
 			}
 		}
 	}
 	// The runtime knows the own packages by their folders.
-	arguments := []string{"-trimpath=false", "-buildvcs=false"}
-	// Debug information slows down the linker, and only `replay --break` needs it.
-	if os.Getenv("SEAWORTHY_BREAK") == "" {
-		arguments = append(arguments, "-ldflags=-w")
-	}
+	arguments := []string{"-trimpath=false", "-buildvcs=false", "-ldflags=" + linkerFlags(kernelPackages)}
 	if b.Output != "" {
 		arguments = append(arguments, "-o", b.Output)
 	}
-	_, err = b.runGo(tools, changed, "build", arguments...)
+	if _, err := b.runGo(tools, changed, "build", arguments...); err != nil {
+		return nil, b.explainCgo(tools, changed, err)
+	}
 	slices.Sort(shared)
-	return slices.Compact(shared), err
+	return slices.Compact(shared), nil
+}
+
+func linkerFlags(kernelPackages []string) string {
+	var flags []string
+	if kernelPackages != nil {
+		flags = append(flags, "-X=runtime.serverPackages=,"+strings.Join(kernelPackages, ",")+",")
+	}
+	// Debug information slows down the linker, and only `replay --break` needs it.
+	if os.Getenv("SEAWORTHY_BREAK") == "" {
+		flags = append(flags, "-w")
+	}
+	return strings.Join(flags, " ")
 }
 
 func (b Build) isShared(p listedPackage) bool {

@@ -21,9 +21,9 @@ import seaworthyRuntime "runtime"
 func init() { seaworthyRuntime.BubblePackage(%q, %t%s)%s }
 `
 
-// changePackage gives each node its own variables of a package. In the user's code, it also counts the loops, and
-// gives the functions of sync/atomic their preemption points.
-func (f files) changePackage(p listedPackage, isOnlyInNodes bool) error {
+// changePackage gives each node its own variables of a package, which a server has anyway. In the user's code, it also
+// counts the loops, and gives the functions of sync/atomic their preemption points.
+func (f files) changePackage(p listedPackage, isOnlyInNodes, isServer bool) error {
 	var pointers strings.Builder
 	var handOff string
 	for _, name := range p.GoFiles {
@@ -37,7 +37,7 @@ func (f files) changePackage(p listedPackage, isOnlyInNodes bool) error {
 			return err
 		}
 		for _, variable := range variablesOf(file) {
-			if !p.Standard || standardVariables[p.ImportPath](variable) {
+			if !p.Standard && !isServer || p.Standard && standardVariables[p.ImportPath](variable) {
 				pointers.WriteString(", &" + variable)
 			}
 		}

@@ -55,6 +55,9 @@ func inBubble(code string) string {
 	return "if host := bubbles.CurrentBubbleHost(); host != nil { " + code + " }"
 }
 
+// inNode is inBubble, except for a server, which has a kernel.
+func inNode(code string) string { return "if !bubbles.IsServer { " + inBubble(code) + " }" }
+
 const (
 	skipInBubble = "if runningBubble != nil { return }"
 	channelPoint = "bubblePoint(sys.GetCallerPC())"
@@ -86,7 +89,7 @@ var patches = []patch{
 	prepend("runtime/synctest.go", "(bubble *synctestBubble) decActive", "if true { return }"),
 	prepend("runtime/sema.go", "(t *semTable) rootFor", "if runningBubble != nil { return &runningBubble.semaphores }"),
 	prepend("runtime/sema.go", "internal_sync_nanotime", "if runningBubble != nil { return runningBubble.group.now }"),
-	prepend("runtime/proc.go", "doInit1", "if t.state == 0 && memstats.enablegc && bubbleInitPackage(t) { return }"),
+	prepend("runtime/proc.go", "doInit1", "if t.state == 0 && memstats.enablegc && !IsServer && bubbleInitPackage(t) { return }"),
 
 	// The choice of a select, the order of timers with the same time, and all random numbers come from the seed.
 	replace("runtime/select.go", "cheaprandn(uint32(norder + 1))", "bubbleRand() % uint64(norder+1)"),
@@ -160,18 +163,18 @@ var patches = []patch{
 	prepend("runtime/panic.go", "internal_sync_fatal", inBubble(`host.Fail("fatal error", s)`)),
 	replace("runtime/stack.go", "if newsize > maxstacksize ", "if bubbleCheckStack(gp, newsize); newsize > maxstacksize "),
 	prepend("runtime/proc.go", "gopark", "bubbleCheckWait(reason)"),
-	prepend("os/proc.go", "Exit", inBubble("host.Exit(code)")),
+	prepend("os/proc.go", "Exit", inNode("host.Exit(code)")),
 
 	// The operating system. Nearly each call with a path goes through ignoringEINTR.
-	prepend("os/file_posix.go", "(f *File) read", inBubble("return host.Read(f.name, b)")),
-	prepend("os/file_posix.go", "(f *File) write", inBubble("return host.Write(f.name, b)")),
-	prepend("os/file_unix.go", "openFileNolog", inBubble("host.AccessFile(name); return BubbleFile(name), nil")),
-	prepend("os/file_posix.go", "ignoringEINTR", inBubble(`host.AccessFile(""); return nil`)),
-	replace("os/exec.go", "return syscall.Getpid()", inBubble("return host.ProcessID()")+"; return syscall.Getpid()"),
-	prepend("os/exec_posix.go", "startProcess", inBubble(`host.Fail("a node cannot start a real process", name)`)),
+	prepend("os/file_posix.go", "(f *File) read", inNode("return host.Read(f.name, b)")),
+	prepend("os/file_posix.go", "(f *File) write", inNode("return host.Write(f.name, b)")),
+	prepend("os/file_unix.go", "openFileNolog", inNode("host.AccessFile(name); return BubbleFile(name), nil")),
+	prepend("os/file_posix.go", "ignoringEINTR", inNode(`host.AccessFile(""); return nil`)),
+	replace("os/exec.go", "return syscall.Getpid()", inNode("return host.ProcessID()")+"; return syscall.Getpid()"),
+	prepend("os/exec_posix.go", "startProcess", inNode(`host.Fail("a node cannot start a real process", name)`)),
 	prepend("os/pipe2_unix.go", "Pipe", refusePipe),
 	prepend("os/pipe_unix.go", "Pipe", refusePipe),
-	prepend("os/signal/signal.go", "Notify", inBubble("return")),
+	prepend("os/signal/signal.go", "Notify", inNode("return")),
 	prepend("net/sock_posix.go", "socket", refuseNetwork),
 	// These come before the probe for IPv6 and the table of open lookups, which all nodes share.
 	prepend("net/dial.go", "(r *Resolver) resolveAddrList", refuseNetwork),
@@ -180,9 +183,9 @@ var patches = []patch{
 	prepend("net/conf.go", "systemConf", refuseNetwork),
 }
 
-var refusePipe = inBubble(`host.Fail("a node cannot use a real pipe", "use io.Pipe")`)
+var refusePipe = inNode(`host.Fail("a node cannot use a real pipe", "use io.Pipe")`)
 
-var refuseNetwork = inBubble(`host.Fail("a node cannot use a real socket",` +
+var refuseNetwork = inNode(`host.Fail("a node cannot use a real socket",` +
 	`"the simulator could neither repeat nor disturb it; send messages through the SDK")`)
 
 // standardVariables selects the variables of the standard library that each node has for itself.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -28,7 +29,7 @@ func (f files) changeStandardLibrary(tools toolchain) error {
 		f[filepath.Join(root, strings.TrimPrefix(name, "_std/"))] = string(text)
 	}
 	f[filepath.Join(root, "sync/atomic/bubble.go")] = atomicTwins()
-	for _, p := range patches {
+	for _, p := range slices.Concat(patches, serverPatches) {
 		if p.lastGo != 0 && p.lastGo < tools.minor {
 			continue
 		}

@@ -42,11 +42,16 @@ func Serve[Input, Node any](system System[Input, Node]) error {
 	var unwritten []byte
 	for lines.Scan() {
 		in, header, err := s.Decode(lines.Bytes())
+		if err == nil && Host != nil {
+			err = Host.Read(lines.Bytes())
+		}
 		if err != nil {
 			return fmt.Errorf("decoding an input: %w", err)
 		}
-		unwritten = append(s.appendAnswer(unwritten, header, in), '\n')
-		if header.Run != 0 {
+		if unwritten = s.appendAnswer(unwritten, header, in); Host != nil {
+			unwritten = Host.Complete(unwritten)
+		}
+		if unwritten = append(unwritten, '\n'); header.Run != 0 {
 			continue
 		}
 		if err := stdout.writeAll(unwritten); err != nil {
@@ -72,7 +77,7 @@ func (s *server[Input, Node]) appendAnswer(b []byte, header Header, in Input) (w
 	node, isStarted := nodes[header.Node]
 	switch header.Type {
 	case "hello":
-		return appendJSON(b, s.Hello)
+		return appendHello(b, s.Hello)
 	case "flush":
 		return append(b, `{"flushed":true}`...)
 	case "reset":

@@ -85,7 +85,7 @@ const bubbleSharedChannel = "a goroutine waits for a channel that was made outsi
 
 func bubbleCheckWait(reason waitReason) {
 	isShared := reason == waitReasonChanReceive || reason == waitReasonChanSend || reason == waitReasonSelect
-	if b := runningBubble; b != nil && isShared {
+	if b := runningBubble; b != nil && isShared && !IsServer {
 		b.haltedBy, b.haltCause = getg(), bubbleSharedChannel
 	}
 }

@@ -1,0 +1,35 @@
+//go:build linux && (amd64 || arm64)
+
+package kernel
+
+import "syscall"
+
+// pipeEnd is a stream that is used in one direction.
+type pipeEnd struct{ stream *stream }
+
+const pipeBytes = 64 << 10
+
+func (k *Kernel) pipe2(a arguments) (int, error) {
+	reader, writer := newLocalStreams(localPipe, pipeBytes, new(readiness), new(readiness))
+	*at[[2]int32](&a, 0) = [2]int32{
+		int32(k.open(pipeEnd{reader}, reader.readiness, syscall.O_RDONLY|a.int(1))),
+		int32(k.open(pipeEnd{writer}, writer.readiness, syscall.O_WRONLY|a.int(1))),
+	}
+	return 0, nil
+}
+
+func (p pipeEnd) read(buffer []byte) (int, error) { return p.stream.receive(buffer, false) }
+
+func (p pipeEnd) write(data []byte) (int, error) {
+	const atomicBytesMax = 4096
+	if len(data) <= atomicBytesMax && p.stream.room < len(data) && !p.stream.isGone {
+		return 0, syscall.EAGAIN
+	}
+	return p.stream.send(data)
+}
+
+func (pipeEnd) stat(s *syscall.Stat_t) {
+	*s = syscall.Stat_t{Mode: syscall.S_IFIFO | 0o600, Nlink: 1, Blksize: blockSize}
+}
+
+func (p pipeEnd) close() { p.stream.close(false) }

@@ -1,0 +1,28 @@
+//go:build seaworthy && linux && (amd64 || arm64)
+
+package kernel
+
+import (
+	"runtime"
+	"syscall"
+)
+
+// OnHostStart must be called by an init function. If the process is the start of a host, it then runs main, whose
+// argument initializes all other packages and calls the main function of the program.
+func OnHostStart(main func(program func())) { runtime.ServerMain = main }
+
+func attach(k *Kernel) { runtime.Server = k }
+
+func halt() { runtime.ServerHalt() }
+
+func schedulingPoint(systemCall uintptr) { runtime.CurrentBubbleHost().Point(systemCall) }
+
+func stackTop() uintptr {
+	_, high := runtime.ServerStack()
+	return high
+}
+
+func realSystemCall(number, a1, a2, a3, a4, a5, a6 uintptr) (uintptr, syscall.Errno) {
+	result, _, errno := syscall.ServerRealCall(number, a1, a2, a3, a4, a5, a6)
+	return result, errno
+}

@@ -1,0 +1,38 @@
+package syscall
+
+import (
+	"runtime"
+	"unsafe"
+)
+
+//go:noinline
+func serverCall(low, high, trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
+	result := runtime.Server.SystemCall(trap, [6]uintptr{a1, a2, a3, a4, a5, a6}, low, high)
+	if result < 0 {
+		return ^uintptr(0), 0, Errno(-result)
+	}
+	return uintptr(result), 0, 0
+}
+
+func serverCallNoError(trap, a1, a2, a3 uintptr) (r1, r2 uintptr) {
+	r1, r2, _ = RawSyscall(trap, a1, a2, a3)
+	return r1, r2
+}
+
+func serverTimeOfDay(now *Timeval) (err Errno) {
+	_, _, err = RawSyscall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(now)), 0, 0)
+	return err
+}
+
+// RawSyscall6 replaces the original. That is renamed to ServerRealCall, which the kernel of a host uses too.
+//
+//go:uintptrkeepalive
+//go:nosplit
+//go:norace
+//go:linkname RawSyscall6
+func RawSyscall6(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
+	if low, high := runtime.ServerStack(); low != 0 {
+		return serverCall(low, high, trap, a1, a2, a3, a4, a5, a6)
+	}
+	return ServerRealCall(trap, a1, a2, a3, a4, a5, a6)
+}

@@ -1,0 +1,35 @@
+package overlay
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// A program that imports this package is a server: each start of a host has a process of its own.
+const serverPackage = "seaworthy/go/server"
+
+// packagesOfKernel returns the packages that the process of a host initializes before its bubble exists, or nil if the
+// program is no server.
+func packagesOfKernel(packages []listedPackage) (needed []string) {
+	// `go list` names a package after its imports.
+	for _, p := range slices.Backward(packages) {
+		if p.ImportPath == serverPackage || slices.Contains(needed, p.ImportPath) {
+			needed = append(append(needed, p.ImportPath), p.Imports...)
+		}
+	}
+	slices.Sort(needed)
+	return slices.Compact(needed)
+}
+
+// explainCgo adds the packages that need C to the error of a build, which only lacks their functions or files.
+func (b Build) explainCgo(tools toolchain, changed files, failure error) error {
+	b.Env = append(slices.Clip(b.Env), "CGO_ENABLED=1")
+	const format = `{{if and .CgoFiles (not .Standard)}}{{.ImportPath}} {{index .CgoFiles 0}}{{end}}`
+	output, _ := b.runGo(tools, changed, "list", "-e", "-deps", "-f", format) // Without it, the failure stays as it is.
+	for line := range strings.Lines(string(output)) {
+		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		failure = fmt.Errorf("%w\nunsupported: cgo, which the package %s uses in %s", failure, path, file)
+	}
+	return failure
+}

@@ -1,0 +1,34 @@
+package server
+
+// Machine is the kernel of a host, which has its own fields in inputs and outputs.
+type Machine interface {
+	// Read gets each input before its step.
+	Read(line []byte) error
+	// HasEvents reports whether that input needs a call of Deliver.
+	HasEvents() bool
+	// Deliver wakes up the goroutines that wait for the events. It runs in the bubble.
+	Deliver()
+	// HasPoints reports whether goroutines may be interrupted yet.
+	HasPoints() bool
+	// Complete adds fields to an output.
+	Complete(output []byte) []byte
+}
+
+// SystemCallsMax is above the number of any system call, and below the address of any code. A scheduling point has one
+// or the other.
+const SystemCallsMax = 4096
+
+// A server has one process that declares it, and one for each start of a host. In other programs, both are nil.
+var (
+	// Declaration is the field "server" of the answer to "hello".
+	Declaration any
+	// Host is set in the process of a host.
+	Host Machine
+)
+
+func appendHello(b []byte, system any) []byte {
+	if b = appendJSON(b, system); Declaration == nil {
+		return b
+	}
+	return append(appendJSON(append(b[:len(b)-1], `,"server":`...), Declaration), '}')
+}
