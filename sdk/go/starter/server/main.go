@@ -1,0 +1,54 @@
+// The glue between the simulator and the server in store.go, which has one bug. Find it with `go test`.
+package main
+
+import (
+	"errors"
+	"io"
+	"log"
+	"net/http"
+	"strings"
+	"time"
+
+	"seaworthy/go/seaworthy"
+	"seaworthy/go/server"
+)
+
+func main() {
+	server.Serve(server.Server{
+		System:  seaworthy.System{Name: "my-protocol", Guarantee: seaworthy.Linearizability},
+		Start:   start,
+		Perform: perform,
+	})
+}
+
+// start runs on each node: at first, and after each crash.
+func start(h *server.Host) {
+	log.Fatal(runStore(":80", "/data", h.Nodes.Expand("{name}:80")))
+}
+
+var client = http.Client{Timeout: 2 * time.Second}
+
+// perform runs on the host of a client. After an error, the outcome is unknown, unless it is a refusal.
+func perform(_ *server.Client, op server.Operation) (any, error) {
+	method := http.MethodGet
+	if op.Type == "write" {
+		method = http.MethodPut
+	}
+	request, err := http.NewRequest(method, "http://"+op.Node.Name+"/keys/"+op.Key, strings.NewReader(op.Value))
+	if err != nil {
+		return nil, server.Refused(err)
+	}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	switch response.StatusCode {
+	case http.StatusOK:
+		value, err := io.ReadAll(response.Body)
+		return string(value), err
+	case http.StatusServiceUnavailable:
+		return nil, server.ErrRefused
+	}
+	return nil, errors.New(response.Status)
+}
