@@ -1,0 +1,112 @@
+//go:build linux && (amd64 || arm64)
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// builtServer is a program in a folder of its own.
+type builtServer string
+
+func buildServer(t *testing.T, source string) builtServer {
+	folder := t.TempDir()
+	tool(t, source, "build", "-o", filepath.Join(folder, "server")).expect(0, "^$")
+	return builtServer(folder)
+}
+
+func (s builtServer) simulate(t *testing.T, argument string, arguments ...string) result {
+	return start(t, string(s), os.Getenv("SEAWORTHY"), append([]string{"--system", "./server " + argument}, arguments...)...)
+}
+
+func scenarioWith(t *testing.T, fields string) string {
+	const format = `{"name": "test", "claim": "It runs.", "duration": "1s", "cluster": {"nodes": 3}, "liveness": {"within": "1s"} %s}`
+	return filepath.Join(folderWith(t, map[string]string{"test.json": fmt.Sprintf(format, fields)}), "test.json")
+}
+
+func TestAServerSeesWhatItSeesOnLinux(t *testing.T) {
+	folder := t.TempDir()
+	t.Setenv("CGO_ENABLED", "0")
+	start(t, "testdata/linux", "go", "build", "-o", filepath.Join(folder, "real")).expect(0)
+	t.Setenv("SEEN", start(t, folder, "./real", "real").expect(0, "HTTP/2.0 200 OK").output)
+	buildServer(t, "testdata/linux").simulate(t, "", "run", scenarioWith(t, ""), "--trace").
+		expect(0, "n1 agrees in 26 programs", "n2 agrees in 5 programs", "n3 agrees in 5 programs")
+}
+
+func timeline(actions ...string) string {
+	for i, action := range actions {
+		actions[i] = fmt.Sprintf(`{"at": "%dms", "do": %s}`, 100*(i+1), action)
+	}
+	return `, "timeline": [` + strings.Join(actions, ", ") + "]"
+}
+
+func TestServerHosts(t *testing.T) {
+	s := buildServer(t, "testdata/hosts")
+	const restart = `{"restart": [1]}`
+	for _, row := range []struct {
+		name, program, scenario string
+		code                    int
+		pattern                 string
+	}{
+		{"a host has a name and addresses", "identity", "", 0, `n3 \[127.0.0.1/8 10.0.0.3/16\] \[10.0.0.2\] \[10.0.1.3\] true 0.0.0.0:80`},
+		{"variables come before init, and installed files survive", "identity", timeline(`{"crash": [1]}`, restart), 0, `0\.2000.*it's set 5 n1 root`},
+		{"a disk has a size", "full", "", 0, `written 1020 KiB: write /data/large: no space left on device.*after a removal: <nil>`},
+		{"stores to a mapping survive a kill", "mapped", timeline(`{"kill": [1]}`, restart), 0, `this is start 2`},
+		{"a sync can fail", "syncs", timeline(`{"fail_sync": 1}`), 0, `sync /data/log: input/output error`},
+		{"SIGTERM reaches Notify", "graceful", timeline(`{"stop": 1}`, restart), 0, `stopping, because it was terminated`},
+		{"SIGTERM ends a host by default", "idle", timeline(`{"stop": 1}`, restart), 0, `143`},
+		{"an exit has the last words", "exit", "", 1, `no_panic.*exit code 3: its last words`},
+		{"a panic has its place", "panic", "", 1, `no_panic.*it has gone wrong\s+at main.go:\d+`},
+		{"an unknown system call", "system-call", "", 3, `the system call \d+, by syscall.InotifyInit1 at main.go:\d+`},
+		{"a subprocess", "subprocess", "", 3, `the subprocess git, by exec.\(\*Cmd\).Run at main.go:\d+`},
+		{"a raw socket", "raw-socket", "", 3, `a socket of the family 2 and the type 3, by net.ListenPacket at main.go:\d+`},
+		{"a stub for cgo", "cgo-stub", "", 3, `UNDECIDED.*cgo, after the message ".*Binary was compiled`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			s.simulate(t, row.program, "run", scenarioWith(t, row.scenario), "--trace").expect(row.code, row.pattern)
+		})
+	}
+	t.Run("addresses and collections repeat, with and without a trace", func(t *testing.T) {
+		scenario := scenarioWith(t, timeline(`{"crash": [1]}`, restart))
+		traced := s.simulate(t, "repeats", "run", scenario, "--trace").expect(0, `after [2-9] collections`)
+		s.simulate(t, "repeats", "run", scenario).expect(0, regexp.MustCompile(`fingerprint \w+`).FindString(traced.output))
+		s.simulate(t, "repeats", "sweep", scenario, "--seeds", "2", "--verify-determinism").expect(0, "ok: 2 runs, 2 distinct")
+	})
+	t.Run("a stall reaches a rare point after a thousand others", func(t *testing.T) {
+		scenario := scenarioWith(t, `, "fault_points": [{"name": "stall", "probability": 0.3}]`)
+		s.simulate(t, "stalls", "sweep", scenario, "--seeds", "4", "--max-failures", "1").
+			expect(1, `the rare point has stalled.*goes on at repeats.go:\d+ in main.passManyPoints`)
+	})
+}
+
+func TestAServerThatNeedsCgoIsToldWhere(t *testing.T) {
+	folder := folderWith(t, map[string]string{
+		"go.mod":       "module example.com/server\ngo 1.25\n",
+		"main.go":      "package main\nimport \"example.com/server/fast\"\nfunc main() { fast.Run() }\n",
+		"fast/fast.go": "package fast\nimport \"C\"\nfunc Run() {}\n",
+	})
+	tool(t, folder, "build").expect(2, "unsupported: cgo, which the package example.com/server/fast uses in fast.go")
+}
+
+func TestTheStarterOfAServerLosesAWriteUntilItSyncs(t *testing.T) {
+	files := map[string]string{
+		"go.mod": "module example.com/server\ngo 1.25\nrequire seaworthy/go v0.0.0\nreplace seaworthy/go => " + absolute(t, "../..") + "\n",
+	}
+	for _, name := range []string{"main.go", "store.go"} {
+		text, err := os.ReadFile("../../starter/server/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files[name] = string(text)
+	}
+	scenario := scenarioWith(t, `, "workload": {}`+timeline(`{"crash": ["all"]}`, `{"restart": ["all"]}`))
+	sweep := []string{"sweep", scenario, "--seeds", "4", "--max-failures", "1"}
+	buildServer(t, folderWith(t, files)).simulate(t, "", sweep...).expect(1, "VIOLATION linearizability")
+	files["store.go"] = strings.Replace(files["store.go"], "return nil // THE BUG", "return file.Sync() //", 1)
+	buildServer(t, folderWith(t, files)).simulate(t, "", sweep...).expect(0, "ok: 4 runs")
+}
