@@ -31,6 +31,8 @@ func (c *counter) showBlank(node *seaworthy.Node) {
 	node.ShowVersions(sameVersions)
 }
 
+func (c *counter) keysOfReply(kind string) []string { return keyOfRead(kind, "value") }
+
 func (c *counter) begin(o operation) {
 	if o.command.kind() == "read" {
 		o.call("read", fields{}, func(reply body) { o.answer(c.valueOf(o.member, reply)) })
@@ -48,23 +50,25 @@ func (c *counter) begin(o operation) {
 }
 
 // awaitFinalRead shows a text, to which no value of a node is equal. A report quotes it.
-func (c *counter) awaitFinalRead() {
+func (c *counter) awaitFinalRead() { c.hub.ShowValue(c.describeSum()) }
+
+func (c *counter) describeSum() string {
 	text := fmt.Sprint(c.acknowledged, ", the sum of all acknowledged adds")
 	if len(c.undecided) > 0 {
 		text += fmt.Sprint(", plus any of ", c.undecided)
 	}
-	c.hub.ShowValue(text)
+	return text
 }
 
-func (c *counter) onFinalRead(m *member, reply body) finalValue {
+func (c *counter) onFinalRead(m *member, reply body) (_ finalValue, mistake string) {
 	value := c.valueOf(m, reply)
 	if c.isPossible(value) {
 		c.hub.ShowValue(value)
-	} else if m == c.hub.members[0] {
+	} else if mistake = fmt.Sprint("is ", value, " instead of ", c.describeSum()); m == c.hub.members[0] {
 		// The checker compares the hub with this node.
 		c.awaitFinalRead()
 	}
-	return finalValue{encode(value), sameVersions}
+	return finalValue{encode(value), sameVersions}, mistake
 }
 
 func (c *counter) isPossible(value int64) bool {

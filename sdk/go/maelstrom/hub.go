@@ -18,14 +18,17 @@ type hub struct {
 	members  []*member
 	services map[string]*service
 
-	calls   map[call]func(body)
-	lastID  int64
-	clients map[uint64]*client
+	lines       lineWriter
+	calls       map[call]func(body)
+	clients     map[uint64]*client
+	unsupported map[string]int // By the type of request.
+	// How many clients the hub has made for calls of its own.
+	ownClients uint64
 
 	isReady bool
 	waiting []seaworthy.Request // Until it is ready.
 
-	nextFinalReads *seaworthy.Timer
+	finalReads
 }
 
 // member is a node of the solution.
@@ -35,6 +38,7 @@ type member struct {
 
 	finalRead  *finalRead // The one that is open.
 	shownValue string
+	isRight    bool // At its last final read.
 }
 
 type call struct {
@@ -44,16 +48,19 @@ type call struct {
 
 // client stays with a node for as long as that answers. The simulator expects an answer from some node in the end.
 type client struct {
+	name       string
+	lastID     int64
 	position   int
 	isAnswered bool
 }
 
 func newHub(node *seaworthy.Node, newWorkload func(*hub) workload) *hub {
-	h := &hub{Node: node, calls: map[call]func(body){}, clients: map[uint64]*client{}}
+	h := &hub{Node: node, calls: map[call]func(body){}, clients: map[uint64]*client{}, unsupported: map[string]int{}}
+	h.lines.node, h.finalReads.firstPause = node.ID, finalReadPauseMin
 	h.services = map[string]*service{sequentialKV: newService(versionsKept), linearizableKV: newService(1)}
 	for _, id := range node.Peers {
 		m := &member{name: nameOf(id)}
-		m.link = newLink(node, id, func(payload []byte, _ bool) { h.onLine(m, payload) })
+		m.link = newLink(node, id, &h.lines, func(payload []byte, _ bool) { h.onLine(m, payload) })
 		h.members = append(h.members, m)
 	}
 	h.workload = newWorkload(h)
@@ -84,7 +91,7 @@ func (h *hub) callAll(kind string, request func(name string) fields) {
 	h.ShowState("Maelstrom waits for " + kind + "_ok")
 	done := make(chan struct{}, len(h.members))
 	for _, m := range h.members {
-		h.call(0, m, kind, request(m.name), func(reply body) {
+		h.call(h.newOwnClient(), m, kind, request(m.name), func(reply body) {
 			if reply.kind() == "error" {
 				h.reject(m, kind, reply, "it must succeed")
 			}
@@ -110,18 +117,39 @@ func grid(names []string) map[string][]string {
 	return neighbours
 }
 
-// call sends a request. The reply is an error, or of the type that belongs to it. Client 0 is the hub itself.
-func (h *hub) call(client uint64, m *member, kind string, request fields, onReply func(body)) {
-	h.lastID++
-	request["type"], request["msg_id"] = kind, h.lastID
-	name := fmt.Sprint("c", client)
-	h.calls[call{name, h.lastID}] = func(reply body) {
-		if reply.kind() != "error" && reply.kind() != kind+"_ok" {
-			h.reject(m, kind, reply, "the type must be "+kind+"_ok")
+// newOwnClient returns a client for one call. The simulator's clients have lower numbers.
+func (h *hub) newOwnClient() *client {
+	h.ownClients++
+	return &client{name: fmt.Sprint("c", 1000+h.ownClients)}
+}
+
+// call sends a request. The reply is an error, or fits the schema that belongs to it.
+func (h *hub) call(from *client, m *member, kind string, request fields, onReply func(body)) {
+	from.lastID++
+	request["type"], request["msg_id"] = kind, from.lastID
+	h.calls[call{from.name, from.lastID}] = func(reply body) {
+		if reply.kind() != "error" {
+			if rule := reply.brokenRuleOfReply(kind, h.workload.keysOfReply(kind)); rule != "" {
+				h.reject(m, kind, reply, rule)
+			}
 		}
+		h.countReply(m, kind, reply)
 		onReply(reply)
 	}
-	m.link.sendLine(line{name, m.name, encode(request)})
+	m.link.sendLine(line{from.name, m.name, encode(request)})
+}
+
+// After so many errors "not supported" without a success, a type of request counts as not implemented.
+const unsupportedMax = 10
+
+func (h *hub) countReply(m *member, kind string, reply body) {
+	if reply.kind() != "error" {
+		h.unsupported[kind] = math.MinInt
+	} else if reply.isError(notSupported) {
+		if h.unsupported[kind]++; h.unsupported[kind] == unsupportedMax {
+			h.reject(m, kind, reply, "Maelstrom demands that each type of request succeeds at least once")
+		}
+	}
 }
 
 // reject fails the run for a reply that Maelstrom would not accept.
@@ -136,15 +164,19 @@ func (h *hub) OnRequest(request seaworthy.Request) {
 	}
 	c := h.clients[request.Client]
 	if c == nil {
-		c = &client{position: int(request.Client - 1)}
+		c = &client{name: fmt.Sprint("c", request.Client), position: int(request.Client - 1)}
 		h.clients[request.Client] = c
 	} else if !c.isAnswered {
 		c.position++
 	}
 	c.isAnswered = false
-	o := operation{hub: h, Request: request, member: h.members[c.position%len(h.members)]}
+	o := operation{hub: h, Request: request, client: c, member: h.members[c.position%len(h.members)]}
 	request.Command.Decode(&o.command)
-	h.workload.begin(o)
+	if o.command["final"] != nil {
+		h.beginRecovery(o)
+	} else {
+		h.workload.begin(o)
+	}
 	h.postponeFinalReads()
 }
 
@@ -160,6 +192,10 @@ func (h *hub) onLine(sender *member, payload seaworthy.Value) {
 		reply, age := service.answer(message.Src, received, h.ageOfView(sender, received))
 		if age > 0 {
 			h.Note(fmt.Sprintf("%s answers %q from an old state, without the last %d of its updates", message.Dest, message.Src, age))
+		}
+		if reply == nil {
+			h.Note(fmt.Sprintf("%s does not answer %q: the type must be read, write or cas", message.Dest, message.Src))
+			return
 		}
 		reply["in_reply_to"] = received["msg_id"]
 		h.sendFromService(sender, line{message.Dest, message.Src, encode(reply)})
@@ -181,8 +217,7 @@ func (h *hub) sendFromService(sender *member, reply line) {
 			return
 		}
 	}
-	if reply.Dest == "" || reply.Dest[0] != 'c' {
-		panic(fmt.Sprintf("%q calls %s with the src %q: a node has its name only after init", sender.name, reply.Src, reply.Dest))
+	if isClient(reply.Dest) {
+		h.onLine(sender, encode(reply))
 	}
-	h.onLine(sender, encode(reply))
 }

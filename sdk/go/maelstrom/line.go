@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"seaworthy/go/seaworthy"
@@ -44,15 +45,28 @@ func (l line) describe() (kind, text string) {
 	return cmp.Or(l.body().kind(), "untyped"), fmt.Sprintf("%q→%q %s", l.Src, l.Dest, text)
 }
 
+// lineWriter gives each message of a run another id, as Maelstrom does.
+type lineWriter struct{ node, count uint64 }
+
+func (w *lineWriter) write(l line) []byte {
+	w.count++
+	return fmt.Appendf(nil, `{"id":%d,"src":%q,"dest":%q,"body":%s}`, w.count<<4|w.node, l.Src, l.Dest, []byte(l.Body))
+}
+
+func isClient(name string) bool {
+	number, hasPrefix := strings.CutPrefix(name, "c")
+	_, err := strconv.ParseUint(number, 10, 64)
+	return hasPrefix && err == nil
+}
+
 func (b body) kind() (kind string) {
 	_ = json.Unmarshal(b["type"], &kind)
 	return kind
 }
 
 func (b body) number(key string) (number int64, ok bool) {
-	var float float64
-	ok = json.Unmarshal(b[key], &float) == nil && b[key].String() != "null" && float == float64(int64(float))
-	return int64(float), ok
+	number, err := strconv.ParseInt(string(b[key]), 10, 64)
+	return number, err == nil
 }
 
 func (b body) isError(codes ...int64) bool {

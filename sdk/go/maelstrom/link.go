@@ -6,7 +6,7 @@ import (
 	"seaworthy/go/seaworthy"
 )
 
-// It is longer than the time between final reads, which carry the acknowledgements.
+// It is longer than the usual time between final reads, which carry the acknowledgements.
 const resendAfter = 5 * time.Second
 
 // link connects the hub and a node. Maelstrom never loses what clients and services send or get. The scenarios of the
@@ -14,6 +14,7 @@ const resendAfter = 5 * time.Second
 type link struct {
 	node    *seaworthy.Node
 	peer    uint64
+	lines   *lineWriter
 	deliver func(payload []byte, isFinalValue bool)
 
 	sent, received int
@@ -31,13 +32,13 @@ type packet struct {
 	resend     *seaworthy.Timer
 }
 
-func newLink(node *seaworthy.Node, peer uint64, deliver func([]byte, bool)) *link {
-	return &link{node: node, peer: peer, deliver: deliver, ahead: map[int]packet{}}
+func newLink(node *seaworthy.Node, peer uint64, lines *lineWriter, deliver func([]byte, bool)) *link {
+	return &link{node: node, peer: peer, lines: lines, deliver: deliver, ahead: map[int]packet{}}
 }
 
 func (l *link) sendLine(message line) {
 	kind, text := message.describe()
-	l.send(packet{kind: kind, text: text, payload: encode(message)})
+	l.send(packet{kind: kind, text: text, payload: l.lines.write(message)})
 }
 
 func (l *link) send(p packet) {
@@ -56,6 +57,8 @@ func (l *link) transmit(p packet) {
 	l.node.SendPayload(l.peer, p.kind, p.payload, p.text, p)
 }
 
+func (l *link) acknowledge() { l.transmit(packet{kind: "acknowledgement"}) }
+
 func (l *link) receive(message seaworthy.Message) {
 	p := packet{payload: message.Payload()}
 	message.Decode(&p)
@@ -66,7 +69,7 @@ func (l *link) receive(message seaworthy.Message) {
 	if l.received < p.Number {
 		l.ahead[p.Number] = p
 	} else if p.Number != 0 {
-		l.transmit(packet{kind: "acknowledgement"})
+		l.acknowledge()
 	}
 	for next, ok := l.ahead[l.received+1]; ok; next, ok = l.ahead[l.received+1] {
 		l.received++

@@ -23,7 +23,7 @@ func Main(solution func()) {
 	name, nodes := flags.String("workload", "", ""), flags.Int("nodes", 0, "")
 	faults, prints := flags.String("faults", "", ""), flags.Bool("prints", false, "")
 	_ = flags.Parse(os.Args[1:])
-	os.Args = os.Args[:1] // The solution may have flags of its own.
+	os.Args = append(os.Args[:1:1], flags.Args()...) // Those of the solution.
 	newWorkload := workloads[*name]
 	if newWorkload == nil {
 		log.Fatal("run this program through `seaworthy go maelstrom`")
@@ -41,6 +41,9 @@ func Main(solution func()) {
 		},
 	}
 	newWorkload(nil).declare(&system)
+	if _, ok := newWorkload(nil).(finalReader); ok {
+		system.Properties = []seaworthy.Property{{Name: recoversInTime, Holds: "always"}}
+	}
 	options := deterministic.Options{
 		AllowPolling:   true,
 		FilesArePrints: true,

@@ -2,10 +2,8 @@ package maelstrom
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"seaworthy/go/deterministic"
@@ -21,6 +19,7 @@ const (
 type process struct {
 	*seaworthy.Node
 	hub    *link
+	lines  lineWriter
 	ids    map[string]uint64 // Of all nodes of the solution, by their names.
 	echoes map[uint64]echoes
 
@@ -39,13 +38,14 @@ func newProcess(node *seaworthy.Node, solution func()) *process {
 	for _, id := range node.Peers[1:] {
 		p.ids[nameOf(id)] = id
 	}
-	p.hub, p.echoes = newLink(node, hubID, p.onPacket), map[uint64]echoes{}
+	p.lines.node = node.ID
+	p.hub, p.echoes = newLink(node, hubID, &p.lines, p.onPacket), map[uint64]echoes{}
 	p.ShowState(strconv.Quote(nameOf(p.ID)))
 	deterministic.Redirect(p, p)
 	// Many solutions take a seed from the time of their start.
 	p.After(time.Duration(p.Random.Int64N(int64(startDelayMax))), func() {
 		solution()
-		panic("the function main has returned, although stdin is open")
+		panic("the function main has returned, although stdin is open; if it needs arguments, pass each with --arg")
 	})
 	return p
 }
@@ -76,6 +76,7 @@ func (p *process) onPacket(payload []byte, isFinalValue bool) {
 	// A solution without locks and channels would never ask, and a sweep would warn of these rules of each scenario.
 	p.FaultPoint("yield")
 	p.FaultPoint("stall")
+	p.FaultPoint("preempt")
 	if p.input(payload); p.hub.received == 1 {
 		p.After(warmUp/2, func() {
 			for _, text := range p.early {
@@ -125,20 +126,30 @@ func (p *process) Write(text []byte) (int, error) {
 }
 
 func (p *process) route(text []byte) {
-	var message line
-	if json.Unmarshal(text, &message) != nil || !bytes.HasPrefix(message.Body, []byte("{")) {
-		panic(fmt.Sprintf("stdout has %.200q, which is no message of Maelstrom: print to stderr instead", text))
+	message, brokenRule := parseLine(text)
+	if brokenRule != "" {
+		panic(fmt.Sprintf("stdout has %.200q, which is no message of Maelstrom: %s", text, brokenRule))
+	}
+	if _, isNode := p.ids[message.Src]; !isNode && !isForHub(message.Src) {
+		panic(fmt.Sprintf("a message to %q has the src %q: a node has its name only after init", message.Dest, message.Src))
 	}
 	switch to, isNode := p.ids[message.Dest]; {
 	case to == p.ID:
-		p.After(latencyToSelf, func() { p.input(encode(message)) })
+		p.After(latencyToSelf, func() { p.input(p.lines.write(message)) })
 	case isNode:
 		kind, description := message.describe()
-		p.SendPayload(to, kind, text, description, p.echoes[to].next(message))
-	case message.Dest == sequentialKV || message.Dest == linearizableKV || strings.HasPrefix(message.Dest, "c"):
+		p.SendPayload(to, kind, p.lines.write(message), description, p.echoes[to].next(message))
+	case isForHub(message.Dest):
 		p.hub.sendLine(message)
+	case message.Dest == "lww-kv" || message.Dest == "lin-tso":
+		panic(fmt.Sprintf("a message goes to %q: this command does not cover that service of Maelstrom, so it cannot test the solution",
+			message.Dest))
 	default:
 		panic(fmt.Sprintf("a message goes to %q, but there are only the nodes n0 to n%d (see --nodes), and the services %s and %s",
 			message.Dest, len(p.ids)-1, sequentialKV, linearizableKV))
 	}
+}
+
+func isForHub(name string) bool {
+	return name == sequentialKV || name == linearizableKV || isClient(name)
 }

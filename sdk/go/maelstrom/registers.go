@@ -18,10 +18,12 @@ func (registers) declare(system *seaworthy.System) {
 
 func (registers) showBlank(*seaworthy.Node) {}
 
+func (registers) keysOfReply(kind string) []string { return keyOfRead(kind, "value") }
+
 func (registers) begin(o operation) {
 	kind, request := o.command.kind(), fields{}
 	o.Command.Decode(&request)
-	o.hub.call(o.Client, o.member, kind, request, func(reply body) {
+	o.hub.call(o.client, o.member, kind, request, func(reply body) {
 		switch {
 		case reply.kind() == "read_ok":
 			o.answer(reply["value"])

@@ -55,7 +55,7 @@ func (s *service) valueAt(key string, version int) string {
 	return ""
 }
 
-// apply returns the reply, and the value afterwards. Some solutions compare the texts of errors.
+// apply returns the reply or nil, and the value afterwards. Some solutions compare the texts of errors.
 func apply(request body, value string) (fields, string) {
 	fail := func(code int, text string) (fields, string) {
 		return fields{"type": "error", "code": code, "text": text}, value
@@ -64,8 +64,8 @@ func apply(request body, value string) (fields, string) {
 	case kind == "write":
 		return fields{"type": "write_ok"}, canonical(request["value"])
 	case kind != "read" && kind != "cas":
-		return fail(notSupported, "the type must be read, write or cas")
-	case value == "" && (kind == "read" || request["create_if_not_exists"].String() != "true"):
+		return nil, value
+	case value == "" && (kind == "read" || slices.Contains([]string{"", "null", "false"}, string(request["create_if_not_exists"]))):
 		return fail(keyDoesNotExist, "key does not exist")
 	case kind == "read":
 		return fields{"type": "read_ok", "value": seaworthy.Value(value)}, value

@@ -23,7 +23,7 @@ func TestASequentialStoreIsAsStaleAsItMayBe(t *testing.T) {
 		{"b", `"type":"read"`, `"value":2`},
 		{"a", `"type":"read"`, `"value":3`},
 		{"c", `"type":"read"`, `"value":2`},
-		{"c", `"type":"delete"`, `"code":10`},
+		{"c", `"type":"delete"`, "null"},
 	} {
 		request := line{Body: []byte(`{"key":"k",` + step[1] + "}")}.body()
 		reply, _ := store.answer(step[0], request, func(ageMax int) int { return ageMax })

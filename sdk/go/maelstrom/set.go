@@ -14,6 +14,7 @@ type set struct {
 	add, element, elements string // The words of the workload.
 	hasTopology            bool
 	count                  int
+	acknowledged           []int
 }
 
 func (s *set) declare(system *seaworthy.System) {
@@ -26,6 +27,8 @@ func (s *set) showBlank(node *seaworthy.Node) {
 	node.ShowVersions(nil)
 }
 
+func (s *set) keysOfReply(kind string) []string { return keyOfRead(kind, s.elements) }
+
 func (s *set) begin(o operation) {
 	if o.command.kind() == "read" {
 		o.call("read", fields{}, func(reply body) { o.answer(s.elementsOf(o.member, reply)) })
@@ -34,13 +37,20 @@ func (s *set) begin(o operation) {
 	element := s.count
 	s.count++
 	o.call(s.add, fields{s.element: element}, func(body) {
+		s.acknowledged = append(s.acknowledged, element)
 		o.answer(fmt.Sprint(s.element, " ", element), seaworthy.WithVersions(versionsOf(element)))
 	})
 }
 
-func (s *set) onFinalRead(m *member, reply body) finalValue {
+func (s *set) onFinalRead(m *member, reply body) (_ finalValue, mistake string) {
 	elements := s.elementsOf(m, reply)
-	return finalValue{encode(elements), versionsOf(elements...)}
+	for _, element := range s.acknowledged {
+		if _, isRead := slices.BinarySearch(elements, element); !isRead {
+			mistake = fmt.Sprint("lacks the acknowledged ", s.element, " ", element)
+			break
+		}
+	}
+	return finalValue{encode(elements), versionsOf(elements...)}, mistake
 }
 
 func (s *set) elementsOf(m *member, reply body) []int {

@@ -18,11 +18,10 @@ func (uniqueIDs) showBlank(node *seaworthy.Node) {
 	node.ShowVersions(sameVersions)
 }
 
+func (uniqueIDs) keysOfReply(string) []string { return []string{"id"} }
+
 func (uniqueIDs) begin(o operation) {
 	o.call("generate", fields{}, func(reply body) {
-		if reply["id"] == nil {
-			o.hub.reject(o.member, "generate", reply, "it must have an id")
-		}
 		o.hub.Fact("the owner of the id "+canonical(reply["id"]), fmt.Sprintf("c%d with msg_id %s", o.Client, reply["in_reply_to"]))
 		o.answer(reply["id"], seaworthy.WithVersions(sameVersions))
 	})

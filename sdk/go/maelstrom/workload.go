@@ -8,6 +8,8 @@ type workload interface {
 	declare(*seaworthy.System)
 	showBlank(*seaworthy.Node)
 	begin(operation)
+	// keysOfReply returns the keys of the reply to a type of request, besides those of all replies.
+	keysOfReply(kind string) []string
 }
 
 var workloads = map[string]func(*hub) workload{
@@ -21,6 +23,13 @@ var workloads = map[string]func(*hub) workload{
 	"lin-kv":     func(*hub) workload { return registers{} },
 }
 
+func keyOfRead(kind, key string) []string {
+	if kind == "read" {
+		return []string{key}
+	}
+	return nil
+}
+
 // The versions of each node and each update, in a workload that does not follow single updates.
 var sameVersions = map[string]int{"any": 0}
 
@@ -28,13 +37,14 @@ var sameVersions = map[string]int{"any": 0}
 type operation struct {
 	seaworthy.Request
 	hub     *hub
+	client  *client
 	member  *member
 	command body
 }
 
 // call is for a request that does no harm if the client sends it again, as it does after an error.
 func (o operation) call(kind string, request fields, onSuccess func(body)) {
-	o.hub.call(o.Client, o.member, kind, request, func(reply body) {
+	o.hub.call(o.client, o.member, kind, request, func(reply body) {
 		if reply.kind() == "error" {
 			o.hub.Refuse(o.Token, 0)
 		} else {
@@ -44,6 +54,6 @@ func (o operation) call(kind string, request fields, onSuccess func(body)) {
 }
 
 func (o operation) answer(value any, options ...seaworthy.Option) {
-	o.hub.clients[o.Client].isAnswered = true
+	o.client.isAnswered = true
 	o.hub.Reply(o.Token, value, options...)
 }

@@ -29,14 +29,33 @@ Options:
   --nodes <N>        From 1 to 14 [default: 5 for broadcast, and else 3]
   --faults <KIND>    none; partitions; or network, which also loses, duplicates
                      and delays messages [default: partitions]
+  --arg <WORD>       An argument of the solution; repeat it for several
   --prints           Show what the solution prints to stderr in traces`,
 	run: runMaelstrom,
 }
 
-// For each workload its default number of nodes, and about how many operations a run has.
-var maelstromWorkloads = map[string]struct{ nodes, operations int }{
-	"broadcast": {5, 20}, "g-set": {3, 30}, "g-counter": {3, 30}, "pn-counter": {3, 30}, "unique-ids": {3, 60}, "lin-kv": {3, 80},
+type maelstromWorkload struct {
+	nodes int // The default.
+	// About how many operations even a short run has.
+	operations int
+	// The highest number of requests per second in the Gossip Glomers or in Maelstrom's guide.
+	peakRate      int
+	hasFinalReads bool
 }
+
+var maelstromWorkloads = map[string]maelstromWorkload{
+	"broadcast": {5, 20, 100, true}, "g-set": {3, 30, 100, true}, "g-counter": {3, 30, 100, true}, "pn-counter": {3, 30, 100, true},
+	"unique-ids": {3, 60, 1000, false}, "lin-kv": {3, 80, 100, false},
+}
+
+// What to do instead of an option of `maelstrom test`.
+var optionsOfMaelstrom = map[string]string{
+	"-w": "use --workload", "--bin": "name the folder of its source", "--node-count": "use --nodes", "--nemesis": "use --faults",
+	"--rate": notCovered, "--time-limit": notCovered, "--concurrency": notCovered, "--nemesis-interval": notCovered,
+	"--latency": notCovered, "--latency-dist": notCovered, "--topology": notCovered, "--availability": notCovered,
+}
+
+const notCovered = "this command does not cover it"
 
 // The simulator has at most 15 nodes, and one stands for Maelstrom.
 const maelstromNodesMax = 14
@@ -45,6 +64,7 @@ type maelstromOptions struct {
 	solution, workload, faults string
 	nodes                      int
 	prints                     bool
+	arguments                  []string // Of the solution.
 
 	own, others []string // The arguments for this command, and those for seaworthy.
 }
@@ -74,8 +94,8 @@ func runMaelstrom(arguments []string) error {
 }
 
 func parseMaelstromOptions(arguments []string) (o maelstromOptions, err error) {
-	var nodes string
-	values := map[string]*string{"--workload": &o.workload, "--nodes": &nodes, "--faults": &o.faults}
+	var nodes, argument string
+	values := map[string]*string{"--workload": &o.workload, "--nodes": &nodes, "--faults": &o.faults, "--arg": &argument}
 	for i := 0; i < len(arguments); i++ {
 		word := arguments[i]
 		switch name, value, hasValue := strings.Cut(word, "="); {
@@ -88,6 +108,11 @@ func parseMaelstromOptions(arguments []string) (o maelstromOptions, err error) {
 				return o, usageError(name + " needs a value")
 			}
 			*values[name], o.own = value, append(o.own, name, value)
+			if name == "--arg" {
+				o.arguments = append(o.arguments, argument)
+			}
+		case optionsOfMaelstrom[name] != "":
+			return o, usageError(name + " is an option of Maelstrom itself: " + optionsOfMaelstrom[name])
 		case word == "--prints":
 			o.prints, o.own = true, append(o.own, word)
 		case isHelp(word) && o.others == nil:
@@ -118,9 +143,9 @@ func parseMaelstromOptions(arguments []string) (o maelstromOptions, err error) {
 }
 
 func (o maelstromOptions) system(program string) []string {
-	return []string{
+	return slices.Concat([]string{
 		program, "-workload=" + o.workload, "-faults=" + o.faults, fmt.Sprint("-nodes=", o.nodes), fmt.Sprint("-prints=", o.prints),
-	}
+	}, []string{"--"}, o.arguments)
 }
 
 // writeScenarios returns their files.
@@ -130,7 +155,7 @@ func (o maelstromOptions) writeScenarios(cache string) (paths []string, err erro
 		return nil, err
 	}
 	for _, scenario := range maelstromScenarios(o.faults, o.nodes) {
-		text, err := json.MarshalIndent(scenario.json(o.nodes, maelstromWorkloads[o.workload].operations), "", "  ")
+		text, err := json.MarshalIndent(scenario.json(o.nodes, o.workload), "", "  ")
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/build"
@@ -12,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"seaworthy/go/internal/gomod"
 	"seaworthy/go/internal/overlay"
 )
 
@@ -59,7 +61,11 @@ func buildMaelstromSolution(solution, cache string) (string, error) {
 // withMainRenamed returns the changed files. If the solution is a file, the other programs in its folder become empty.
 func withMainRenamed(folder, solution string) (map[string]string, error) {
 	found, err := build.ImportDir(folder, 0)
-	if err != nil {
+	if errors.As(err, new(*build.NoGoError)) || solution != folder && filepath.Ext(solution) != ".go" {
+		return nil, fmt.Errorf("%s has no Go source, and this command runs only solutions in Go: name the folder with the function main. "+
+			"A node in Rust, Python, TypeScript or Java needs an SDK in place of Maelstrom's library: see `%s new --help`",
+			solution, programName())
+	} else if err != nil {
 		return nil, fmt.Errorf("%w; name the folder that has the function main of the solution", err)
 	}
 	files := map[string]string{}
@@ -111,11 +117,31 @@ func writeWorkspaceWithSDK(path, folder string) error {
 	} else if modules == "" {
 		return fmt.Errorf("%s is in no module: run `go mod init solution` and `go mod tidy` there", folder)
 	}
-	version, err := ask("env", "GOVERSION")
+	environment, err := ask("env", "GOVERSION", "GOWORK", "GOMOD")
 	if err != nil {
 		return err
 	}
-	version = version[:strings.IndexAny(version+" ", " -")]
-	text := fmt.Sprintf("go %s\nuse %q\n%s\n", strings.TrimPrefix(version, "go"), os.Getenv("SEAWORTHY_GO_SDK"), modules)
+	lines := strings.Split(environment, "\n")
+	version := lines[0][:strings.IndexAny(lines[0]+" ", " -")]
+	inherited, err := inheritedLines(lines[1], lines[2], path)
+	if err != nil {
+		return err
+	}
+	text := fmt.Sprintf("go %s\nuse %q\n%s\n%s", strings.TrimPrefix(version, "go"), os.Getenv("SEAWORTHY_GO_SDK"), modules, inherited)
 	return os.WriteFile(path, []byte(text), 0o644)
+}
+
+// inheritedLines returns what Go reads only from the user's go.work, or else go.mod, and would ignore under a new go.work.
+func inheritedLines(userWorkspace, userModule, newWorkspace string) (string, error) {
+	if userWorkspace == "" || userWorkspace == "off" {
+		file, err := gomod.Read(userModule)
+		return file.GodebugLines(), err
+	}
+	if sums, err := os.ReadFile(userWorkspace + ".sum"); err == nil {
+		if err := os.WriteFile(newWorkspace+".sum", sums, 0o644); err != nil {
+			return "", err
+		}
+	}
+	file, err := gomod.Read(userWorkspace)
+	return file.GodebugLines() + file.ReplaceLines(), err
 }

@@ -17,6 +17,7 @@ type maelstromScenario struct {
 	phase       time.Duration
 	phases      []jsonObject
 	isLossy     bool
+	hasPeakRate bool
 }
 
 // maelstromScenarios returns the scenarios for a value of --faults.
@@ -24,7 +25,7 @@ func maelstromScenarios(faults string, nodes int) []maelstromScenario {
 	calm := []jsonObject{nil}
 	all := []maelstromScenario{
 		{name: "burst", claim: "Requests overlap.", phase: 100 * time.Millisecond, phases: calm},
-		{name: "calm", claim: "Nothing goes wrong.", phase: 6 * time.Second, phases: calm},
+		{name: "calm", claim: "Nothing goes wrong.", phase: 6 * time.Second, phases: calm, hasPeakRate: true},
 	}
 	if faults != "none" && nodes > 1 {
 		all = append(all, maelstromPartitions(nodes)...)
@@ -71,9 +72,19 @@ func maelstromPartitions(nodes int) []maelstromScenario {
 	}
 }
 
-func (s maelstromScenario) json(nodes, operations int) jsonObject {
+// The requests per second of the challenges of broadcast with partitions.
+const maelstromRate = 10
+
+func (s maelstromScenario) json(nodes int, name string) jsonObject {
+	workload, rate, timeout := maelstromWorkloads[name], maelstromRate, "5s"
+	if s.hasPeakRate {
+		rate = workload.peakRate
+	}
+	if name == "lin-kv" {
+		timeout = "1s"
+	}
 	const setup = 300 * time.Millisecond
-	text := func(duration time.Duration) string { return fmt.Sprint(duration.Milliseconds(), "ms") }
+	text := func(duration time.Duration) string { return fmt.Sprint(duration.Microseconds(), "us") }
 	uniform := func(min, max string) jsonObject { return jsonObject{"uniform": jsonObject{"min": min, "max": max}} }
 	timeline, end, isCut := []jsonObject{}, setup, false
 	for _, action := range s.phases {
@@ -86,7 +97,11 @@ func (s maelstromScenario) json(nodes, operations int) jsonObject {
 		end, isCut = end+s.phase, action != nil
 	}
 	// Each node gets two clients, whose requests can overlap.
-	clients := 2 * nodes
+	clients, operations := 2*nodes, max(workload.operations, rate*int((end-setup)/time.Second))
+	if workload.hasFinalReads {
+		final := jsonObject{"client": clients + 1, "node": 1, "command": jsonObject{"type": "read", "final": true}}
+		timeline = append(timeline, jsonObject{"at": text(end - time.Millisecond), "do": jsonObject{"invoke": final}})
+	}
 	return jsonObject{
 		"name": s.name, "claim": s.claim, "duration": text(end), "timeline": timeline,
 		"cluster": jsonObject{
@@ -94,11 +109,14 @@ func (s maelstromScenario) json(nodes, operations int) jsonObject {
 		},
 		"network": jsonObject{"latency": uniform("100us", "2ms"), "client_latency": uniform("100us", "1ms"), "links": s.links(nodes)},
 		"workload": jsonObject{
-			"clients": clients, "start": text(setup), "attempt_timeout": "1s", "operation_timeout": "3s",
+			"clients": clients, "start": text(setup), "attempt_timeout": timeout, "operation_timeout": "5s",
 			"think_time": uniform("0s", text(2*(end-setup)*time.Duration(clients)/time.Duration(operations))),
 		},
-		"fault_points": []jsonObject{{"name": "yield", "probability": 0.3}, {"name": "stall", "probability": 0.1}},
-		"liveness":     jsonObject{"within": "30s"},
+		"fault_points": []jsonObject{
+			{"name": "yield", "probability": 0.3}, {"name": "stall", "probability": 0.1}, {"name": "preempt", "probability": 0.1},
+			{"name": "map_order"},
+		},
+		"liveness": jsonObject{"within": "30s"},
 	}
 }
 

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"go/version"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -52,12 +54,37 @@ func TestMaelstromSolutions(t *testing.T) {
 		{"unique-ids", "reads after unlock", "burst", "facts_agree.* the owner of the id"},
 		{"unique-ids", "prints", "burst", `stdout has "generated".*main.go:\d+`},
 		{"unique-ids", "wrong type", "burst", "the type must be generate_ok"},
-		{"unique-ids", "other service", "burst", `a message goes to "lin-tso"`},
+		{"unique-ids", "other service", "burst", `a message goes to "lin-tso": this command does not cover`},
+		{"unique-ids", "extra key", "burst", `does not allow the key "node"`},
+		{"unique-ids", "capital keys", "burst", "must have the strings src and dest"},
+		{"unique-ids", "no name", "burst", `has the src ""`},
+		{"unique-ids", "not supported", "burst", "succeeds at least once"},
+		{"unique-ids", "msg_id", "burst", `the owner of the id \[\d+,1\]`},
+		{"unique-ids", "same seed", "burst", "the owner of the id"},
+		{"unique-ids", "needs arguments", "burst --arg serve --arg=--fast", `\["serve" "--fast"\]`},
+		{"g-set", "gossips on read", "burst", `"the final read is right".*lacks the acknowledged element`},
 		{"lin-kv", "sequential store", "burst", "linearizability"},
 		{"lin-kv", "definite error", "burst", "linearizability"},
 	} {
 		t.Run(c.workload+" "+c.bug, func(t *testing.T) {
 			simulate(t, c.workload, c.bug, "sweep "+c.scenario).expect(1, "VIOLATION .*"+c.report)
+		})
+	}
+	t.Run("the go line selects the old timers", func(t *testing.T) {
+		if version.Compare(version.Lang(runtime.Version()), "go1.27") < 0 { // It has removed them.
+			simulate(t, "unique-ids", "old tick", "run burst").expect(1, "the old tick is still there")
+		}
+	})
+	// The runtime and the kit of 0.1.2 have found and shrunk these failures.
+	for _, c := range []struct{ workload, bug, report string }{
+		{"unique-ids", "reads after unlock", "facts_agree"},
+		{"broadcast", "gives up", "convergence"},
+		{"g-counter", "stale read", "convergence"},
+	} {
+		t.Run("a kept scenario of 0.1.2 finds "+c.bug, func(t *testing.T) {
+			kept := absolute(t, "testdata/kept-0.1.2/"+strings.ReplaceAll(c.bug, " ", "-")+".json")
+			simulate(t, c.workload, c.bug, "run "+kept).expect(1, "VIOLATION "+c.report)
+			simulate(t, c.workload, "", "run "+kept).expect(0)
 		})
 	}
 }
@@ -78,16 +105,31 @@ func TestAMaelstromSolutionStaysAsItIs(t *testing.T) {
 	}
 }
 
+func TestAMaelstromSolutionKeepsItsWorkspace(t *testing.T) {
+	folder := folderWith(t, map[string]string{
+		"go.work":      "go 1.24\nuse ./a\nreplace example.com/library => ./b\ngodebug panicnil=1\n",
+		"a/go.mod":     "module a\ngo 1.24\nrequire example.com/library v1.0.0\n",
+		"a/main.go":    "package main\nimport \"example.com/library\"\nfunc main() { panic(library.Recovers()) }",
+		"b/go.mod":     "module example.com/library\ngo 1.24\n",
+		"b/library.go": "package library\nfunc Recovers() (isNil bool) { defer func() { isNil = recover() == nil }(); panic(nil) }",
+	})
+	t.Setenv("GOWORK", "")
+	tool(t, folder, "maelstrom", "a", "--workload=g-set", "run", "calm").expect(1, "panic: true")
+}
+
 func TestWrongOptionsForMaelstromAreNamed(t *testing.T) {
 	for arguments, message := range map[string]string{
-		". --workload kafka":                `the workload "kafka" is not supported; these are: broadcast,`,
-		".":                                 "--workload is missing",
-		". --workload":                      "--workload needs a value",
-		"--workload g-set":                  "the folder of the solution is missing",
-		". --workload g-set --nodes 25":     "from 1 to 14",
-		". --workload g-set --faults crash": "must be none, partitions or network",
-		"missing --workload g-set":          "cannot find the solution",
-		"../../maelstrom --workload g-set":  "has no function main",
+		". --workload kafka":                 `the workload "kafka" is not supported; these are: broadcast,`,
+		".":                                  "--workload is missing",
+		". --workload":                       "--workload needs a value",
+		"--workload g-set":                   "the folder of the solution is missing",
+		". --workload g-set --nodes 25":      "from 1 to 14",
+		". --workload g-set --faults crash":  "must be none, partitions or network",
+		"missing --workload g-set":           "cannot find the solution",
+		"../../maelstrom --workload g-set":   "has no function main",
+		"../../../python --workload g-set":   "runs only solutions in Go",
+		"../../test --workload g-set":        "runs only solutions in Go",
+		". --workload g-set --topology line": "--topology is an option of Maelstrom itself: this command does not cover it",
 	} {
 		tool(t, "", strings.Fields("maelstrom "+arguments)...).expect(2, message)
 	}

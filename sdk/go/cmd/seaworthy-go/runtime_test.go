@@ -83,6 +83,10 @@ func TestRuntime(t *testing.T) {
 			simulate(t, probe, "run", scenario).expect(0)
 		})
 	}
+	t.Run("a scenario that the runtime of 0.1.2 has kept still fails", func(t *testing.T) {
+		simulate(t, "mixed-race", "run", absolute(t, "testdata/kept-0.1.2/mixed-race.json")).
+			expect(1, `\(step 87\).*an update is lost`)
+	})
 	t.Run("shrink names the map whose order matters", func(t *testing.T) {
 		failure := simulate(t, "order-later", "sweep", unspecified, "--max-failures", "1").expect(1).savedFailure()
 		simulate(t, "order-later", "shrink", failure, "--candidates", "150").

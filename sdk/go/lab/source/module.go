@@ -1,7 +1,6 @@
 package source
 
 import (
-	"encoding/json"
 	"fmt"
 	"go/version"
 	"os"
@@ -13,17 +12,13 @@ import (
 	"seaworthy/go/internal/gomod"
 )
 
-// module is the solution's go.mod, if it has one, as `go mod edit -json` prints it.
+// module is the solution's go.mod, if it has one.
 type module struct {
-	Go      string
-	Require []moduleVersion
-	Replace []struct{ Old, New moduleVersion }
+	gomod.File
 
 	sums                      string
 	toolchain, standardFolder string
 }
-
-type moduleVersion struct{ Path, Version string }
 
 func readModule(folder string) (m module, err error) {
 	environment, err := runGo("env", "GOVERSION", "GOROOT")
@@ -39,13 +34,10 @@ func readModule(folder string) (m module, err error) {
 	}
 	sums, _ := os.ReadFile(filepath.Join(folder, "go.sum"))
 	m.sums = string(sums)
-	text, err := runGo("mod", "edit", "-json", filepath.Join(folder, "go.mod"))
-	if err == nil {
-		err = json.Unmarshal(text, &m)
-	}
+	m.File, err = gomod.Read(filepath.Join(folder, "go.mod"))
 	// A module in a local folder is copied like a package of the solution.
 	for _, r := range m.Replace {
-		m.Require = slices.DeleteFunc(m.Require, func(v moduleVersion) bool { return v.Path == r.Old.Path && r.New.Version == "" })
+		m.Require = slices.DeleteFunc(m.Require, func(v gomod.Version) bool { return v.Path == r.Old.Path && r.New.Version == "" })
 	}
 	return m, err
 }
@@ -62,7 +54,7 @@ func runGo(arguments ...string) ([]byte, error) {
 }
 
 func (m module) isLibrary(imported string) bool {
-	return slices.ContainsFunc(m.Require, func(v moduleVersion) bool { return strings.HasPrefix(imported+"/", v.Path+"/") })
+	return slices.ContainsFunc(m.Require, func(v gomod.Version) bool { return strings.HasPrefix(imported+"/", v.Path+"/") })
 }
 
 // addFiles keeps the solution in a module of its own, because its version of Go decides whether the iterations of a loop
@@ -83,6 +75,9 @@ require solution v0.0.0
 replace seaworthy/go => %q
 replace solution => ./solution
 `, newest, sdkFolder)
+	if m.Go != "" && version.Compare("go"+m.Go, m.toolchain) < 0 || m.Godebug != nil {
+		files["go.mod"] += m.GodebugLines()
+	}
 	if usesLibrary {
 		files["go.sum"] = m.sums
 		for _, v := range m.Require {

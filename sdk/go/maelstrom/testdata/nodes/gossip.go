@@ -45,12 +45,18 @@ func gossipedCounts() map[string]int {
 	})
 	go func() {
 		for range time.Tick(2 * time.Second) {
-			for _, to := range node.NodeIDs() {
-				locked(func() { _ = node.Send(to, fields{"type": "gossip", "counts": counts}) }) // Also to itself.
+			if bug != "gossips on read" {
+				gossip(counts)
 			}
 		}
 	}()
 	return counts
+}
+
+func gossip(counts map[string]int) {
+	for _, to := range node.NodeIDs() {
+		locked(func() { _ = node.Send(to, fields{"type": "gossip", "counts": counts}) }) // Also to itself.
+	}
 }
 
 func growingSet() {
@@ -64,6 +70,8 @@ func growingSet() {
 		}
 		if bug == "invents" {
 			elements = append(elements, 1000)
+		} else if bug == "gossips on read" {
+			time.AfterFunc(10*time.Millisecond, func() { gossip(counts) })
 		}
 		reply["value"] = elements
 	})

@@ -6,8 +6,10 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"math/rand"
 	"os"
 	"sync"
+	"time"
 
 	maelstrom "github.com/jepsen-io/maelstrom/demo/go"
 )
@@ -23,6 +25,8 @@ type fields = map[string]any
 type request struct {
 	Message, Element, Delta, Key, Value, From, To int
 
+	MsgID int `json:"msg_id"`
+
 	Topology map[string][]string
 	Counts   map[string]int
 }
@@ -33,6 +37,9 @@ func main() {
 		"broadcast": broadcast, "g-set": growingSet, "g-counter": storedCounter, "pn-counter": gossipedCounter,
 		"unique-ids": uniqueIDs, "lin-kv": registers,
 	}[os.Getenv("SOLUTION")]()
+	if bug == "needs arguments" {
+		log.Panicf("%q", flag.Args())
+	}
 	if err := node.Run(); err != nil {
 		log.Fatal(err)
 	}
@@ -71,7 +78,7 @@ func locked(f func()) {
 
 func uniqueIDs() {
 	count := 0
-	handle("generate", func(_ request, reply fields) error {
+	handle("generate", func(r request, reply fields) error {
 		own := 0
 		locked(func() { count++; own = count })
 		switch bug {
@@ -81,6 +88,25 @@ func uniqueIDs() {
 			fmt.Println("generated")
 		case "wrong type":
 			reply["type"] = "generated"
+		case "extra key":
+			reply["node"] = node.ID()
+		case "capital keys":
+			fmt.Println(`{"Src":"n0","Dest":"c1","body":{}}`)
+		case "no name":
+			fmt.Println(`{"src":"","dest":"n1","body":{}}`)
+		case "not supported":
+			return maelstrom.NewRPCError(maelstrom.NotSupported, "later")
+		case "msg_id":
+			own = r.MsgID
+		case "same seed":
+			rand.Seed(time.Now().Unix())
+			own = rand.Int()
+		case "old tick":
+			timer := time.NewTimer(time.Millisecond)
+			time.Sleep(2 * time.Millisecond)
+			if timer.Reset(time.Hour); len(timer.C) > 0 {
+				panic("the old tick is still there")
+			}
 		case "other service":
 			return node.Send("lin-tso", fields{"type": "ts"})
 		}

@@ -100,7 +100,7 @@ func init() {
 			})
 		}
 	}
-	probes["harmless"], probes["hand-off"] = harmless, handOff
+	probes["harmless"], probes["hand-off"], probes["mixed-race"] = harmless, handOff, mixedRace
 }
 
 //go:linkname fastrand runtime.fastrand
@@ -122,4 +122,29 @@ func handOff(*probe) {
 		mutex.Lock()
 		time.AfterFunc(400*time.Millisecond, mutex.Unlock)
 	}
+}
+
+// mixedRace has the mistake of lockRace, between atomics and ranges whose number depends on the order of a map.
+func mixedRace(p *probe) {
+	p.exchange(func() {
+		if typed.Add(1)%3 != 0 {
+			return
+		}
+		for key := range letters {
+			if concurrent.Store(key, true); key == "a" {
+				break
+			}
+			mutex.Lock()
+			mutex.Unlock()
+		}
+		mutex.Lock()
+		seen := number
+		mutex.Unlock()
+		atomic.AddInt32(&word, 1)
+		mutex.Lock()
+		defer mutex.Unlock()
+		if number++; number != seen+1 {
+			panic("an update is lost")
+		}
+	})
 }
