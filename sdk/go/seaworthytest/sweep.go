@@ -3,6 +3,7 @@ package seaworthytest
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -35,17 +36,38 @@ type Options struct {
 }
 
 // Sweep runs `seaworthy sweep`, and fails the test with the first report. The commands in that report work in the root
-// of the module, and use the source as it is then. A sweep without a verdict fails the test too.
+// of the module, and use the source as it is then. A sweep without a verdict fails the test too. So does
+// one that is still running just before the deadline of `go test -timeout`, which ends it.
 //
 // The program is that of the variable SEAWORTHY, or else seaworthy on the path. `go test` never caches the result.
 func Sweep(t testing.TB, options Options) {
 	t.Helper()
-	if err := sweep(options); err != nil {
+	ctx := t.Context()
+	if test, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
+		// At the deadline, the test's process panics, and would leave the simulator running.
+		if deadline, ok := test.Deadline(); ok {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithDeadline(ctx, deadline.Add(-min(2*timeToStop, time.Until(deadline)/4)))
+			defer cancel()
+		}
+	}
+	if err := sweep(ctx, options); err != nil {
 		t.Fatalf("\n%v", err)
 	}
 }
 
-func sweep(options Options) error {
+// The time from the interrupt of a command to its kill.
+const timeToStop = time.Second
+
+// commandIn returns a command that is interrupted when the context ends, so that it can end the processes that it has started.
+func commandIn(ctx context.Context, folder, program string, arguments ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, program, arguments...)
+	command.Dir, command.WaitDelay = folder, timeToStop
+	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
+	return command
+}
+
+func sweep(ctx context.Context, options Options) error {
 	program, err := findProgram()
 	if err != nil {
 		return err
@@ -57,25 +79,26 @@ func sweep(options Options) error {
 	if err := preventCaching(root); err != nil {
 		return err
 	}
-	system, err := options.system(program, root)
+	system, err := options.system(ctx, program, root)
 	if err != nil {
 		return err
 	}
-	command := exec.Command(program, append([]string{"--system", shell.Line(system)}, options.arguments(root)...)...)
-	command.Dir = root
+	command := commandIn(ctx, root, program, append([]string{"--system", shell.Line(system)}, options.arguments(root)...)...)
 	command.Env = append(command.Environ(), "SEAWORTHY_COMMAND="+shell.Line([]string{program}))
 	report, err := command.CombinedOutput()
-	switch command.ProcessState.ExitCode() {
-	case 0:
-		return nil
-	case 1, 5: // A violation, or two runs of one seed that differ.
+	switch code := command.ProcessState.ExitCode(); {
+	case code == 1 || code == 5: // A violation, or two runs of one seed that differ.
 		return errors.New(string(report))
+	case ctx.Err() != nil:
+		return fmt.Errorf("the sweep was stopped before the deadline of the test; raise `go test -timeout`, or sweep less:\n%s", report)
+	case code == 0:
+		return nil
 	}
 	return fmt.Errorf("%s has ended without a verdict (%w):\n%s", shell.Line(command.Args), err, report)
 }
 
 // system returns the command of the system. That is `go run`, because a built program would be outdated after a fix.
-func (o Options) system(program, root string) ([]string, error) {
+func (o Options) system(ctx context.Context, program, root string) ([]string, error) {
 	if len(o.Command) > 0 {
 		if o.Package != "" {
 			return nil, errors.New("set either Package or Command")
@@ -84,12 +107,11 @@ func (o Options) system(program, root string) ([]string, error) {
 	}
 	target := fromRoot(root, cmp.Or(o.Package, "."))
 	// This fills the build cache, so that compiling does not count as a node that hangs.
-	build := exec.Command("go", "run", "-exec", "true", target)
+	build := commandIn(ctx, root, "go", "run", "-exec", "true", target)
 	run := []string{"go", "run", target}
 	if needsDeterministicRuntime(root, target) {
-		build, run = exec.Command(program, "go", "build", "-o", os.DevNull, target), append([]string{program}, run...)
+		build, run = commandIn(ctx, root, program, "go", "build", "-o", os.DevNull, target), append([]string{program}, run...)
 	}
-	build.Dir = root
 	if text, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("cannot build the package %s (%w):\n%s", target, err, text)
 	}

@@ -1,9 +1,13 @@
 package seaworthytest
 
 import (
+	"fmt"
 	"os"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"seaworthy/go/internal/shell"
 )
@@ -26,7 +30,7 @@ func TestNoVerdictIsAFailure(t *testing.T) {
 	t.Chdir(t.TempDir())
 	expect := func(options Options, want string) {
 		t.Helper()
-		if err := sweep(options); err == nil || !strings.Contains(err.Error(), want) {
+		if err := sweep(t.Context(), options); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}
@@ -37,4 +41,38 @@ func TestNoVerdictIsAFailure(t *testing.T) {
 	expect(Options{Command: []string{"true", "it's"}}, "has ended without a verdict")
 	t.Setenv("SEAWORTHY", "./missing")
 	expect(Options{}, "names ./missing, which is no program")
+}
+
+// hurriedTest has a deadline, and records its failure.
+type hurriedTest struct {
+	testing.TB
+	deadline time.Time
+	failure  string
+}
+
+func (t *hurriedTest) Deadline() (time.Time, bool) { return t.deadline, true }
+
+func (t *hurriedTest) Fatalf(format string, arguments ...any) {
+	t.failure = fmt.Sprintf(format, arguments...)
+}
+
+func TestTheDeadlineEndsASweepAndFailsTheTest(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"go.mod": "module empty",
+		// An interrupted sweep without a failure may end with 0.
+		"endless": "#!/bin/sh\ntrap 'exit 0' INT\necho $$ >pid\nwhile sleep 0.05; do :; done",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o777); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("SEAWORTHY", "./endless")
+	test := &hurriedTest{TB: t, deadline: time.Now().Add(2 * time.Second)}
+	Sweep(test, Options{Command: []string{"node"}})
+	text, _ := os.ReadFile("pid")
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if !strings.Contains(test.failure, "before the deadline of the test") || err != nil || syscall.Kill(pid, 0) == nil {
+		t.Errorf("the failure is %q, and the process %q may live on", test.failure, text)
+	}
 }
