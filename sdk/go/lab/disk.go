@@ -94,7 +94,7 @@ func commonEnds(a, b string) (start, end int) {
 const stateBytesShown = 400
 
 func (d *disk) describe() string {
-	state := codec.AppendShortened(make([]byte, 0, 128), strings.TrimSuffix(d.state, " "))
+	state := codec.AppendShortened(make([]byte, 0, 128), strings.TrimSuffix(codec.WithoutTags(d.state), " "))
 	if len(state) > stateBytesShown {
 		state = append(append(state[:stateBytesShown/8], "..."...), state[len(state)-stateBytesShown/4:]...)
 	}

@@ -8,25 +8,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"reflect"
 
 	"seaworthy/go/deterministic"
 	"seaworthy/go/lab/settings"
 	"seaworthy/go/seaworthy"
 )
-
-// Solution is the student's code.
-type Solution struct {
-	// Make is raft.Make.
-	Make any
-	// NewPersister returns the third argument of Make. It calls save with its whole content after each change.
-	NewPersister func(state, snapshot []byte, save func(state, snapshot []byte)) any
-}
-
-type raft interface {
-	Start(command any) (index, term int, isLeader bool)
-	GetState() (term int, isLeader bool)
-}
 
 // Main serves the simulator with the settings in its argument. Without one, it prints what it measures of the solution.
 func Main(solution Solution) {
@@ -93,39 +79,4 @@ func declare(s settings.Settings) seaworthy.System {
 		system.ClusterSizes = []int{3, 5, 7}
 	}
 	return system
-}
-
-func (s Solution) check() error {
-	t := reflect.TypeOf(s.Make)
-	if t.NumIn() != 4 || t.In(0) != reflect.TypeFor[[]*ClientEnd]() || t.In(3).Kind() != reflect.Chan ||
-		t.NumOut() != 1 || !t.Out(0).Implements(reflect.TypeFor[raft]()) {
-		return fmt.Errorf("the lab has Make(peers, me, persister, applyCh), whose result has Start and GetState, but here Make is %v", t)
-	}
-	for _, name := range []string{"CommandValid", "Command", "CommandIndex"} {
-		if !s.applyMsgHas(name) {
-			return fmt.Errorf("ApplyMsg lacks the field %s, which the lab has since 2018", name)
-		}
-	}
-	return nil
-}
-
-func (s Solution) applyMsgType() reflect.Type { return reflect.TypeOf(s.Make).In(3).Elem() }
-
-func (s Solution) applyMsgHas(field string) (has bool) {
-	if s.applyMsgType().Kind() == reflect.Struct {
-		_, has = s.applyMsgType().FieldByName(field)
-	}
-	return has
-}
-
-// start calls Make. One goroutine passes each message of applyCh to apply.
-func (s Solution) start(peers []*ClientEnd, me int, persister any, apply func(reflect.Value)) raft {
-	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, s.applyMsgType()), 0)
-	go func() {
-		for message, ok := applyCh.Recv(); ok; message, ok = applyCh.Recv() {
-			apply(message)
-		}
-	}()
-	arguments := []reflect.Value{reflect.ValueOf(peers), reflect.ValueOf(me), reflect.ValueOf(persister), applyCh}
-	return reflect.ValueOf(s.Make).Call(arguments)[0].Interface().(raft)
 }

@@ -3,9 +3,11 @@ package lab
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"seaworthy/go/deterministic"
+	"seaworthy/go/lab/codec"
 	"seaworthy/go/lab/settings"
 )
 
@@ -18,15 +20,28 @@ const roundTripsPerElection = 2
 type observations struct {
 	settings.Measured
 	heartbeats, elections []time.Duration
+	raftType              reflect.Type
 }
 
-func measure(solution Solution) settings.Measured {
+func measure(solution Solution) settings.Findings {
 	var o observations
+	o.measure(solution)
+	// No trial sends a snapshot.
+	var sent []reflect.Type
+	for i := 0; o.raftType != nil && i < o.raftType.NumMethod(); i++ {
+		if method := o.raftType.Method(i); isHandler(method) && strings.Contains(method.Name, "Snapshot") {
+			sent = append(sent, method.Type.In(1), method.Type.In(2))
+		}
+	}
+	return settings.Findings{Measured: o.Measured, LostFields: slices.Sorted(slices.Values(codec.LostFields(sent...)))}
+}
+
+func (o *observations) measure(solution Solution) {
 	for seed := range uint64(trials) {
-		completes(seed, func() { (&trial{observations: &o, roundTrip: time.Millisecond}).observe(solution) })
+		completes(seed, func() { (&trial{observations: o, roundTrip: time.Millisecond}).observe(solution) })
 	}
 	if len(o.heartbeats) == 0 || len(o.elections) == 0 {
-		return o.Measured
+		return
 	}
 	// Round numbers stay the same after most changes of the code.
 	const grain = 50 * time.Millisecond
@@ -36,7 +51,7 @@ func measure(solution Solution) settings.Measured {
 	o.Heartbeat = max(o.heartbeats[len(o.heartbeats)/2].Round(grain/10), grain/10)
 	o.Heartbeat = min(o.Heartbeat, o.ElectionMin-grain/10)
 	for halvings := range 4 {
-		t := trial{observations: &o, roundTrip: o.ElectionMin / roundTripsPerElection >> halvings}
+		t := trial{observations: o, roundTrip: o.ElectionMin / roundTripsPerElection >> halvings}
 		if completes(0, func() { t.commit(solution) }) {
 			if halvings > 0 {
 				o.RoundTripMax = t.roundTrip
@@ -44,7 +59,6 @@ func measure(solution Solution) settings.Measured {
 			break
 		}
 	}
-	return o.Measured
 }
 
 // completes reports whether a function returns within half a minute of virtual time.
@@ -64,7 +78,7 @@ func completes(seed uint64, f func()) (isDone bool) {
 
 type trial struct {
 	*observations
-	rafts      [3]raft
+	rafts      [3]*raft
 	leader     int
 	roundTrip  time.Duration
 	applied    int
@@ -76,11 +90,9 @@ type trial struct {
 
 func (t *trial) start(solution Solution) {
 	for me := range t.rafts {
-		peers := clientEnds(len(t.rafts), func(to int, method, arguments string) (string, bool) {
-			return t.call(me, to, method, arguments)
-		})
+		peers := clientEnds(len(t.rafts), trialPeer{t, me})
 		persister := solution.NewPersister(nil, nil, func(_, _ []byte) { t.Persists = true })
-		t.rafts[me] = solution.start(peers, me, persister, func(reflect.Value) { t.applied++ })
+		t.rafts[me] = solution.start(peers, me, persister, applier{apply: func(reflect.Value) { t.applied++ }})
 		time.Sleep(3 * time.Millisecond)
 	}
 }
@@ -95,9 +107,9 @@ func (t *trial) commit(solution Solution) {
 
 func (t *trial) observe(solution Solution) {
 	t.start(solution)
-	_, t.HasSnapshots = t.rafts[0].(snapshotter)
-	t.HasSnapshots = t.HasSnapshots && solution.applyMsgHas("SnapshotValid")
-	isLeader := func(rf raft) bool {
+	t.raftType = t.rafts[0].receiver()
+	t.HasSnapshots = t.rafts[0].Snapshot != nil && solution.applyMsgHas("SnapshotValid")
+	isLeader := func(rf *raft) bool {
 		_, leads := rf.GetState()
 		return leads
 	}
@@ -110,7 +122,16 @@ func (t *trial) observe(solution Solution) {
 	}
 }
 
-func (t *trial) call(from, to int, method, arguments string) (reply string, ok bool) {
+// trialPeer is the network of one peer.
+type trialPeer struct {
+	*trial
+	me int
+}
+
+func (t trialPeer) receiver() reflect.Type { return t.rafts[t.me].receiver() }
+
+func (t trialPeer) call(to int, method, arguments string) (reply string, ok bool) {
+	from := t.me
 	if t.isCut && !t.campaigned[from] && !t.lastHeard[from].IsZero() {
 		t.campaigned[from], t.elections = true, append(t.elections, time.Since(t.lastHeard[from]))
 	}
@@ -123,5 +144,5 @@ func (t *trial) call(from, to int, method, arguments string) (reply string, ok b
 	}
 	t.lastHeard[to] = time.Now()
 	time.Sleep(t.roundTrip)
-	return handle(t.rafts[to], method, arguments), true
+	return t.rafts[to].handle(method, arguments), true
 }

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"encoding/binary"
+	"reflect"
 	"time"
 
 	"seaworthy/go/lab/codec"
@@ -54,7 +55,7 @@ func split(message seaworthy.Message) (h header, body string) {
 func (s *server) call(to int, method, arguments string) (reply string, ok bool) {
 	if s.ids[to] == s.node.ID {
 		<-s.made
-		return handle(s.raft, method, arguments), true
+		return s.raft.handle(method, arguments), true
 	}
 	s.lastCall++
 	h, replies := header{call: s.lastCall, sentAt: s.node.Now()}, make(chan string, 1)
@@ -74,6 +75,8 @@ func (s *server) call(to int, method, arguments string) (reply string, ok bool) 
 		return "", false
 	}
 }
+
+func (s *server) receiver() reflect.Type { return s.raft.receiver() }
 
 // send shows a reply with the arguments that it answers, because many bugs come from a reply to an old call.
 func (s *server) send(to uint64, kind string, h header, body, answered string) {
@@ -110,5 +113,5 @@ func (s *server) OnMessage(message seaworthy.Message) {
 	if h.leaderTerm > 0 && s.term <= h.leaderTerm {
 		s.heardLeader(message.From, h)
 	}
-	s.send(message.From, message.Kind+"Reply", header{call: h.call, isReply: true}, handle(s.raft, message.Kind, body), body)
+	s.send(message.From, message.Kind+"Reply", header{call: h.call, isReply: true}, s.raft.handle(message.Kind, body), body)
 }

@@ -10,21 +10,41 @@ import (
 
 // ClientEnd stands in for that of the course's labrpc.
 type ClientEnd struct {
-	to   int
-	call func(to int, method, arguments string) (reply string, ok bool)
+	to      int
+	network network
 }
 
-func clientEnds(count int, call func(to int, method, arguments string) (string, bool)) []*ClientEnd {
+type network interface {
+	call(to int, method, arguments string) (reply string, ok bool)
+	// receiver returns the type of the peers, or nil until Make has returned.
+	receiver() reflect.Type
+}
+
+func clientEnds(count int, network network) []*ClientEnd {
 	ends := make([]*ClientEnd, count)
 	for to := range ends {
-		ends[to] = &ClientEnd{to, call}
+		ends[to] = &ClientEnd{to, network}
 	}
 	return ends
 }
 
 // Call returns false if no reply has come in time. The method is named like "Raft.AppendEntries".
 func (e *ClientEnd) Call(method string, arguments, reply any) bool {
-	text, ok := e.call(e.to, method[strings.LastIndexByte(method, '.')+1:], encode(reflect.ValueOf(arguments)))
+	service, name, _ := strings.Cut(method, ".")
+	text, ok := e.network.call(e.to, name, encode(reflect.ValueOf(arguments)))
+	// The text has no types, so the caller checks what labrpc does.
+	if receiver := e.network.receiver(); ok && receiver != nil {
+		handler := handlerOf(receiver, name).Type
+		if receiver.Kind() == reflect.Pointer {
+			receiver = receiver.Elem()
+		}
+		if service != receiver.Name() {
+			panic(fmt.Sprintf("labrpc: there is no service %q: call \"%s.%s\"", service, receiver.Name(), name))
+		} else if !reflect.TypeOf(arguments).AssignableTo(handler.In(1)) {
+			panic(fmt.Sprintf("labrpc: %s takes a %v, but Call has got a %T", method, handler.In(1), arguments))
+		}
+		check(codec.CheckTarget(handler.In(2), reflect.TypeOf(reply)))
+	}
 	if ok {
 		check(codec.Parse(text, reflect.ValueOf(reply)))
 	}
@@ -33,20 +53,36 @@ func (e *ClientEnd) Call(method string, arguments, reply any) bool {
 
 var handlers = map[string]reflect.Method{}
 
-// handle calls the handler of an RPC.
-func handle(rf raft, name, arguments string) (reply string) {
+func handlerOf(receiver reflect.Type, name string) reflect.Method {
 	method, ok := handlers[name]
 	if !ok {
-		method, ok = reflect.TypeOf(rf).MethodByName(name)
-		if !ok || method.Type.NumIn() != 3 || method.Type.In(2).Kind() != reflect.Pointer {
-			panic(fmt.Sprintf("labrpc: %T has no exported method %s(args, *reply)", rf, name))
+		if method, ok = receiver.MethodByName(name); !ok || !isHandler(method) {
+			panic(fmt.Sprintf("labrpc: %v has no exported method %s(args, *reply) without results", receiver, name))
 		}
 		handlers[name] = method
 	}
+	return method
+}
+
+func isHandler(method reflect.Method) bool {
+	return method.Type.NumIn() == 3 && method.Type.In(2).Kind() == reflect.Pointer && method.Type.NumOut() == 0
+}
+
+// handle calls the handler of an RPC.
+func (rf *raft) handle(name, arguments string) (reply string) {
+	method := handlerOf(rf.value.Type(), name)
 	in, out := reflect.New(method.Type.In(1)), reflect.New(method.Type.In(2).Elem())
 	check(codec.Parse(arguments, in))
-	method.Func.Call([]reflect.Value{reflect.ValueOf(rf), in.Elem(), out})
+	method.Func.Call([]reflect.Value{rf.value, in.Elem(), out})
 	return encode(out)
+}
+
+// receiver implements a part of network.
+func (rf *raft) receiver() reflect.Type {
+	if rf == nil {
+		return nil
+	}
+	return rf.value.Type()
 }
 
 func encode(value reflect.Value) string {

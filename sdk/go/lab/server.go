@@ -23,7 +23,7 @@ type server struct {
 	node     *seaworthy.Node
 	settings *settings.Settings
 	ids      []uint64 // By the index in peers.
-	raft     raft
+	raft     *raft
 	made     chan struct{} // Is closed when Make has returned.
 	buffer   []byte
 
@@ -61,7 +61,11 @@ func newServer(node *seaworthy.Node, start seaworthy.Start, solution Solution, s
 		disk.save(state, snapshot)
 		s.mayHaveChanged = true
 	})
-	s.raft = solution.start(clientEnds(len(s.ids), s.call), me, persister, s.onApplyMsg)
+	reader := applier{apply: s.onApplyMsg}
+	if settings.AppliesAfterMake {
+		reader.made = s.made
+	}
+	s.raft = solution.start(clientEnds(len(s.ids), s), me, persister, reader)
 	close(s.made)
 	return s
 }

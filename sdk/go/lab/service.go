@@ -14,15 +14,6 @@ import (
 
 const snapshotInstalled = "snapshot installed"
 
-type snapshotter interface {
-	Snapshot(index int, snapshot []byte)
-}
-
-// The labs of 2021 and 2022 have this method.
-type conditionalInstaller interface {
-	CondInstallSnapshot(term, index int, snapshot []byte) bool
-}
-
 // service is what uses the Raft, like the course's tester. A command is "a=5#7" or "a?#7", with the token of its request.
 type service struct {
 	applied         int
@@ -120,7 +111,7 @@ func (s *server) apply(index int, value any) {
 	if s.snapshotEvery > 0 && (index+1)%s.snapshotEvery == 0 {
 		<-s.made
 		s.node.Note("Snapshot(" + strconv.Itoa(index) + ")")
-		s.raft.(snapshotter).Snapshot(index, s.snapshot())
+		s.raft.Snapshot(index, s.snapshot())
 	}
 }
 
@@ -150,7 +141,7 @@ func (s *server) execute(command string) {
 func (s *server) install(term, index int, snapshot []byte) {
 	s.node.Note(fmt.Sprintf("applyCh has a snapshot with SnapshotIndex %d, after index %d", index, s.applied))
 	<-s.made
-	if rf, ok := s.raft.(conditionalInstaller); ok && !s.settings.NoCondInstall && !rf.CondInstallSnapshot(term, index, snapshot) {
+	if accepts := s.raft.CondInstallSnapshot; accepts != nil && !s.settings.NoCondInstall && !accepts(term, index, snapshot) {
 		s.node.Note("CondInstallSnapshot returns false")
 		return
 	}

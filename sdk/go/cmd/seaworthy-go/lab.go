@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,7 +66,7 @@ func labFlags(s *settings.Settings) *flag.FlagSet {
 	flags.Func("part", "", func(text string) error {
 		// The Raft lab has the number 2 or 3.
 		if s.Part = strings.ToUpper(strings.TrimLeft(text, "23")); len(s.Part) != 1 || !strings.Contains("ABCD", s.Part) {
-			return errors.New("expected A, B, C or D")
+			return errors.New("expected A, B, C or D; " + source.OnlyRaft)
 		}
 		return nil
 	})
@@ -128,6 +129,8 @@ func withDefaultSweep(arguments []string) []string {
 	return append(sweep, arguments...)
 }
 
+var partWithNumber = regexp.MustCompile(`--part[ =]3(\w)`)
+
 func runLab(arguments []string) error {
 	var s settings.Settings
 	options, arguments, err := takeOptions(labFlags(&s), arguments)
@@ -146,6 +149,9 @@ func runLab(arguments []string) error {
 	program, copied, err := buildSolution(folder)
 	if err != nil {
 		return err
+	}
+	if part := partWithNumber.FindStringSubmatch(strings.Join(options, " ")); part != nil && copied.IsLab2 {
+		return fmt.Errorf("in your course, Raft is lab 2, and 3%s is a part of kvraft: %s", part[1], source.OnlyRaft)
 	}
 	if err := completeSettings(&s, program, copied); err != nil {
 		return err
@@ -203,7 +209,7 @@ func buildSolution(folder string) (program string, copied *source.Copy, err erro
 
 // completeSettings adds what the options have left open.
 func completeSettings(s *settings.Settings, program string, copied *source.Copy) error {
-	var measured settings.Measured
+	var measured settings.Findings
 	output, err := exec.Command(program).Output()
 	if exit := new(exec.ExitError); errors.As(err, &exit) {
 		return fmt.Errorf("cannot run the solution: %s", strings.TrimSpace(string(exit.Stderr)))
@@ -211,6 +217,10 @@ func completeSettings(s *settings.Settings, program string, copied *source.Copy)
 		return fmt.Errorf("measuring the solution: %w", err)
 	}
 	s.IsOldTester, s.NoCondInstall = copied.IsOldTester, copied.TesterLacksCondInstall
+	s.AppliesAfterMake = copied.TesterAppliesAfterMake
+	if len(measured.LostFields) > 0 {
+		fmt.Fprintln(os.Stderr, "warning: labgob loses lower-case fields in calls and in the persister:", strings.Join(measured.LostFields, ", "))
+	}
 	switch {
 	case s.Part == "D" && !measured.HasSnapshots:
 		return errors.New("part D needs the method Snapshot(index, snapshot), and SnapshotValid in ApplyMsg")
@@ -223,7 +233,7 @@ func completeSettings(s *settings.Settings, program string, copied *source.Copy)
 		fmt.Fprintln(os.Stderr, "warning: an election saves nothing to the persister; if part C is not done, add --part B")
 	}
 	if s.Heartbeat == 0 {
-		s.Measured = measured
+		s.Measured = measured.Measured
 	}
 	if s.Heartbeat == 0 {
 		fmt.Fprintln(os.Stderr, "warning: the timeouts are guessed, because elections do not work even without faults")

@@ -55,6 +55,10 @@ func TestLabWithShim(t *testing.T) {
 			lab(t, "--snapshot-every", "2", "sweep", scenario, "--seeds", seeds, "--max-failures", "1").expect(1, report)
 		})
 	}
+	t.Run("a scenario that the kit of 0.1.2 has kept still fails", func(t *testing.T) {
+		t.Setenv("SHIM_BUG", "goroutine_per_message")
+		lab(t, "run", absolute(t, "testdata/kept-0.1.2/goroutine-per-message.json")).expect(1, `VIOLATION "applyCh is in order"`)
+	})
 	t.Run("from a failure to a kept scenario", func(t *testing.T) {
 		t.Setenv("SHIM_BUG", "even_cluster")
 		sweep := []string{"sweep", "leader-changes", "--seeds", "20", "--max-failures", "1"}
@@ -105,7 +109,7 @@ func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan 
 	}
 	logFile.WriteString(time.Now().String())
 	go func() {
-		for time.Now().Second() < 2 {
+		for end := time.Now().Add(time.Second); time.Now().Before(end); {
 			time.Sleep(1)
 		}
 	}()
@@ -147,6 +151,86 @@ func TestLabLayouts(t *testing.T) {
 			}
 		})
 	}
+}
+
+// It is no Raft. The variable PROBE selects something that the course's tester refuses.
+const testerProbe = `package raft
+
+import (
+	"os"
+	"time"
+	"labrpc"
+)
+
+type (
+	Command any
+	Bytes []byte
+	Raft struct{}
+	Args struct{ Term, vote int }
+	ApplyMsg struct {
+		CommandValid, SnapshotValid bool
+		CommandIndex int
+		Command Command
+	}
+)
+
+func (*Raft) GetState() (int, bool)          { return 0, false }
+func (*Raft) Start(c Command) (int, int, bool) { panic(c) }
+func (*Raft) Snapshot(int, Bytes) {}
+func (*Raft) Vote(*Args, *Args) {}
+func (*Raft) Ask(*Args, *Args) error { return nil }
+
+func Make(peers []*labrpc.ClientEnd, me int, _ *Persister, applyCh chan ApplyMsg) *Raft {
+	probe, peer := os.Getenv("PROBE"), peers[(me+1)%len(peers)]
+	if probe == "send in Make" {
+		applyCh <- ApplyMsg{}
+	}
+	time.AfterFunc(10*time.Millisecond, func() {
+		switch probe {
+		case "service":
+			peer.Call("raft.Vote", &Args{}, &Args{})
+		case "result":
+			peer.Call("Raft.Ask", &Args{}, &Args{})
+		case "value":
+			peer.Call("Raft.Vote", Args{}, &Args{})
+		case "reply":
+			peer.Call("Raft.Vote", &Args{}, &struct{ Term uint }{})
+		default:
+			peer.Call("Raft.Vote", &Args{}, &Args{})
+		}
+	})
+	return &Raft{}
+}
+`
+
+func TestLabRefusesWhatTheTesterDoes(t *testing.T) {
+	const makes, applies = "rf := Make(ends, i, saved, applyCh)\n", "go applier(i, applyCh)\n"
+	tester := func(body string) string {
+		return "package raft\nimport \"testing\"\nfunc TestInitialElection2A(*testing.T) {\n" + body + "}"
+	}
+	folder := folderWith(t, map[string]string{
+		"raft/raft.go": testerProbe, "raft/test_test.go": tester(makes + applies), "kvraft/server.go": "package kvraft",
+		"calm.json": `{"name": "calm", "claim": "It runs.", "duration": "2s", "workload": {"start": "1500ms"}}`,
+	})
+	for probe, report := range map[string]string{
+		"":             `lower-case fields.*Args.vote.*up to part D.*panic: [a-c][=?]`,
+		"send in Make": "Make waits for a send on applyCh",
+		"service":      `no service "raft": call "Raft.Vote"`,
+		"result":       "no exported method Ask",
+		"value":        `takes a \*raft.Args, but Call has got a raft.Args`,
+		"reply":        "cannot decode a raft.Args into a struct",
+	} {
+		t.Setenv("PROBE", probe)
+		tool(t, folder, "lab", ".", "run", "calm.json").expect(1, report)
+	}
+	tool(t, folder, "lab", ".", "--part", "3A").expect(2, "3A is a part of kvraft: this command tests only the Raft lab")
+	tool(t, folder, "lab", "kvraft").expect(2, "tests only the Raft lab, and not .*kvraft")
+
+	if err := os.WriteFile(filepath.Join(folder, "raft/test_test.go"), []byte(tester(applies+makes)), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PROBE", "send in Make")
+	tool(t, folder, "lab", ".", "run", "calm.json").expect(1, "panic: [a-c][=?]")
 }
 
 func TestLabExplainsWrongInput(t *testing.T) {

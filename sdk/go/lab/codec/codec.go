@@ -10,9 +10,10 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"strings"
 )
 
-// Encoder writes values, each with a space after it.
+// Encoder writes values, each with the tag of its type and a space after it.
 type Encoder struct{ writer io.Writer }
 
 // NewEncoder is gob.NewEncoder.
@@ -29,7 +30,7 @@ func (e *Encoder) EncodeValue(value reflect.Value) error {
 	spareBuffer = nil // The writer may block.
 	buffer, err := Append(buffer, value)
 	if err == nil {
-		_, err = e.writer.Write(append(buffer, ' '))
+		_, err = e.writer.Write(append(append(append(buffer, tagStart...), tagOf(value.Type())...), ' '))
 	}
 	spareBuffer = buffer
 	return err
@@ -61,6 +62,13 @@ func (d *Decoder) DecodeValue(target reflect.Value) error {
 	if text, d.rest = cut(d.rest); !target.IsValid() {
 		return nil
 	}
+	// The kit's own snapshots have no tags.
+	text, tag, _ := strings.Cut(text, tagStart)
+	if sent := typesByTag[tag]; sent != nil {
+		if err := CheckTarget(sent, target.Type()); err != nil {
+			return err
+		}
+	}
 	return Parse(text, target)
 }
 
@@ -72,7 +80,8 @@ var (
 
 func init() {
 	for _, value := range []any{
-		false, "", 0, int8(0), int16(0), int32(0), int64(0), uint(0), uint8(0), uint16(0), uint32(0), uint64(0), float32(0), 0.0,
+		false, "", 0, int8(0), int16(0), int32(0), int64(0), uint(0), uint8(0), uint16(0), uint32(0), uint64(0), uintptr(0),
+		float32(0), 0.0, complex64(0), 0i,
 	} {
 		Register(value)
 		Register(reflect.Zero(reflect.SliceOf(reflect.TypeOf(value))).Interface())
@@ -110,40 +119,4 @@ func catch(err *error) {
 	default:
 		panic(cause)
 	}
-}
-
-// A shape is what the codec needs to know of a struct.
-type shape struct {
-	fields []field
-	// The names of its own methods for this job, if it has any.
-	encoder, decoder string
-}
-
-type field struct {
-	name  string
-	index int
-}
-
-var shapes = map[reflect.Type]*shape{}
-
-func shapeOf(t reflect.Type) *shape {
-	if s := shapes[t]; s != nil {
-		return s
-	}
-	s := &shape{}
-	for i := range t.NumField() {
-		if f := t.Field(i); f.IsExported() && f.Type.Kind() != reflect.Chan && f.Type.Kind() != reflect.Func {
-			s.fields = append(s.fields, field{f.Name, i})
-		}
-	}
-	for _, names := range [][2]string{{"MarshalBinary", "UnmarshalBinary"}, {"GobEncode", "GobDecode"}} {
-		if _, ok := reflect.PointerTo(t).MethodByName(names[0]); ok {
-			s.encoder, s.decoder = names[0], names[1]
-		}
-	}
-	if len(s.fields) == 0 && t.NumField() > 0 && s.encoder == "" {
-		fail("type %v has no exported fields", t)
-	}
-	shapes[t] = s
-	return s
 }

@@ -19,6 +19,10 @@ func Parse(text string, pointer reflect.Value) (err error) {
 
 func parse(text string, v reflect.Value) {
 	switch kind := v.Kind(); {
+	case ownMethods(v.Type()) != nil:
+		data := reflect.ValueOf([]byte(Unescape(inside(text, "`", "`", v))))
+		decode := v.Addr().MethodByName(ownMethods(v.Type()).decoder)
+		expect(decode.IsValid() && decode.Call([]reflect.Value{data})[0].IsNil(), text, v)
 	case v.CanInt():
 		number, err := strconv.ParseInt(text, 10, v.Type().Bits())
 		expect(err == nil, text, v)
@@ -29,8 +33,12 @@ func parse(text string, v reflect.Value) {
 		v.SetUint(number)
 	case v.CanFloat():
 		number, err := strconv.ParseFloat(text, 64)
-		expect(err == nil, text, v)
+		expect(err == nil && !v.OverflowFloat(number), text, v)
 		v.SetFloat(number)
+	case v.CanComplex():
+		number, err := strconv.ParseComplex(text, 128)
+		expect(err == nil && !v.OverflowComplex(number), text, v)
+		v.SetComplex(number)
 	case kind == reflect.Bool:
 		expect(text == "true" || text == "false", text, v)
 		v.SetBool(text == "true")
@@ -45,7 +53,7 @@ func parse(text string, v reflect.Value) {
 		parseStruct(text, v)
 	case kind == reflect.Interface:
 		parseInterface(text, v)
-	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+	case isBytes(v.Type()):
 		v.SetBytes(append(v.Bytes()[:0], Unescape(inside(text, "`", "`", v))...))
 	case kind == reflect.Slice || kind == reflect.Array:
 		parseList(text, v)
@@ -68,19 +76,18 @@ func inside(text, opening, closing string, v reflect.Value) string {
 
 func parseStruct(text string, v reflect.Value) {
 	s := shapeOf(v.Type())
-	if s.decoder != "" {
-		data := reflect.ValueOf([]byte(Unescape(inside(text, "`", "`", v))))
-		expect(v.Addr().MethodByName(s.decoder).Call([]reflect.Value{data})[0].IsNil(), text, v)
-		return
-	}
 	for rest := inside(text, "{", "}", v); rest != ""; {
 		var name, value string
 		name, rest, _ = strings.Cut(rest, ":")
 		switch value, rest = cut(rest); value {
-		case "0", "false", "nil", "''", "``", "[]":
+		case "0", "-0", "(0+0i)", "false", "nil", "''", "``", "[]":
 		default:
 			if i := slices.IndexFunc(s.fields, func(f field) bool { return f.name == name }); i >= 0 {
 				parse(value, v.Field(s.fields[i].index))
+			} else if embedded, ok := v.Type().FieldByName(name); ok {
+				target, err := v.FieldByIndexErr(embedded.Index)
+				expect(err == nil && target.CanSet(), text, v)
+				parse(value, target)
 			}
 		}
 	}

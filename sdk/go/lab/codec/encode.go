@@ -8,11 +8,18 @@ import (
 // Append encodes one value.
 func Append(b []byte, value reflect.Value) (_ []byte, err error) {
 	defer catch(&err)
+	if value.IsValid() {
+		checkEncodable(value.Type())
+	}
 	return appendValue(b, value), nil
 }
 
 func appendValue(b []byte, v reflect.Value) []byte {
 	switch kind := v.Kind(); {
+	case kind == reflect.Invalid:
+		fail("cannot encode nil")
+	case ownMethods(v.Type()) != nil:
+		return appendOwnEncoding(b, v)
 	case v.CanInt():
 		return strconv.AppendInt(b, v.Int(), 10)
 	case kind == reflect.Struct:
@@ -29,7 +36,9 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		return strconv.AppendUint(b, v.Uint(), 10)
 	case v.CanFloat():
 		return strconv.AppendFloat(b, v.Float(), 'g', -1, 64)
-	case kind == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+	case v.CanComplex():
+		return append(b, strconv.FormatComplex(v.Complex(), 'g', -1, 128)...)
+	case isBytes(v.Type()):
 		return appendQuoted(b, string(v.Bytes()), '`')
 	case kind == reflect.Slice || kind == reflect.Array:
 		b = append(b, '[')
@@ -43,8 +52,6 @@ func appendValue(b []byte, v reflect.Value) []byte {
 			b = append(appendValue(append(appendValue(b, entry.Key()), ':'), entry.Value()), ' ')
 		}
 		return closeList(b, ']')
-	case kind == reflect.Invalid:
-		fail("cannot encode nil")
 	}
 	fail("cannot encode the type %v", v.Type())
 	return nil
@@ -57,27 +64,38 @@ func closeList(b []byte, bracket byte) []byte {
 	return append(b, bracket)
 }
 
-func appendStruct(b []byte, v reflect.Value) []byte {
-	s := shapeOf(v.Type())
-	if s.encoder != "" {
-		pointer := reflect.New(v.Type())
-		pointer.Elem().Set(v)
-		results := pointer.MethodByName(s.encoder).Call(nil)
-		if !results[1].IsNil() {
-			fail("%v", results[1])
-		}
-		return appendValue(b, results[0])
+func appendOwnEncoding(b []byte, v reflect.Value) []byte {
+	pointer := reflect.New(v.Type())
+	pointer.Elem().Set(v)
+	results := pointer.MethodByName(ownMethods(v.Type()).encoder).Call(nil)
+	if !results[1].IsNil() {
+		fail("%v", results[1])
 	}
+	return appendValue(b, results[0])
+}
+
+func appendStruct(b []byte, v reflect.Value) []byte {
 	b = append(b, '{')
-	for _, f := range s.fields {
+	for _, f := range shapeOf(v.Type()).fields {
 		b = append(append(b, f.name...), ':')
-		if value := v.Field(f.index); (value.Kind() == reflect.Pointer || value.Kind() == reflect.Map) && value.IsNil() {
+		if value := v.Field(f.index); isLeftOut(value) {
 			b = append(b, "nil "...)
 		} else {
 			b = append(appendValue(b, value), ' ')
 		}
 	}
 	return closeList(b, '}')
+}
+
+// isLeftOut reports whether gob does not send a field, although its text would not be that of a zero value.
+func isLeftOut(v reflect.Value) bool {
+	switch v.Kind() {
+	case reflect.Pointer:
+		return v.IsNil() || v.Elem().Kind() == reflect.Pointer && isLeftOut(v.Elem())
+	case reflect.Map:
+		return v.IsNil()
+	}
+	return ownMethods(v.Type()) != nil && v.IsZero() && v.MethodByName(ownMethods(v.Type()).encoder).IsValid()
 }
 
 var stringType = reflect.TypeFor[string]()
@@ -92,6 +110,7 @@ func appendInterface(b []byte, content reflect.Value) []byte {
 		if !ok {
 			fail("type not registered for interface: %v", content.Type())
 		}
+		checkEncodable(content.Type())
 		b = append(append(append(b, '('), name...), ')')
 	}
 	return appendValue(b, content)

@@ -11,12 +11,21 @@ type Measured struct {
 	Persists, HasSnapshots bool          `json:",omitzero"`
 }
 
+// Findings are what the program prints without an argument.
+type Findings struct {
+	Measured
+	// LostFields are unexported, and in a type that the solution sends or saves.
+	LostFields []string
+}
+
 // Settings say how to test the solution. The help of the command explains its options.
 type Settings struct {
 	Measured
 	Part string // "A" to "D".
 	// The testers before 2022 accept an entry that is applied again, and do not read a snapshot from the persister.
 	IsOldTester bool `json:",omitzero"`
+	// The later testers start to read applyCh when Make has returned.
+	AppliesAfterMake bool `json:",omitzero"`
 	// Since 2023, the tester does not call CondInstallSnapshot.
 	NoCondInstall bool `json:",omitzero"`
 

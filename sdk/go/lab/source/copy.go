@@ -18,7 +18,9 @@ type Copy struct {
 	// Origins has the folder of each copied package by its relative path.
 	Origins map[string]string
 	// What the course's tester in the solution's folder shows. Without one, it counts as old.
-	IsOldTester, TesterLacksSnapshots, TesterLacksCondInstall bool
+	IsOldTester, TesterLacksSnapshots, TesterLacksCondInstall, TesterAppliesAfterMake bool
+	// IsLab2 is set if the tests call the Raft lab 2, as the course did until 2023.
+	IsLab2 bool
 	// Warnings name the changes of the student that the copy leaves out.
 	Warnings []string
 
@@ -90,7 +92,11 @@ func (c *Copy) examineTester(files []*file) {
 	c.IsOldTester = !strings.Contains(tester, "ingestSnap")
 	c.TesterLacksCondInstall = !c.IsOldTester && !strings.Contains(tester, ".CondInstallSnapshot(")
 	c.TesterLacksSnapshots = strings.Contains(tester, "CommandValid") && !strings.Contains(tester, "SnapshotValid")
+	c.TesterAppliesAfterMake = applierAfterMake.MatchString(tester)
+	c.IsLab2 = strings.Contains(tester, "func TestInitialElection2A(")
 }
+
+var applierAfterMake = regexp.MustCompile(`(?s)= Make\(.{0,500}\bgo applier\(`)
 
 // addTester stands in for the package tester1 of the labs since 2025.
 func (c *Copy) addTester() (err error) {
@@ -101,7 +107,8 @@ func (c *Copy) addTester() (err error) {
 		}
 		c.Origins[testerPackage] = c.testerFolder
 	}
-	if c.IsOldTester, c.TesterLacksCondInstall = false, true; c.usedOfTester["Persister"] {
+	c.IsOldTester, c.TesterLacksCondInstall, c.TesterAppliesAfterMake = false, true, true
+	if c.usedOfTester["Persister"] {
 		c.persister = testerPackage
 	}
 	keptMethods := c.keptMethods(files)

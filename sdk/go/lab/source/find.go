@@ -16,6 +16,9 @@ import (
 
 var makeOfRaft = regexp.MustCompile(`(?m)^func Make\([^)]*ClientEnd[^)]*ApplyMsg`)
 
+// OnlyRaft tells the user what the kit does not cover.
+const OnlyRaft = "this command tests only the Raft lab, and not MapReduce, kvsrv, kvraft, rsm, shardctrler or shardkv"
+
 // Find returns the folder of the package with Make, at or below a folder.
 func Find(root string) (string, error) {
 	var found []string
@@ -43,7 +46,8 @@ func Find(root string) (string, error) {
 	}
 	switch len(found) {
 	case 0:
-		return "", fmt.Errorf("no package in %s has the lab's function Make(peers, me, persister, applyCh)", root)
+		return "", fmt.Errorf("no package in %s has the lab's function Make(peers, me, persister, applyCh): %s. "+
+			"Name the folder raft or raft1, or the repository", root, OnlyRaft)
 	case 1:
 		return found[0], nil
 	}
