@@ -152,7 +152,7 @@ use frontend::built_in_shortcuts::in_tests;
 pub use base::{capabilities, history, randomness, time};
 pub use engine::specification;
 pub use frontend::{cargo_test, prelude, system};
-pub use interface::{custom_property, replica};
+pub use interface::{custom_property, host, replica};
 pub use output::explanation;
 #[cfg(feature = "link")]
 pub use output::link;

@@ -97,6 +97,18 @@ impl Declaration {
         if !design.always_on.iter().all(|feature| capabilities.has(*feature)) {
             capabilities.features = [capabilities.features, &design.always_on].concat().leak();
         }
+        if design.server.is_some() {
+            let is_allowed = |feature: &Feature| *feature == Feature::MinorityDown;
+            if capabilities.shows_raft_state() || !capabilities.features.iter().all(is_allowed) {
+                return Err(
+                    "a server shows no state of a Raft, and can have only the feature `minority_down`".into(),
+                );
+            }
+            capabilities.shows = Shows::Answers;
+            if self.requests == Requests::InSessions {
+                self.requests = Requests::AtMostOnce;
+            }
+        }
         self.unchecked.rules.append(&mut design.unchecked_rules);
         Ok(Self { server: design.server.take(), design, ..self })
     }

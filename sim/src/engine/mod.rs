@@ -2,6 +2,7 @@
 
 pub mod event_queue;
 pub mod event;
+mod agenda;
 pub mod world;
 mod judging;
 mod counts;
@@ -10,6 +11,7 @@ pub mod cpu;
 pub mod node_clock;
 pub(crate) mod disk;
 pub(crate) mod network;
+mod server;
 pub mod duration_sampler;
 pub mod workload;
 pub(crate) mod nemesis;

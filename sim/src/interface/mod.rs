@@ -1,5 +1,6 @@
 //! What a user implements: a replica, and properties of their own.
 
+pub mod host;
 pub mod replica;
 mod faults;
 pub mod custom_property;

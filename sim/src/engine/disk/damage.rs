@@ -4,8 +4,8 @@ use seaworthy_core::journal::File;
 use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Damage {
-    pub(super) file: File,
+pub(crate) struct Damage<F = File> {
+    pub(super) file: F,
     pub(super) kind: DamageKind,
 }
 
@@ -18,9 +18,9 @@ pub(super) enum DamageKind {
     Deleted,
 }
 
-impl fmt::Display for Damage {
+impl<F: fmt::Display> fmt::Display for Damage<F> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let file = self.file;
+        let file = &self.file;
         match self.kind {
             DamageKind::Flipped { byte, bit } => write!(f, "bit {bit} of byte {byte} of {file} flipped"),
             DamageKind::Zeroed { start, end } => write!(f, "bytes {start} to {} of {file} zeroed", end - 1),

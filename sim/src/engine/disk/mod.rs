@@ -46,6 +46,7 @@ mod file_system;
 mod damage;
 mod crash_point;
 mod faulty_storage;
+pub(crate) mod server_files;
 
 pub use faulty_storage::{DiskFailure, StartFailure};
 pub use file_system::CrashLosses;

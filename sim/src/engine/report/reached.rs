@@ -1,6 +1,6 @@
 //! What a run has reached in the code of the system, what it has not used of its scenario, and what it has not judged.
 
-use super::NotJudged;
+use super::{Cutoff, NotJudged};
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::scenarios::Unused;
@@ -27,6 +27,9 @@ pub struct Reached {
     /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) cutoff_detail: Option<String>,
+    /// What a server needed that cannot be simulated, which has ended its run undecided. For a sweep, that of one such run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unsupported: Option<String>,
     #[serde(flatten)]
     pub(crate) not_judged: NotJudged,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
@@ -44,10 +47,16 @@ impl Reached {
             .then_some("the system has no clients, and no fact or property of its own was checked")
     }
 
+    /// Why a run is undecided that has reached this limit. The released `Cutoff` has no variant for what is unsupported.
+    pub(crate) fn why_undecided(&self, cutoff: Cutoff) -> &str {
+        self.unsupported.as_deref().filter(|_| cutoff == Cutoff::Steps).unwrap_or(cutoff.words())
+    }
+
     /// Adds the counts of `other`.
     pub(crate) fn add(&mut self, other: &Self) {
         self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
         self.cutoff_detail = self.cutoff_detail.take().max(other.cutoff_detail.clone());
+        self.unsupported = self.unsupported.take().max(other.unsupported.clone());
         self.not_judged.add(&other.not_judged);
         for (sums, counts) in [
             (&mut self.marks, &other.marks),

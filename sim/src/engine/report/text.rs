@@ -1,6 +1,6 @@
 //! The result of a run as text.
 
-use super::{Cutoff, Fingerprint, FoundViolation, RunReport, VERSION, Verdict};
+use super::{Fingerprint, FoundViolation, RunReport, VERSION, Verdict};
 use crate::base::property::Property;
 use std::fmt;
 
@@ -23,7 +23,7 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
             ("EXPECTATION", format!("missed: {}", missed.as_deref().unwrap_or("unknown")))
         }
         (Verdict::Cutoff, ..) => {
-            let why = report.cutoff.map_or("unknown limit", Cutoff::words);
+            let why = report.cutoff.map_or("unknown limit", |cutoff| report.reached.why_undecided(cutoff));
             let detail =
                 report.reached.cutoff_detail.as_ref().map_or(String::new(), |text| format!("; {text}"));
             ("UNDECIDED", format!("stopped after {} steps: {why}{detail}", report.steps))

@@ -31,6 +31,16 @@ pub(crate) enum Description {
     State,
     /// A node when the run has ended.
     End,
+    /// A line of a server's own log.
+    Print,
+    /// A call on a file of a server, or the end of a sync.
+    File,
+    /// What a fault has done to the host of a server.
+    Fault,
+    /// The host of a client begins to ask this node.
+    Asked,
+    /// A packet between this node and the host of a client.
+    ClientPacket,
 }
 
 impl Description {
@@ -41,6 +51,11 @@ impl Description {
             Self::Write => "writes",
             Self::State => "state:",
             Self::End => "at the end:",
+            Self::Print => "prints:",
+            Self::File => "files:",
+            Self::Fault => "host:",
+            Self::Asked => "is asked by",
+            Self::ClientPacket => "client packet:",
         }
     }
 }
@@ -59,7 +74,8 @@ impl TraceLine {
     /// The kind and the text of a line in the words of the system.
     pub(crate) fn description(&self) -> Option<(Description, &str)> {
         let (_, rest) = self.text.split_once(' ').filter(|_| self.node.is_some() && self.record.is_none())?;
-        let kinds = [Description::Note, Description::Write, Description::State, Description::End];
+        use Description::*;
+        let kinds = [Note, Write, State, End, Print, File, Fault, Asked, ClientPacket];
         kinds.into_iter().find_map(|kind| Some((kind, rest.strip_prefix(kind.words())?.trim_start())))
     }
 }

@@ -145,12 +145,22 @@ impl Trace {
 
     /// Adds a line that a node has logged.
     pub(crate) fn note_logged(&mut self, at: Time, step: u64, node: NodeId, text: &str) {
+        self.note_text(at, step, node, Description::Note, text);
+    }
+
+    /// Adds a line with a text that the system has a part in.
+    pub(crate) fn note_text(&mut self, at: Time, step: u64, node: NodeId, kind: Description, text: &str) {
         if self.lines.is_some() && !text.trim().is_empty() && self.logged_lines < LOGGED_LINES_MAX {
             self.logged_lines += 1;
             let text =
                 if self.logged_lines < LOGGED_LINES_MAX { text } else { "(further lines are left out)" };
-            self.describe(at, step, node, Description::Note, &printable(text, LOGGED_LENGTH_MAX));
+            self.describe(at, step, node, kind, &printable(text, LOGGED_LENGTH_MAX));
         }
+    }
+
+    /// Adds to the fingerprint what a server sends or writes.
+    pub(crate) fn note_bytes(&mut self, data: &[u8]) {
+        self.fingerprint.word(xxhash_rust::xxh3::xxh3_64(data));
     }
 
     /// Adds a line in the words of the system to a recorded trace. `text` must be printable.

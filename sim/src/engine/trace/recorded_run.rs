@@ -26,6 +26,8 @@ pub struct Recording {
     pub(crate) details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub(crate) has_own_words: bool,
+    /// Whether it has sockets and files.
+    pub(crate) is_of_server: bool,
     /// Whether its clients open no sessions.
     pub(crate) lacks_sessions: bool,
     /// Whether it is known to be the run of a shrunk scenario.

@@ -173,7 +173,7 @@ impl<R: Replica> World<'_, R> {
         match action {
             Action::Crash(targets) => {
                 for node in self.resolve_targets(owner, targets) {
-                    if self.is_up(node) {
+                    if self.can_crash(position(node)) {
                         self.count_fault_if(FaultKind::Crash, true);
                         self.crash(position(node))?;
                     }
@@ -246,12 +246,15 @@ impl<R: Replica> World<'_, R> {
             | Action::Stop(_)
             | Action::ResetConnections(_)
             | Action::CutClient { .. }
-            | Action::Operate { .. } => self.apply_server_action(action)?,
+            | Action::Operate { .. } => self.apply_server_action(owner, action)?,
         }
         Ok(())
     }
 
     fn apply_node_action(&mut self, node: NodeId, action: &Action) {
+        if self.apply_file_action(node, action) {
+            return;
+        }
         let up = self.is_up(node);
         let now = self.observers.now;
         let host = &mut self.hosts[position(node)];
@@ -316,6 +319,7 @@ impl<R: Replica> World<'_, R> {
     /// Starts a node that is down, unless it was shut down permanently.
     pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Stop> {
         if self.is_up(node) || self.hosts[position(node)].shut_down {
+            self.restart_when_stopped(position(node));
             return Ok(());
         }
         self.count_fault_if(FaultKind::Restart, true);
@@ -328,6 +332,9 @@ impl<R: Replica> World<'_, R> {
             host.paused = false;
             self.queue.schedule(self.observers.now, Event::Backlog { node });
             self.note(Record::Resumed { node });
+            if self.servers.is_some() {
+                self.wake_soon(node.into());
+            }
         }
     }
 
@@ -351,6 +358,7 @@ impl<R: Replica> World<'_, R> {
             host.disk.disarm();
             host.disk.fill(false);
             self.change_disk_latency(node, base_sync(&self.scenario, id));
+            self.heal_machine(node)?;
             self.resume(id);
             self.restart(id)?;
         }

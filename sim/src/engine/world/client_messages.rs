@@ -85,7 +85,12 @@ impl<R: Replica> World<'_, R> {
                 );
                 self.observers.judge.operations.on_sent(client, &request);
                 self.observers.note_detail(|| Detail::RequestSent(client, token));
-                match self.network.route_client(now, client.0, self.random) {
+                // The client of a server sends its request itself, from its own host.
+                let arrival = match self.servers {
+                    Some(_) => Some(now),
+                    None => self.network.route_client(now, client.0, self.random),
+                };
+                match arrival {
                     Some(arrival) => {
                         self.queue.schedule(arrival, Event::Request { node, client, token, request, mode });
                     }

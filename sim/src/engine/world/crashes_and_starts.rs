@@ -18,6 +18,9 @@ impl<R: Replica> World<'_, R> {
     /// Crashes the host of a node that runs or is starting. Which unsynced writes survive is random.
     pub(super) fn crash(&mut self, node: usize) -> Result<(), Stop> {
         self.observers.steps += 1;
+        if self.servers.is_some() {
+            return self.lose_power(node);
+        }
         let id = self.hosts[node].id;
         let pending = self.hosts[node].disk.pending_len();
         for _ in 0..self.hosts[node].disk.draw_surviving_writes(self.random, Stream::Disk(id)) {
@@ -63,6 +66,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.begin_effects(node);
         let drawn = self.random.word(Stream::Timers(self.hosts[node].id));
+        let start = self.start_process(node);
         let host = &mut self.hosts[node];
         if !self.declaration.roles.of(host.id).has_disk {
             host.disk.wipe();
@@ -79,6 +83,7 @@ impl<R: Replica> World<'_, R> {
             context: self.context,
             roles: self.declaration.roles,
             design: &self.declaration.design,
+            host: start.as_ref(),
         };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);

@@ -35,6 +35,7 @@ impl<R: Replica> World<'_, R> {
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(latest, event);
         }
+        self.shorten_syncs(node);
     }
 
     /// Ends a sync. A message that waits for a write is sent as soon as that write is durable, and before the next one

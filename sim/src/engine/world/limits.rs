@@ -3,6 +3,7 @@
 use super::{Stop, World};
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
+use crate::engine::agenda::AnyEvent;
 use crate::engine::event::Event;
 use crate::engine::report::Cutoff;
 use crate::engine::trace::{Record, kind_text};
@@ -39,7 +40,7 @@ impl<R: Replica> World<'_, R> {
         }
         let messages = || {
             self.queue.events().filter_map(|event| match event {
-                Event::Deliver { from, to, message } => Some((*from, *to, message)),
+                AnyEvent::Common(Event::Deliver { from, to, message }) => Some((*from, *to, message)),
                 _ => None,
             })
         };

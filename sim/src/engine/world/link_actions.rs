@@ -46,7 +46,7 @@ impl<R: Replica> World<'_, R> {
                 self.release_clogged();
             }
             Action::Heal {} => {
-                let links = self.network.heal(owner);
+                let links = self.network.heal(owner) + self.heal_clients(owner);
                 self.note(Record::LinksHealed { links, owner });
                 self.count_fault_if(FaultKind::Heal, links > 0);
             }
@@ -116,5 +116,6 @@ impl<R: Replica> World<'_, R> {
         for (from, to, message) in std::mem::take(&mut self.clogged) {
             self.queue.schedule(self.observers.now, Event::Deliver { from, to, message });
         }
+        self.release_clogged_packets();
     }
 }

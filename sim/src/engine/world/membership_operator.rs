@@ -354,7 +354,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Crashes a node, if it runs.
     fn stop_node(&mut self, place: usize) -> Result<(), Stop> {
-        if self.hosts[place].replica.is_some() { self.crash(place) } else { Ok(()) }
+        if self.can_crash(place) { self.crash(place) } else { Ok(()) }
     }
 
     /// Stops a node, corrupts its disk, and starts it again.
@@ -362,7 +362,9 @@ impl<R: Replica> World<'_, R> {
         let place = position(node);
         self.stop_node(place)?;
         if !self.hosts[place].shut_down
-            && let Some(damage) = self.hosts[place].disk.damage(self.random, Stream::Disk(node))
+            && let Some(damage) = self
+                .damage_file(node)
+                .or_else(|| Some(self.hosts[place].disk.damage(self.random, Stream::Disk(node))?.to_string()))
         {
             self.observers.note(Record::Rotted { node });
             self.observers.trace.add_remark(&damage);

@@ -13,12 +13,12 @@ mod blocking_sync;
 mod operator_requests_after_faults;
 mod interactive;
 mod link_actions;
-mod server_actions;
 mod first_answer;
 mod marks_and_fault_points;
 mod node_events;
 mod step_effects;
 mod crashes_and_starts;
+mod server;
 mod membership_operator;
 mod unwritten_changes;
 mod step_observations;
@@ -45,9 +45,9 @@ use crate::base::observation::{LogFacts, View};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::checking::Visibility;
+use crate::engine::agenda::{Agenda, AnyEvent};
 use crate::engine::counts::Counts;
 use crate::engine::event::Event;
-use crate::engine::event_queue::Queue;
 use crate::engine::host::{Host, position};
 use crate::engine::judging::{Judge, Situation};
 use crate::engine::nemesis::Nemeses;
@@ -66,6 +66,7 @@ use operator_requests_after_faults::RecoveryCheck;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
+use server::Servers;
 use setup::{config, host};
 use std::any::Any;
 use std::borrow::Cow;
@@ -98,8 +99,10 @@ pub struct World<'a, R: Replica> {
     bugs: InjectedBugs,
     random: &'a mut Randomness,
     options: Options,
-    queue: Queue<Event<R>>,
+    queue: Agenda<R>,
     hosts: Vec<Host<R>>,
+    /// `None` unless the system has sockets and files.
+    servers: Option<Box<Servers<R>>>,
     network: Network,
     clients: Clients<R::Application>,
     nemeses: Nemeses,
@@ -184,7 +187,8 @@ impl<'a, R: Replica> World<'a, R> {
             start: StartOfRun::of(scenario, &declaration, specification, random),
             random,
             options,
-            queue: Queue::default(),
+            queue: Agenda::new(),
+            servers: declaration.server.as_ref().map(|design| Servers::new(design, nodes.len())),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
             network: Network::of(scenario),
             clients: Clients::new(scenario, (specification.commands)(scenario))
@@ -295,7 +299,10 @@ impl<'a, R: Replica> World<'a, R> {
             judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
         }
         let steps = self.observers.steps;
-        self.handle(event)?;
+        match event {
+            AnyEvent::Common(event) => self.handle(event)?,
+            AnyEvent::Server(event) => self.handle_server_event(*event)?,
+        }
         self.let_judge_look(steps < self.observers.steps)?;
         if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
             self.near_limit_of_steps()?;
@@ -324,6 +331,9 @@ impl<'a, R: Replica> World<'a, R> {
                     return Ok(());
                 }
                 self.handle_node_event(to, Event::Deliver { from, to, message })
+            }
+            Event::Request { node, client, token, request, .. } if self.servers.is_some() => {
+                self.perform(client, node, token, request)
             }
             Event::Request { node, .. }
             | Event::Instruct { node, .. }

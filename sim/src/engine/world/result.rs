@@ -66,6 +66,7 @@ impl<R: Replica> World<'_, R> {
         let (at, step) = (self.observers.now, self.observers.steps);
         let found = violation.map(|violation| FoundViolation::new(violation, at, step));
         let enabled = self.scenario.enabled_faults();
+        let unsupported = self.servers.as_mut().and_then(|servers| servers.unsupported.take());
         let report = RunReport {
             system: R::SYSTEM.to_owned(),
             scenario: self.scenario.name.clone(),
@@ -83,7 +84,10 @@ impl<R: Replica> World<'_, R> {
             faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
             enabled_faults: enabled.iter().filter_map(|kind| kind.frozen()).collect(),
             reached: Reached {
-                cutoff_detail: cutoff.and_then(|cutoff| self.frequent_events(cutoff)),
+                cutoff_detail: cutoff
+                    .filter(|_| unsupported.is_none())
+                    .and_then(|cutoff| self.frequent_events(cutoff)),
+                unsupported,
                 not_judged,
                 added_faults: enabled.into_iter().filter(|kind| kind.frozen().is_none()).collect(),
                 ..self.take_reached()
@@ -93,6 +97,7 @@ impl<R: Replica> World<'_, R> {
         let recording = Recording {
             has_own_words: self.observers.trace.has_own_words(),
             is_shrunk: self.options.record && self.scenario.is_shrunk(),
+            is_of_server: self.servers.is_some(),
             lacks_sessions: !self.declaration.has_sessions(),
             records: self.observers.trace.records.take().unwrap_or_default(),
             trace: self.observers.trace.into_lines(),

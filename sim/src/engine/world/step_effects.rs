@@ -5,11 +5,12 @@ use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::observation::{CarriedEntries, Fact};
 use crate::base::randomness::Stream;
+use crate::base::time::Time;
 use crate::engine::event::Event;
 use crate::engine::host::position;
-use crate::engine::network::LossCause;
+use crate::engine::network::{LossCause, Route};
 use crate::engine::trace::{Detail, Record};
-use crate::interface::replica::Replica;
+use crate::interface::replica::{MessageFacts, Replica};
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
@@ -19,6 +20,10 @@ impl<R: Replica> World<'_, R> {
         if !self.effects.facts.is_empty() {
             self.take_stated_facts(node)?;
         }
+        if self.servers.is_some() {
+            return self.apply_server_effects(node);
+        }
+        assert!(self.effects.calls.is_empty(), "only a server can make calls: see `Design::server`");
         self.hold_back_messages(node);
         let blocks = self.declaration.design.blocking_sync;
         let syncs_at_once = blocks && self.relies_on_own_writes(node);
@@ -126,25 +131,9 @@ impl<R: Replica> World<'_, R> {
         self.observers
             .observe(&released)
             .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
-        self.counts.messages.sent += 1;
-        if self.observers.judge.scenario_use.watches_kinds {
-            self.observers.judge.scenario_use.note_sent(facts.kind);
-        }
-        let route = self.network.route(now, &facts, self.random);
-        if !self.observers.judge.ignores(now, &route) {
-            let (judge, run) = self.judge();
-            judge.on_route(&run, (from, to), now, route)?;
-        }
-        if route.decided_by_rule {
-            self.counts.fault(FaultKind::Rule);
-        }
+        let route = self.route(now, &facts)?;
         match route.arrival {
             Err(cause) => {
-                match cause {
-                    LossCause::Random => self.counts.fault(FaultKind::Drop),
-                    LossCause::Full => self.counts.fault(FaultKind::Overflow),
-                    LossCause::Cut | LossCause::Rule | LossCause::Down => {}
-                }
                 self.counts.messages.dropped += 1;
                 self.observers.note(Record::Lost { message: facts, cause });
                 if self.options.record {
@@ -157,15 +146,42 @@ impl<R: Replica> World<'_, R> {
                     self.describe_sending(facts.kind, &message);
                 }
                 if let Some(again) = route.second_arrival {
-                    self.counts.messages.duplicated += 1;
-                    self.counts.fault(FaultKind::Duplicate);
-                    self.observers.note(Record::Duplicated { message: facts, arrival: again });
+                    self.note_duplicate(facts, again);
                     self.queue.schedule(again, Event::Deliver { from, to, message: message.clone() });
                 }
                 self.queue.schedule(arrival, Event::Deliver { from, to, message });
             }
         }
         Ok(())
+    }
+
+    /// Lets the network decide about a message that is sent `now`, and counts the faults in that.
+    #[inline(always)]
+    pub(super) fn route(&mut self, now: Time, facts: &MessageFacts) -> Result<Route, Stop> {
+        self.counts.messages.sent += 1;
+        if self.observers.judge.scenario_use.watches_kinds {
+            self.observers.judge.scenario_use.note_sent(facts.kind);
+        }
+        let route = self.network.route(now, facts, self.random);
+        if !self.observers.judge.ignores(now, &route) {
+            let (judge, run) = self.judge();
+            judge.on_route(&run, (facts.from, facts.to), now, route)?;
+        }
+        if route.decided_by_rule {
+            self.counts.fault(FaultKind::Rule);
+        }
+        match route.arrival {
+            Err(LossCause::Random) => self.counts.fault(FaultKind::Drop),
+            Err(LossCause::Full) => self.counts.fault(FaultKind::Overflow),
+            Err(LossCause::Cut | LossCause::Rule | LossCause::Down) | Ok(_) => {}
+        }
+        Ok(route)
+    }
+
+    pub(super) fn note_duplicate(&mut self, message: MessageFacts, arrival: Time) {
+        self.counts.messages.duplicated += 1;
+        self.counts.fault(FaultKind::Duplicate);
+        self.observers.note(Record::Duplicated { message, arrival });
     }
 
     /// Records the loss of a message between nodes.

@@ -35,7 +35,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     #[cold]
-    fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
+    pub(super) fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
         for line in self.effects.logged.drain(..) {
             self.observers.trace.note_logged(
                 self.observers.now,

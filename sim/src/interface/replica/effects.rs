@@ -5,6 +5,7 @@ use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
 use crate::base::observation::View;
 use crate::base::property::Violation;
+use crate::interface::host::Call;
 use seaworthy_core::Application;
 use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
@@ -27,6 +28,8 @@ pub struct Effects<R: Replica> {
     pub applied: Vec<AppliedEntry>,
     /// Work that the replica does beside its steps. The caller decides when it is done.
     pub background_work: Vec<BackgroundWork>,
+    /// The calls of a server, in order.
+    pub(crate) calls: Vec<Call>,
     /// States in the middle of the step, each with the numbers of writes, applied entries and replies before it.
     pub(crate) shown: Vec<([usize; 3], View)>,
     /// Lines for the trace.
@@ -90,6 +93,11 @@ impl<R: Replica> Effects<R> {
     /// client tries again after a timeout.
     pub fn reply(&mut self, token: Token, result: ReplyOf<R>) {
         self.replies.push((token, result));
+    }
+
+    /// Makes a call on the [host](crate::host) of a server. Any other system has no sockets or files, and must not use it.
+    pub fn call(&mut self, call: Call) {
+        self.calls.push(call);
     }
 
     /// Shows the checkers the state of a Raft after the effects so far, as if its step ended here. A node that becomes
@@ -173,6 +181,7 @@ impl<R: Replica> Default for Effects<R> {
             replies: Vec::new(),
             applied: Vec::new(),
             background_work: Vec::new(),
+            calls: Vec::new(),
             shown: Vec::new(),
             logged: Vec::new(),
             is_recorded: false,

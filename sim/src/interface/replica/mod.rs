@@ -33,14 +33,16 @@ use crate::base::capabilities::Capabilities;
 use crate::base::design::Design;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use crate::interface::host::{HostEvent, HostStart};
 use guarantees::Guarantees;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{Identity, JournalConfig};
 use seaworthy_core::membership::Membership;
-use seaworthy_core::state_machine::Limits;
-use seaworthy_core::types::{Instant, LogIndex, NodeId, Term};
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::state_machine::{Limits, Request};
+use seaworthy_core::types::{Instant, LogIndex, NodeId, Term, Token};
 use std::any::Any;
 use std::fmt::Debug;
 use std::ops::AddAssign;
@@ -74,6 +76,7 @@ use std::ops::AddAssign;
 /// | start from a disk that is not blank | [`founding_disk`](Self::founding_disk) |
 /// | let work take time | [`message_work`](Self::message_work), [`write_work`](Self::write_work), [`state_size`](Self::state_size) |
 /// | test a file format | [`format`](Self::format) |
+/// | use [sockets and files](crate::host) | [`design`](Self::design), [`on_host_events`](Self::on_host_events), [`perform`](Self::perform) |
 ///
 /// # Only for a Raft
 /// It gets Raft's properties if it declares [`Shows::RaftState`](crate::Shows::RaftState) and implements
@@ -119,6 +122,24 @@ pub trait Replica: Sized + 'static {
 
     /// Applies one write to the durable state.
     fn persist(durable: &mut Self::DurableState, write: Self::Write);
+
+    /// For a [server](crate::host): handles what has happened on its host since its last step.
+    fn on_host_events(&mut self, _now: Instant, _events: Vec<HostEvent>, _effects: &mut Effects<Self>) {
+        panic!("a server must implement `Replica::on_host_events`");
+    }
+
+    /// For a [server](crate::host), on the host of a client: begins to perform a request at `node`. A later step
+    /// [replies](Effects::reply) to `token`.
+    fn perform(
+        &mut self,
+        now: Instant,
+        _node: NodeId,
+        token: Token,
+        request: Request<<Self::Application as Application>::Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        self.step(now, Input::Request { token, request, mode: ReadMode::Leader }, effects);
+    }
 
     /// The state of the node in a line, such as `view 3, primary, 7 entries`. Traces and reports show its changes, and
     /// the viewer shows it at the cursor. It is called after each step of a recorded run, and in no other run.
@@ -247,9 +268,15 @@ pub struct Boot<'a> {
     pub(crate) context: &'a dyn Any,
     pub(crate) roles: NodeRoles,
     pub(crate) design: &'a Design,
+    pub(crate) host: Option<&'a HostStart>,
 }
 
 impl Boot<'_> {
+    /// The host and the files with which the program of a [server](crate::host) starts; `None` for any other system.
+    pub fn host(&self) -> Option<&HostStart> {
+        self.host
+    }
+
     /// Whether the scenario injects this one of [`Replica::BUGS`].
     pub fn has_bug(&self, name: &str) -> bool {
         self.injected.iter().any(|injected| injected == name)

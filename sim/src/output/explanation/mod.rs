@@ -8,6 +8,8 @@
 //! 4. `selection` adds their causes from the `causal_past`, and ranks all of them. `small_runs` adds all that shrinking has left.
 //! 5. `step_text`, `action_text` and `summary` put the best ones into words.
 //!
+//! The run of a server has other lines, from which `servers` chooses.
+//!
 //! All of this uses only what checkers see, so it works for every system. The less a system shows, the more of its
 //! explanation is simply the recent causal past. The report and the [page](crate::viewer) show the same [`Explanation`].
 
@@ -19,6 +21,7 @@ mod evidence;
 mod own_evidence;
 mod failed_writes;
 mod disagreement;
+mod servers;
 mod selection;
 mod small_runs;
 mod causal_past;
@@ -111,8 +114,12 @@ impl Explanation {
         {
             return Self { statement, notes, ..Self::default() };
         }
-        let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let subjects = Subjects::of(report, recording);
+        if recording.is_of_server {
+            notes.extend(omission(recording));
+            return servers::explain(Self { statement, notes, ..Self::default() }, recording, &subjects);
+        }
+        let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let mut selection = evidence::select(report, &run, &subjects);
         notes.extend(summary::notes(&run, &subjects));
         if let Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce) =

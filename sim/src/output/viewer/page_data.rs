@@ -149,9 +149,10 @@ impl PageData {
                 (None, Some(_)) => builder.line(
                     line,
                     match line.description() {
-                        Some((Description::Write, _)) => Kind::Disk,
+                        Some((Description::Write | Description::File, _)) => Kind::Disk,
+                        Some((Description::Fault, _)) => Kind::Fault,
                         Some((Description::State | Description::End, _)) => Kind::Log,
-                        Some((Description::Note, _)) | None => Kind::Message,
+                        _ => Kind::Message,
                     },
                 ),
             }

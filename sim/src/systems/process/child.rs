@@ -26,6 +26,9 @@ const INPUTS_PER_TIMEOUT: usize = 16;
 /// The most lines of stderr in an error message.
 const STDERR_LINES_MAX: usize = 20;
 
+/// The variable that tells the process of a server's host the seed of its start.
+const START_SEED: &str = "SEAWORTHY_START_SEED";
+
 pub(super) struct Child {
     pub(super) pipes: Pipes,
     timeout: Duration,
@@ -36,13 +39,22 @@ pub(super) struct Child {
 
 impl Child {
     pub(super) fn start(command: &str, timeout: Duration) -> Result<(Self, Hello), Violation> {
-        let pipes = Pipes::spawn(command).map_err(|error| {
+        let mut child = Self::spawn(command, None, timeout)?;
+        let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
+        Ok((child, hello))
+    }
+
+    /// The process for one start of a server's host. It gets no `hello`.
+    pub(super) fn start_for_host(command: &str, seed: u32, timeout: Duration) -> Result<Self, Violation> {
+        Self::spawn(command, Some((START_SEED, seed.to_string())), timeout)
+    }
+
+    fn spawn(command: &str, variable: Option<(&str, String)>, timeout: Duration) -> Result<Self, Violation> {
+        let pipes = Pipes::spawn(command, variable).map_err(|error| {
             Violation::new(Property::ProcessProtocol, format!("cannot start the process: {error}"))
         })?;
         let timeout = if debugger::is_enabled() { Duration::MAX } else { timeout };
-        let mut child = Self { pipes, timeout, slow_outputs_left: SLOW_OUTPUTS, field_of_nodes: "role" };
-        let hello = child.greet().map_err(|violation| child.with_stderr(violation))?;
-        Ok((child, hello))
+        Ok(Self { pipes, timeout, slow_outputs_left: SLOW_OUTPUTS, field_of_nodes: "role" })
     }
 
     fn greet(&mut self) -> Result<Hello, Violation> {

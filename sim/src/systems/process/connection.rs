@@ -24,6 +24,8 @@ pub(super) enum Placement {
     /// One process that has served no other run, and serves none afterwards.
     NewProcess,
     ProcessPerNode,
+    /// That of every server: see [`Connection::start_process`].
+    ProcessPerStart,
 }
 
 /// An input for a node, and the line that answered it.
@@ -71,7 +73,7 @@ impl Connection {
             reports_votes: false,
             stderr: Vec::new(),
             pool: Arc::clone(pool),
-            placement,
+            placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
             children: SortedMap::new(),
             batched: None,
             has_failed_in_batch: false,
@@ -98,6 +100,13 @@ impl Connection {
 
     pub(super) fn take_transcript(&mut self) -> Vec<Exchange> {
         mem::take(&mut self.transcript)
+    }
+
+    /// Replaces the process of a server's host by a new one.
+    pub(super) fn start_process(&mut self, host: NodeId, seed: u32) -> Result<(), Violation> {
+        self.children.remove(&Some(host));
+        self.children.insert(Some(host), self.pool.start_for_host(&self.hello, seed)?);
+        Ok(())
     }
 
     /// What `parse` reads from an input and its line. A process that gives no valid line is killed, unless it has reported
@@ -137,7 +146,8 @@ impl Connection {
         if let Some(lines) = &mut self.kept_outputs {
             return parse(input, &lines.next().unwrap_or_default());
         }
-        let key = (self.placement == Placement::ProcessPerNode).then_some(node);
+        let key =
+            matches!(self.placement, Placement::ProcessPerNode | Placement::ProcessPerStart).then_some(node);
         if !self.children.contains_key(&key) {
             let is_new = self.placement == Placement::NewProcess;
             self.children.insert(key, if is_new { self.pool.start_child()? } else { self.pool.take()? });
@@ -174,6 +184,9 @@ impl Connection {
     pub(super) fn finish(&mut self) -> Result<(), Violation> {
         if self.batched.take().is_some_and(|run| !run.reset()) || self.has_failed_in_batch {
             return Err(failure_in_batch());
+        }
+        if self.placement == Placement::ProcessPerStart {
+            self.children = SortedMap::new();
         }
         for mut child in mem::take(&mut self.children).into_values() {
             child.reset().map_err(|violation| child.with_stderr(violation))?;

@@ -15,7 +15,7 @@ use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent, Workload};
 use crate::scenarios::scalar::Target;
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const RANDOMNESS: &str = "a second process gives another output. Does it use a clock, randomness that does not come from \
                           `seed`, or the order of a hash map?";
@@ -68,6 +68,9 @@ impl ProcessSystem {
         // Each replay would wait for a hang again.
         transcript.pop_if(|last| last.output.is_none());
         let transcript = &transcript[..];
+        if self.hello.server.is_some() {
+            return self.compare_starts(transcript);
+        }
         let Some(used) = self.pool.take_idle() else {
             let used = self.compare_second_process(transcript)?;
             return used.map_or(Ok(()), |used| self.compare_placements(used, transcript));
@@ -75,6 +78,28 @@ impl ProcessSystem {
         // Randomness shows in every placement, so it must be ruled out before one of them is blamed.
         self.compare_placements(used, transcript)
             .or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
+    }
+
+    /// Gives the inputs of each start of a server's host to a further process.
+    fn compare_starts(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        let mut children = BTreeMap::new();
+        for (position, exchange) in transcript.iter().enumerate() {
+            let failure = |violation| DeterminismFailure::no_output("a second process", position, &violation);
+            let input: Value = serde_json::from_str(&exchange.input).unwrap_or_default();
+            if let Some(seed) = input["seed"].as_u64() {
+                children.insert(
+                    exchange.node,
+                    self.pool.start_for_host(&self.hello, seed as u32).map_err(failure)?,
+                );
+            }
+            let child = children.get_mut(&exchange.node).expect("the first input of a host is `start`");
+            let output =
+                child.exchange(&exchange.input).map_err(|violation| failure(child.with_stderr(violation)))?;
+            if differs(&output, exchange) {
+                return Err(DeterminismFailure::Differs(describe(RANDOMNESS, transcript, position, &output)));
+            }
+        }
+        Ok(())
     }
 
     /// Gives all inputs to a new process, and returns it after `reset`. `None` if that fails, which each run reports as a

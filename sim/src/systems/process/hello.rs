@@ -1,5 +1,6 @@
 //! What a process declares in its first output.
 
+use super::any_system::ServerJson;
 use super::design::DesignJson;
 use super::line::parse;
 use super::own_properties::PropertyJson;
@@ -8,9 +9,10 @@ use super::shared_fields::or_default;
 use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
-use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
+use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::property::Property;
 use crate::base::quorums::MAX_NODES;
+use crate::base::server_design::ServerDesign;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::{CommandText, SystemDescription};
 use serde::de::{Error, IgnoredAny};
@@ -64,6 +66,8 @@ pub(super) struct Hello {
     guarantee: Option<IgnoredAny>,
     /// `false` also declares a system that is no Raft.
     clients: Option<bool>,
+    /// `None` unless it has sockets and files.
+    pub(super) server: Option<ServerJson>,
     /// These two fields and those that go with them.
     #[serde(skip)]
     pub(super) promises: Option<Promises>,
@@ -103,6 +107,13 @@ impl Hello {
         hello.promises = (!is_raft).then(|| parse(line)).transpose()?;
         let rules = hello.unchecked.1.iter().map(String::as_str);
         hello.design = rules.fold(parse::<DesignJson>(line)?.into(), Design::without_rule);
+        if let Some(server) = &hello.server {
+            if is_raft {
+                return Err("a `server` needs a `guarantee`, or else `\"clients\":false`".into());
+            }
+            let ruled_out = hello.unsupported_faults.iter().map(|kind| kind.name());
+            hello.design.server = Some(ruled_out.fold(server.design()?, ServerDesign::without_fault));
+        }
         for (feature, same) in
             [(Feature::PreVote, ProcessFeature::PreVote), (Feature::CheckQuorum, ProcessFeature::CheckQuorum)]
         {
@@ -223,7 +234,10 @@ impl Hello {
             min_voters: self.min_voters(),
             activation: self.activation(),
             features: Vec::from_iter(declared.chain(implied.iter().copied())).leak(),
-            unsupported_faults: self.unsupported_faults.clone().leak(),
+            unsupported_faults: Vec::from_iter(
+                self.unsupported_faults.iter().filter_map(|kind| kind.frozen()),
+            )
+            .leak(),
             unchecked: unchecked.leak(),
         }
     }

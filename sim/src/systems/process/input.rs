@@ -1,6 +1,7 @@
 //! The lines that a process reads.
 
 use super::shared_fields::{Data, EntryJson, MembershipJson};
+use crate::interface::host::HostEvent;
 use crate::interface::replica::Boot;
 use crate::interface::replica::disk_content::Disk;
 use seaworthy_core::config::Config;
@@ -38,6 +39,12 @@ pub(super) enum NodeInput<'a> {
         client: u64,
         sequence: u64,
         command: &'a RawValue,
+        /// For a server: the node that the client asks.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        to: Option<u64>,
+    },
+    Events {
+        events: &'a [HostEvent],
     },
     Campaign,
     Persisted {

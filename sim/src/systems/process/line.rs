@@ -42,7 +42,7 @@ pub(super) fn error_or_invalid(mistake: &str, input: &str, line: &str) -> Violat
 }
 
 /// The message of an error, and below it the lines of its stack, with their relative indentation.
-fn message_and_stack(error: &str) -> String {
+pub(super) fn message_and_stack(error: &str) -> String {
     let lines = error.lines().map(|line| printable(&line.replace('\t', "  "), QUOTED_MAX));
     let mut stack = Vec::from_iter(lines.filter(|line| !line.is_empty()));
     let indentation = |line: &String| line.len() - line.trim_start_matches(' ').len();

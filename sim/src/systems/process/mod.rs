@@ -183,7 +183,11 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> Option<(RunReport, Recording)> {
         // A trace has the lines of stderr at their steps.
-        if !self.hello.batches || settings.options.record || !interleaving::request() {
+        if !self.hello.batches
+            || self.hello.server.is_some()
+            || settings.options.record
+            || !interleaving::request()
+        {
             return None;
         }
         let connection = self.connect(scenario, Placement::OneProcess).in_batches();
@@ -204,8 +208,10 @@ impl ProcessSystem {
         random: &mut Randomness,
         settings: Settings<'_>,
     ) -> (RunReport, Recording, Vec<Exchange>) {
-        connection.log =
-            matches!(settings.process_use, ProcessUse::KeepOutputs { .. }).then(Default::default);
+        // The outputs of a server lack its log, unless the run is recorded.
+        let keeps =
+            matches!(settings.process_use, ProcessUse::KeepOutputs { .. }) && self.hello.server.is_none();
+        connection.log = keeps.then(Default::default);
         let connection = Rc::new(RefCell::new(connection));
         let (mut report, recording) = match &self.kind {
             Kind::Raft(store) => run_world::<ProcessReplica>(&connection, store, scenario, random, settings),

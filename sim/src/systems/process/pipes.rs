@@ -49,8 +49,9 @@ pub(super) enum NoLine {
 }
 
 impl Pipes {
-    pub(super) fn spawn(command: &str) -> io::Result<Self> {
+    pub(super) fn spawn(command: &str, variable: Option<(&str, String)>) -> io::Result<Self> {
         let mut shell = Command::new("sh");
+        shell.envs(variable);
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         shell.envs(debugger::is_enabled().then_some((debugger::VARIABLE, "1")));
         let (mut child, watchdog) = system::spawn(&mut shell)?;

@@ -1,6 +1,7 @@
 //! The processes that no run uses.
 
 use super::child::Child;
+use super::hello::Hello;
 use super::kept_outputs::KeptOutputs;
 use super::known_errors::KnownErrors;
 use super::pipes::Pipes;
@@ -31,6 +32,12 @@ impl Pool {
     /// A process that no run has used.
     pub(super) fn start_child(&self) -> Result<Child, Violation> {
         Child::start(&self.command, self.timeout).map(|(child, _)| child)
+    }
+
+    /// The process for one start of a server's host.
+    pub(super) fn start_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
+        let own = hello.server.as_ref().and_then(|server| server.command.as_ref());
+        Child::start_for_host(own.unwrap_or(&self.command), seed, self.timeout)
     }
 
     pub(super) fn take(&self) -> Result<Child, Violation> {

@@ -106,7 +106,7 @@ pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()
     for run in &summary.undecided {
         output.line(format_args!(
             "{UNSURE}undecided, {}:{UNSURE:#} {}",
-            run.cutoff.words(),
+            summary.reached.why_undecided(run.cutoff),
             run.replay_command()
         ))?;
     }

@@ -1,14 +1,16 @@
 //! The line with which a node of such a process answers an input.
 
+use super::server::ExitJson;
 use crate::base::property::Violation;
 use crate::base::short_text::printable;
+use crate::interface::host::Call;
 use crate::interface::replica::MessageName;
 use crate::systems::process::annotations::{Annotations, FactJson};
 use crate::systems::process::json_commands::Versions;
-use crate::systems::process::line::{error_or_invalid, parse};
+use crate::systems::process::line::{error_or_invalid, invalid, parse};
 use crate::systems::process::own_properties::Unmet;
 use crate::systems::process::shared_fields::{Number, or_default};
-use serde::de::{Error, IgnoredAny};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -44,7 +46,13 @@ pub(in crate::systems::process) struct NodeOutput {
     #[serde(default, deserialize_with = "or_default")]
     unmet: Vec<Unmet>,
     state_text: Option<String>,
-    error: Option<IgnoredAny>,
+    pub(super) error: Option<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) calls: Vec<Call>,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) log: Vec<String>,
+    pub(super) exit: Option<ExitJson>,
+    pub(super) unsupported: Option<String>,
 }
 
 /// Stores a value under a key, or removes the key.
@@ -67,6 +75,8 @@ pub(super) struct Reply {
     pub(super) versions: Option<Versions>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) refused: bool,
+    #[serde(default, deserialize_with = "or_default")]
+    pub(super) unknown: bool,
     pub(super) leader: Option<Number>,
     #[serde(default, deserialize_with = "or_default")]
     pub(super) early: bool,
@@ -101,6 +111,16 @@ impl NodeOutput {
             Err(mistake) => mistake,
         };
         Err(error_or_invalid(&mistake, input, line))
+    }
+
+    /// The same for a server, whose `error` is the end of its process. That need not be a violation.
+    pub(super) fn parse_for_server(input: &str, line: &str) -> Result<Self, Violation> {
+        parse(line).or_else(|mistake| {
+            let error = serde_json::from_str::<Value>(line).unwrap_or_default()["error"].take();
+            let only_error = serde_json::json!({"deadline": null, "error": error});
+            let output = Self::deserialize(only_error).ok().filter(|output| output.error.is_some());
+            output.ok_or_else(|| invalid(&mistake, input, line))
+        })
     }
 
     pub(super) fn annotations(&self) -> Annotations<'_> {

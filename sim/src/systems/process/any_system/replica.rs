@@ -1,9 +1,11 @@
 //! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
 
 use super::output::{Message, NodeOutput, Record, Reply};
+use super::server::last_call;
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
+use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
 use crate::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplyOf};
 use crate::systems::process::annotations::{Annotator, state_facts};
@@ -17,7 +19,7 @@ use crate::systems::process::promises::Promises;
 use crate::systems::process::shared_fields::NodeCount;
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
-use seaworthy_core::state_machine::{Operation, Outcome};
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{Instant, NodeId, Token, WriteSeq};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
@@ -105,13 +107,20 @@ impl Replica for AnyReplica {
             "bugs": boot.injected, "settings": Settings::of(boot.config), "nodes": Value::from_iter(1..=nodes),
             "role": boot.role(), "roles": Value::from_iter(roles), "disk": disk,
         });
+        if let Some(host) = boot.host() {
+            start["host"] = json!(host);
+            if let Err(violation) = connection.borrow_mut().start_process(node.id, seed(boot.config)) {
+                effects.violation = Some(violation);
+                return node;
+            }
+        }
         start.sort_all_objects();
         node.exchange(&|line| line.extend(start.to_string().bytes()), effects);
         let (is_missing, mistake) = match node.promises().has_clients() {
             true => (node.versions.is_none(), "`start` needs `versions`, which is {} on a blank disk"),
             false => (node.value.is_none(), "with `convergence` and without clients, `start` needs `value`"),
         };
-        if is_missing && node.promises().converges() && boot.roles.of(node.id).has_state {
+        if is_missing && node.needs_versions() && boot.roles.of(node.id).has_state {
             effects.violation.get_or_insert(node.invalid(mistake));
         }
         node
@@ -125,15 +134,7 @@ impl Replica for AnyReplica {
                 let input = NodeInput::Message { from, message: json.get() };
                 self.exchange(&|line| input.write(line, id, now), effects);
             }
-            Input::Request { token, request, .. } => {
-                let Operation::Command(command) = request.operation else { return };
-                let json: Box<RawValue> = serde_json::from_str(&command.text).expect("a command is JSON");
-                let (client, sequence) = (request.session.0, request.sequence);
-                let input = NodeInput::Request { token: token.0, client, sequence, command: &json };
-                let position = self.requests.partition_point(|(other, _)| *other < token);
-                self.requests.insert(position, (token, command));
-                self.exchange(&|line| input.write(line, id, now), effects);
-            }
+            Input::Request { token, request, .. } => self.request(now, None, token, request, effects),
             Input::Persisted { seq } => {
                 self.durable = seq;
                 self.release_replies(effects);
@@ -149,6 +150,22 @@ impl Replica for AnyReplica {
             Input::Instruct { token, .. } => effects.reply(token, Err(Refusal::Busy)),
             Input::Campaign | Input::WorkFinished(_) => {}
         }
+    }
+
+    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        let (id, input) = (self.id, NodeInput::Events { events: &events });
+        self.exchange(&|line| input.write(line, id, now), effects);
+    }
+
+    fn perform(
+        &mut self,
+        now: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        self.request(now, Some(node), token, request, effects);
     }
 
     fn deadline(&self) -> Instant {
@@ -193,17 +210,37 @@ impl AnyReplica {
         &self.annotator.unmet
     }
 
+    fn request(
+        &mut self,
+        now: Instant,
+        to: Option<NodeId>,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        let Operation::Command(command) = request.operation else { return };
+        let json: Box<RawValue> = serde_json::from_str(&command.text).expect("a command is JSON");
+        let (id, client, sequence, to) = (self.id, request.session.0, request.sequence, to.map(NodeId::get));
+        let input = NodeInput::Request { token: token.0, client, sequence, command: &json, to };
+        let position = self.requests.partition_point(|(other, _)| *other < token);
+        self.requests.insert(position, (token, command));
+        self.exchange(&|line| input.write(line, id, now), effects);
+    }
+
     fn exchange(&mut self, write: &dyn Fn(&mut Vec<u8>), effects: &mut Effects<Self>) {
         self.annotator.prepare(&self.hello, effects);
         let input = |line: &mut Vec<u8>| {
             write(line);
             self.annotator.add_fires(line);
         };
-        let output = self.connection.borrow_mut().exchange_with(self.id, &input, NodeOutput::parse);
+        let parse =
+            if self.hello.server.is_some() { NodeOutput::parse_for_server } else { NodeOutput::parse };
+        let output = self.connection.borrow_mut().exchange_with(self.id, &input, parse);
         effects.logged.append(&mut self.connection.borrow_mut().stderr);
         let result = output
             .and_then(|output| self.take_output(output, effects).map_err(|mistake| self.invalid(&mistake)));
-        effects.violation = result.err().map(|violation| Violation { node: Some(self.id), ..violation });
+        effects.violation =
+            result.err().map(|violation| Violation { node: HostId::from(self.id).node(), ..violation });
     }
 
     fn take_output(&mut self, output: NodeOutput, effects: &mut Effects<Self>) -> Result<(), String> {
@@ -212,6 +249,11 @@ impl AnyReplica {
         self.leads = output.leads;
         self.value = output.value.or(self.value.take());
         self.versions = output.versions.or(self.versions.take());
+        if self.hello.server.is_some() {
+            effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
+            effects.calls.extend(output.calls);
+            effects.calls.extend(last_call(output.unsupported, output.error, output.exit));
+        }
         let first_write = effects.last_write().next();
         for record in output.writes {
             let seq = if output.atomic { first_write } else { effects.last_write().next() };
@@ -244,9 +286,12 @@ impl AnyReplica {
                 leader: self.node_count().optional_node("leader", reply.leader)?,
             }));
         }
+        if reply.unknown && self.hello.server.is_some() {
+            return Ok(Err(Refusal::Unknown { leader: None }));
+        }
         let (promises, is_read) = (self.promises(), command.is_read());
         // Without these fields, a check could never fail.
-        if promises.converges() && !is_read && reply.versions.as_ref().is_none_or(Vec::is_empty) {
+        if self.needs_versions() && !is_read && reply.versions.as_ref().is_none_or(Vec::is_empty) {
             return Err("the reply to an update needs `versions`, with at least one key".into());
         } else if promises.has_session_guarantees() && is_read && reply.versions.is_none() {
             return Err("with `session_guarantees`, the reply to a read needs `versions`".into());
@@ -270,6 +315,11 @@ impl AnyReplica {
         self.hello.promises.as_ref().expect("the process is no Raft")
     }
 
+    /// A server cannot tell which updates a node has. Only its values are compared.
+    fn needs_versions(&self) -> bool {
+        self.promises().converges() && self.hello.server.is_none()
+    }
+
     fn node_count(&self) -> NodeCount {
         self.connection.borrow().nodes
     }
@@ -277,7 +327,7 @@ impl AnyReplica {
     fn invalid(&self, mistake: &str) -> Violation {
         Violation::new(
             Property::ProcessProtocol,
-            format!("the output of {} is not valid: {mistake}", self.id),
+            format!("the output of {} is not valid: {mistake}", HostId::from(self.id)),
         )
     }
 }

@@ -1,0 +1,53 @@
+//! The future events of a world, in one order. [`Event`] is released, and so cannot have those of a server.
+
+use crate::base::time::Time;
+use crate::engine::event::Event;
+use crate::engine::event_queue::Queue;
+use crate::engine::server::ServerEvent;
+use crate::interface::replica::Replica;
+
+pub(crate) enum AnyEvent<R: Replica> {
+    Common(Event<R>),
+    Server(Box<ServerEvent>),
+}
+
+/// A [`Queue`] of both kinds.
+pub(crate) struct Agenda<R: Replica>(Queue<AnyEvent<R>>);
+
+impl<R: Replica> Agenda<R> {
+    pub(crate) fn new() -> Self {
+        Self(Queue::default())
+    }
+
+    #[inline(always)]
+    pub(crate) fn schedule(&mut self, at: Time, event: Event<R>) {
+        self.0.schedule(at, AnyEvent::Common(event));
+    }
+
+    #[inline(always)]
+    pub(crate) fn schedule_last(&mut self, at: Time, event: Event<R>) {
+        self.0.schedule_last(at, AnyEvent::Common(event));
+    }
+
+    pub(crate) fn schedule_for_server(&mut self, at: Time, event: ServerEvent) {
+        self.0.schedule(at, AnyEvent::Server(Box::new(event)));
+    }
+
+    #[inline(always)]
+    pub(crate) fn pop(&mut self) -> Option<(Time, AnyEvent<R>)> {
+        self.0.pop()
+    }
+
+    pub(crate) fn next_event_at(&self) -> Option<Time> {
+        self.0.next_event_at()
+    }
+
+    pub(crate) fn events(&self) -> impl Iterator<Item = &AnyEvent<R>> {
+        self.0.events()
+    }
+
+    #[inline(always)]
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+}

@@ -1,0 +1,319 @@
+//! The files and directories of a server: what its process sees, and what is durable.
+//!
+//! Each change gets a number. Data waits in its file, sector by sector. Names and sizes wait in one journal. A sync covers the
+//! changes before its start, and each sync ends separately. `power_loss` decides about the rest.
+
+mod content;
+mod power_loss;
+mod damage;
+
+#[cfg(test)]
+mod tests;
+
+use crate::base::time::Time;
+use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
+use content::{Content, SECTOR, Sector};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+/// The largest file: that of ext4.
+const SIZE_MAX: u64 = 16 << 40;
+
+/// One disk.
+#[derive(Clone, Debug)]
+pub(crate) struct ServerFiles {
+    inodes: BTreeMap<u64, Inode>,
+    next_file: u64,
+    /// The changes of names and sizes that are not durable, in order.
+    journal: VecDeque<Entry>,
+    /// The number of the last change.
+    changes: u64,
+    /// Whether a name needs a sync of its directory. Otherwise the journal becomes durable in order, as that of ext4.
+    posix_names: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Inode {
+    kind: FileKind,
+    mode: u32,
+    /// The directory and the name that it got last.
+    place: (u64, String),
+    cached: Version,
+    durable: Version,
+    /// The sectors that are not durable, in the order of their writes. A sector can appear several times.
+    dirty: VecDeque<DirtySector>,
+    /// Whether an administrator has put it there, and the server has not changed it.
+    is_installed: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Version {
+    content: Content,
+    entries: BTreeMap<String, u64>,
+}
+
+#[derive(Clone, Debug)]
+struct DirtySector {
+    change: u64,
+    at: Time,
+    number: u64,
+    bytes: Sector,
+    /// Where the bytes of the file end in this sector.
+    end: u64,
+}
+
+#[derive(Clone, Debug)]
+struct Entry {
+    change: u64,
+    at: Time,
+    file: u64,
+    what: Change,
+}
+
+#[derive(Clone, Debug)]
+enum Change {
+    Size(u64),
+    /// Both are a directory and a name. A rename has both.
+    Name {
+        removed: Option<(u64, String)>,
+        added: Option<(u64, String)>,
+        replaces: bool,
+    },
+}
+
+impl ServerFiles {
+    /// A disk with an empty root directory.
+    pub(crate) fn new(posix_names: bool) -> Self {
+        let root = Inode { kind: FileKind::Directory, mode: 0o755, ..Inode::default() };
+        let inodes = BTreeMap::from([(ROOT, root)]);
+        Self { inodes, next_file: ROOT + 1, journal: VecDeque::new(), changes: 0, posix_names }
+    }
+
+    /// Carries out a call that changes a file or a name. The error says why it makes no sense.
+    pub(crate) fn change(&mut self, now: Time, call: &Call) -> Result<(), String> {
+        self.changes += 1;
+        match call {
+            Call::Create { directory, name, file, kind, mode } => {
+                if *file < self.next_file || *file == u64::MAX {
+                    return Err(format!("a new file needs a number from {} on", self.next_file));
+                }
+                self.next_file = file + 1;
+                self.inodes.insert(*file, Inode { kind: *kind, mode: *mode, ..Inode::default() });
+                self.change_name(now, *file, None, Some((*directory, name)))
+            }
+            Call::Link { directory, name, file } => {
+                self.change_name(now, *file, None, Some((*directory, name)))
+            }
+            Call::Rename { directory, name, to_directory, to_name } => {
+                let file = self.find(*directory, name)?;
+                self.change_name(now, file, Some((*directory, name)), Some((*to_directory, to_name)))
+            }
+            Call::Remove { directory, name } => {
+                self.change_name(now, self.find(*directory, name)?, Some((*directory, name)), None)
+            }
+            Call::Write { file, offset, data } => {
+                let change = self.changes;
+                let inode = self.to_write(*file, offset.saturating_add(data.len() as u64))?;
+                inode.cached.content.write(*offset, data, |number, bytes, end| {
+                    inode.dirty.push_back(DirtySector { change, at: now, number, bytes, end });
+                });
+                // The target of a symbolic link is stored with its name.
+                if inode.kind == FileKind::Symlink {
+                    inode.write_back(change);
+                }
+                Ok(())
+            }
+            Call::Resize { file, size } => {
+                self.to_write(*file, *size)?.cached.content.resize(*size);
+                let entry = Entry { change: self.changes, at: now, file: *file, what: Change::Size(*size) };
+                self.journal.push_back(entry);
+                Ok(())
+            }
+            Call::SetMode { file, mode } => self.inode(*file).map(|inode| inode.mode = *mode),
+            Call::Install => {
+                self.sync(0, self.changes);
+                self.inodes.values_mut().for_each(|inode| inode.is_installed = true);
+                Ok(())
+            }
+            _ => unreachable!("the caller passes only these calls"),
+        }
+    }
+
+    /// The number of the last change, which a sync that begins now covers. The error says that there is no such file.
+    pub(crate) fn begin_sync(&mut self, file: u64) -> Result<u64, String> {
+        self.inode(file.max(ROOT))?;
+        Ok(self.changes)
+    }
+
+    /// Makes the changes of a file durable up to this one; those of all files for the file 0.
+    pub(crate) fn sync(&mut self, file: u64, last: u64) {
+        let is_all = file == 0 || !self.posix_names;
+        // An entry needs the earlier ones of the same file.
+        let (mut needed, mut covered) = (BTreeSet::new(), BTreeSet::new());
+        for entry in self.journal.iter().rev().filter(|entry| entry.change <= last) {
+            if is_all || entry.is_covered_by(file) || needed.contains(&entry.file) {
+                needed.insert(entry.file);
+                covered.insert(entry.change);
+            }
+        }
+        for entry in std::mem::take(&mut self.journal) {
+            if covered.contains(&entry.change) { self.commit(&entry) } else { self.journal.push_back(entry) }
+        }
+        let files = if file == 0 { ROOT..=u64::MAX } else { file..=file };
+        self.inodes.range_mut(files).for_each(|(_, inode)| inode.write_back(last));
+    }
+
+    /// As Linux does after an error, takes the data of a sync for written. It stays in the cache.
+    pub(crate) fn fail_sync(&mut self, file: u64, last: u64) {
+        if let Some(inode) = self.inodes.get_mut(&file) {
+            inode.dirty.retain(|sector| last < sector.change);
+        }
+    }
+
+    pub(crate) fn is_directory(&self, file: u64) -> bool {
+        self.inodes.get(&file).is_some_and(|inode| inode.kind == FileKind::Directory)
+    }
+
+    pub(crate) fn next_file(&self) -> u64 {
+        self.next_file
+    }
+
+    /// What a new process sees.
+    pub(crate) fn list(&self) -> Vec<StoredFile> {
+        let stored = |file: u64| {
+            let Inode { kind, mode, cached: Version { content, entries }, .. } = &self.inodes[&file];
+            let (kind, mode, size) = (*kind, *mode, content.size);
+            StoredFile { file, kind, mode, size, extents: content.extents(), entries: entries.clone() }
+        };
+        self.named_files().into_iter().map(stored).collect()
+    }
+
+    /// The last path of a file, for reports.
+    pub(crate) fn path(&self, mut file: u64) -> String {
+        let mut names = Vec::new();
+        while let Some(inode) = self.inodes.get(&file).filter(|_| file != ROOT && names.len() < 64) {
+            names.push(&inode.place.1);
+            file = inode.place.0;
+        }
+        if names.is_empty() {
+            "/".into()
+        } else {
+            names.iter().rev().map(|name| format!("/{name}")).collect()
+        }
+    }
+
+    pub(crate) fn path_in(&self, directory: u64, name: &str) -> String {
+        format!("{}/{name}", self.path(directory).trim_end_matches('/'))
+    }
+
+    fn named_files(&self) -> BTreeSet<u64> {
+        let (mut named, mut next) = (BTreeSet::new(), vec![ROOT]);
+        while let Some(file) = next.pop() {
+            if named.insert(file) {
+                next.extend(self.inodes[&file].cached.entries.values());
+            }
+        }
+        named
+    }
+
+    fn inode(&mut self, file: u64) -> Result<&mut Inode, String> {
+        self.inodes.get_mut(&file).ok_or_else(|| format!("there is no file {file}"))
+    }
+
+    fn to_write(&mut self, file: u64, end: u64) -> Result<&mut Inode, String> {
+        let inode = self.inode(file)?;
+        if inode.kind == FileKind::Directory || SIZE_MAX < end {
+            return Err(format!("file {file} is a directory, or would have more than 16 TiB"));
+        }
+        inode.is_installed = false;
+        Ok(inode)
+    }
+
+    fn find(&self, directory: u64, name: &str) -> Result<u64, String> {
+        let found = self.inodes.get(&directory).and_then(|inode| inode.cached.entries.get(name));
+        found.copied().ok_or_else(|| format!("directory {directory} has no name {name:?}"))
+    }
+
+    fn change_name(
+        &mut self,
+        now: Time,
+        file: u64,
+        removed: Option<(u64, &String)>,
+        added: Option<(u64, &String)>,
+    ) -> Result<(), String> {
+        let [removed, added] = [removed, added].map(|place| place.map(|(at, name)| (at, name.clone())));
+        let mut replaces = false;
+        if let Some((directory, name)) = &added {
+            if !self.is_directory(*directory) {
+                return Err(format!("there is no directory {directory}"));
+            }
+            replaces = self.find(*directory, name).is_ok();
+            self.inode(file)?.place = (*directory, name.clone());
+        }
+        let what = Change::Name { removed, added, replaces };
+        let entry = Entry { change: self.changes, at: now, file, what };
+        self.apply_name(&entry, |inode| &mut inode.cached);
+        self.journal.push_back(entry);
+        Ok(())
+    }
+
+    fn apply_name(&mut self, entry: &Entry, version: fn(&mut Inode) -> &mut Version) {
+        let Change::Name { removed, added, .. } = &entry.what else { return };
+        if let Some((directory, name)) = removed {
+            let entries = &mut version(self.known(*directory)).entries;
+            if entries.get(name) == Some(&entry.file) {
+                entries.remove(name);
+            }
+        }
+        if let Some((directory, name)) = added {
+            version(self.known(*directory)).entries.insert(name.clone(), entry.file);
+        }
+    }
+
+    /// Makes an entry of the journal durable.
+    fn commit(&mut self, entry: &Entry) {
+        self.apply_name(entry, |inode| &mut inode.durable);
+        match entry.what {
+            Change::Size(size) => self.known(entry.file).commit_size(entry.change, size),
+            // ext4 writes a file before a rename lets it replace another one.
+            Change::Name { replaces: true, .. } if !self.posix_names => {
+                self.known(entry.file).write_back(entry.change);
+            }
+            Change::Name { .. } => {}
+        }
+    }
+
+    fn known(&mut self, file: u64) -> &mut Inode {
+        self.inodes.get_mut(&file).expect("the journal names only files that exist")
+    }
+}
+
+impl Inode {
+    fn write_back(&mut self, last: u64) {
+        let count = self.dirty.partition_point(|sector| sector.change <= last);
+        for DirtySector { number, bytes, end, .. } in self.dirty.drain(..count) {
+            self.durable.content.put(number, bytes, end);
+        }
+    }
+
+    /// Earlier writes can no longer reach the disk beyond this size.
+    fn commit_size(&mut self, change: u64, size: u64) {
+        self.durable.content.resize(size);
+        self.dirty.retain(|sector| change < sector.change || sector.number * SECTOR < size);
+        for sector in self.dirty.iter_mut().filter(|sector| sector.change < change && size < sector.end) {
+            sector.bytes.iter_mut().for_each(|bytes| content::cut(bytes, size));
+            sector.end = size;
+        }
+    }
+}
+
+impl Entry {
+    /// Whether POSIX lets a sync of this file or directory make it durable.
+    fn is_covered_by(&self, synced: u64) -> bool {
+        match &self.what {
+            Change::Size(_) => self.file == synced,
+            Change::Name { removed, added, .. } => {
+                [removed, added].into_iter().flatten().any(|(directory, _)| *directory == synced)
+            }
+        }
+    }
+}

@@ -1,0 +1,199 @@
+use super::*;
+use crate::base::randomness::{Randomness, Stream};
+use crate::base::time::Span;
+use proptest::prelude::*;
+
+const A: u64 = 2;
+const B: u64 = 3;
+
+fn create(file: u64, name: &str) -> Call {
+    Call::Create { directory: ROOT, name: name.into(), file, kind: FileKind::File, mode: 0o600 }
+}
+
+fn write(file: u64, offset: u64, data: &[u8]) -> Call {
+    Call::Write { file, offset, data: data.to_vec() }
+}
+
+fn sync(file: u64) -> Call {
+    Call::Sync { file, id: 0 }
+}
+
+fn rename(name: &str, to_name: &str) -> Call {
+    Call::Rename { directory: ROOT, name: name.into(), to_directory: ROOT, to_name: to_name.into() }
+}
+
+fn after(posix_names: bool, calls: &[Call]) -> ServerFiles {
+    let mut files = ServerFiles::new(posix_names);
+    for call in calls {
+        match call {
+            Call::Sync { file, .. } => files.sync(*file, files.changes),
+            call => files.change(Time::ZERO, call).expect("the call is valid"),
+        }
+    }
+    files
+}
+
+/// The files of the root directory, by their names.
+fn contents(files: &ServerFiles) -> BTreeMap<String, Vec<u8>> {
+    let all = files.list();
+    let content = |file: &u64| {
+        let stored = all.iter().find(|stored| stored.file == *file).expect("it is listed");
+        let mut bytes = vec![0; stored.size as usize];
+        for extent in &stored.extents {
+            bytes[extent.offset as usize..][..extent.data.len()].copy_from_slice(&extent.data);
+        }
+        bytes
+    };
+    all[0].entries.iter().map(|(name, file)| (name.clone(), content(file))).collect()
+}
+
+fn after_power_loss(files: &ServerFiles, later: Span, seed: u64) -> BTreeMap<String, Vec<u8>> {
+    let (mut files, mut random) = (files.clone(), Randomness::seeded(seed));
+    files.lose_power(Time::ZERO + later, &mut |bound| random.below(Stream::Swarm, bound));
+    contents(&files)
+}
+
+/// All that a power loss can leave, as in `a=12 b=`, with one digit for each sector.
+fn outcomes_after(files: &ServerFiles, later: Span) -> Vec<String> {
+    let text = |(name, bytes): (String, Vec<u8>)| {
+        format!(
+            "{name}={}",
+            String::from_iter(bytes.chunks(SECTOR as usize).map(|sector| sector[0].to_string()))
+        )
+    };
+    let outcome = |seed| Vec::from_iter(after_power_loss(files, later, seed).into_iter().map(text)).join(" ");
+    BTreeSet::from_iter((0..400).map(outcome)).into_iter().collect()
+}
+
+fn outcomes(posix_names: bool, calls: &[Call]) -> Vec<String> {
+    outcomes_after(&after(posix_names, calls), Span::ZERO)
+}
+
+#[test]
+fn a_power_loss_drops_reorders_and_tears_only_what_was_not_synced() {
+    let calls = [create(A, "a"), write(A, 0, &[1; 512]), sync(A), write(A, 512, &[2; 1024])];
+    assert_eq!(outcomes(false, &calls), ["a=1", "a=102", "a=12", "a=122"]);
+}
+
+#[test]
+fn a_sync_covers_only_its_file_and_only_earlier_writes() {
+    let mut files = after(false, &[create(A, "a"), create(B, "b"), write(A, 0, &[1]), write(B, 0, &[1])]);
+    let last = files.begin_sync(B).expect("it exists");
+    files.change(Time::ZERO, &write(B, 0, &[2])).expect("it is valid");
+    files.sync(B, last);
+    assert_eq!(outcomes_after(&files, Span::ZERO), ["a= b=1", "a= b=2", "a=1 b=1", "a=1 b=2"]);
+}
+
+#[test]
+fn ext4_keeps_names_in_order_and_at_any_sync_but_posix_needs_that_of_the_directory() {
+    let calls = [create(A, "a"), create(B, "b"), sync(A), sync(ROOT)];
+    assert_eq!(outcomes(false, &calls[..2]), ["", "a=", "a= b="]);
+    assert_eq!(outcomes(false, &calls[..3]), ["a= b="]);
+    assert_eq!(outcomes(true, &calls[..3]), ["", "a=", "a= b=", "b="]);
+    assert_eq!(outcomes(true, &calls), ["a= b="]);
+}
+
+#[test]
+fn a_file_that_is_replaced_without_a_sync_can_be_empty_but_not_on_ext4() {
+    let calls = [
+        create(A, "a"),
+        write(A, 0, &[1]),
+        sync(0),
+        create(B, "b"),
+        write(B, 0, &[2]),
+        rename("b", "a"),
+        sync(ROOT),
+    ];
+    assert_eq!(outcomes(false, &calls), ["a=2"]);
+    assert_eq!(outcomes(true, &calls), ["a=", "a=2"]);
+}
+
+#[test]
+fn a_file_that_is_cut_and_written_again_is_old_empty_or_new() {
+    let calls = [
+        create(A, "a"),
+        write(A, 0, &[1; 1024]),
+        sync(A),
+        Call::Resize { file: A, size: 0 },
+        write(A, 0, &[2]),
+    ];
+    assert_eq!(outcomes(false, &calls), ["a=", "a=11", "a=2"]);
+}
+
+#[test]
+fn linux_writes_names_back_after_five_seconds_and_data_after_35() {
+    let files = after(false, &[create(A, "a"), write(A, 0, &[1])]);
+    assert_eq!(outcomes_after(&files, Span::seconds(5)), ["a=", "a=1"]);
+    assert_eq!(outcomes_after(&files, Span::seconds(35)), ["a=1"]);
+}
+
+#[test]
+fn the_data_of_a_failed_sync_can_be_read_but_no_later_sync_stores_it() {
+    let mut files = after(false, &[create(A, "a"), write(A, 0, &[1; 512])]);
+    files.fail_sync(A, files.changes);
+    files.change(Time::ZERO, &write(A, 512, &[2])).expect("it is valid");
+    files.sync(A, files.changes);
+    assert_eq!(contents(&files)["a"][0], 1);
+    assert_eq!(outcomes_after(&files, Span::ZERO), ["a=02"]);
+}
+
+#[test]
+fn damage_spares_installed_files() {
+    let files = after(
+        false,
+        &[create(A, "a"), write(A, 0, &[9; 9]), Call::Install, create(B, "b"), write(B, 0, &[9; 9]), sync(B)],
+    );
+    for seed in 0..40 {
+        let (mut damaged, mut random) = (files.clone(), Randomness::seeded(seed));
+        let damage = damaged.damage(&mut |bound| random.below(Stream::Swarm, bound)).expect("b has data");
+        assert!(damage.to_string().contains("/b"), "{damage}");
+        let left = after_power_loss(&damaged, Span::ZERO, seed);
+        assert!(left["a"] == [9; 9] && left.get("b") != left.get("a"), "{damage}");
+    }
+}
+
+#[test]
+fn a_call_that_makes_no_sense_is_an_error() {
+    let remove = Call::Remove { directory: ROOT, name: "b".into() };
+    let in_a_file = Call::Link { directory: A, name: "b".into(), file: A };
+    for call in
+        [create(A, "b"), write(B, 0, &[1]), write(ROOT, 0, &[1]), write(A, u64::MAX, &[1]), remove, in_a_file]
+    {
+        assert!(after(false, &[create(A, "a")]).change(Time::ZERO, &call).is_err(), "{call:?}");
+    }
+}
+
+proptest! {
+    #[test]
+    fn a_file_equals_a_vector_and_a_power_loss_leaves_of_each_byte_a_value_since_the_last_sync(
+        steps in prop::collection::vec((0..5u8, 0..1_500usize, 1..700usize), 1..12),
+        posix_names: bool,
+        seed: u64,
+    ) {
+        let (mut calls, mut twin) = (vec![create(A, "a"), sync(ROOT)], Vec::new());
+        let mut versions = vec![twin.clone()];
+        for (number, (kind, offset, length)) in steps.into_iter().enumerate() {
+            if kind == 0 {
+                calls.push(sync(A));
+                versions.clear();
+            } else if kind == 1 {
+                calls.push(Call::Resize { file: A, size: offset as u64 });
+                twin.resize(offset, 0);
+            } else {
+                calls.push(write(A, offset as u64, &vec![number as u8 + 1; length]));
+                twin.resize(twin.len().max(offset + length), 0);
+                twin[offset..offset + length].fill(number as u8 + 1);
+            }
+            versions.push(twin.clone());
+        }
+        let files = after(posix_names, &calls);
+        prop_assert_eq!(&contents(&files)["a"], &twin);
+        prop_assert_eq!(&after_power_loss(&files, Span::seconds(35), seed)["a"], &twin);
+        let left = &after_power_loss(&files, Span::ZERO, seed)["a"];
+        prop_assert!(versions.iter().any(|version| version.len() <= left.len()));
+        prop_assert!(versions.iter().any(|version| left.len() <= version.len()));
+        for (at, byte) in left.iter().enumerate() {
+            prop_assert!(versions.iter().any(|version| version.get(at).unwrap_or(&0) == byte), "byte {}", at);
+        }
+    }
+}

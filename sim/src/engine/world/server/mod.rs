@@ -1,0 +1,204 @@
+//! The part of the world that only a server has: it passes events to the programs, and carries out their calls.
+
+mod packets;
+mod files;
+mod processes;
+mod clients;
+mod actions;
+
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod toy_server;
+
+use super::{Stop, World};
+use crate::base::fault::FaultKind;
+use crate::base::property::{Property, Violation};
+use crate::base::randomness::Stream;
+use crate::base::server_design::ServerDesign;
+use crate::engine::breakpoint;
+use crate::engine::network::Owner;
+use crate::engine::report::Cutoff;
+use crate::engine::server::packet::Packet;
+use crate::engine::server::streams::Streams;
+use crate::engine::server::{Machine, ServerEvent};
+use crate::engine::trace::Description;
+use crate::interface::host::{Call, HostEvent, HostId};
+use crate::interface::replica::Replica;
+use clients::ClientHost;
+use seaworthy_core::types::NodeId;
+use std::collections::BTreeMap;
+
+/// The hosts of a server.
+pub(super) struct Servers<R: Replica> {
+    design: ServerDesign,
+    /// By node.
+    machines: Vec<Machine>,
+    /// The hosts of the clients that have begun, and that of the operator.
+    clients: BTreeMap<HostId, ClientHost<R>>,
+    streams: Streams,
+    /// The links between the hosts of clients and of nodes that are cut, in both directions.
+    client_cuts: Vec<(Owner, HostId, HostId)>,
+    /// Packets that are held back, in the order of their arrival.
+    clogged: Vec<Packet>,
+    /// The text of a [`Call::Unsupported`], which has ended the run.
+    pub(super) unsupported: Option<String>,
+}
+
+impl<R: Replica> Servers<R> {
+    pub(super) fn new(design: &ServerDesign, nodes: usize) -> Box<Self> {
+        Box::new(Self {
+            design: design.clone(),
+            machines: (0..nodes).map(|_| Machine::new(design)).collect(),
+            clients: BTreeMap::new(),
+            streams: Streams::default(),
+            client_cuts: Vec::new(),
+            clogged: Vec::new(),
+            unsupported: None,
+        })
+    }
+}
+
+/// Whether the rest of the calls of a step count.
+#[derive(PartialEq, Eq)]
+enum Flow {
+    GoesOn,
+    ProcessEnded,
+}
+
+impl<R: Replica> World<'_, R> {
+    fn servers(&mut self) -> &mut Servers<R> {
+        self.servers.as_mut().expect("the system is a server")
+    }
+
+    fn machine(&mut self, node: usize) -> &mut Machine {
+        &mut self.servers().machines[node]
+    }
+
+    #[inline(never)]
+    pub(super) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
+        match event {
+            ServerEvent::Arrival(packet) => self.receive_packet(packet),
+            ServerEvent::Alarm(alarm) => self.wake_stream(alarm),
+            ServerEvent::Wake(host) => match host.node() {
+                Some(node) => self.wake_node(node),
+                None => self.wake_client_host(host),
+            },
+            ServerEvent::ClientTimeout { host, timer_id } => self.on_client_timer(host, timer_id),
+            ServerEvent::SyncDue(node) => self.end_due_sync(node),
+            ServerEvent::StopDeadline { node, incarnation } => self.on_stop_deadline(node, incarnation),
+        }
+    }
+
+    /// Queues an event for a program, which gets all those of one instant together.
+    fn tell(&mut self, host: HostId, event: HostEvent) {
+        let inbox = match host.node() {
+            Some(node) if !self.is_up(node) => return,
+            Some(node) => &mut self.machine(crate::engine::host::position(node)).process.inbox,
+            None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,
+        };
+        inbox.push(event);
+        if inbox.len() == 1 {
+            self.wake_soon(host);
+        }
+    }
+
+    pub(super) fn wake_soon(&mut self, host: HostId) {
+        self.queue.schedule_for_server(self.observers.now, ServerEvent::Wake(host));
+    }
+
+    /// A pause stops only the process. Its host still accepts connections and data.
+    fn wake_node(&mut self, id: NodeId) -> Result<(), Stop> {
+        let node = crate::engine::host::position(id);
+        if self.hosts[node].paused || self.machine(node).process.inbox.is_empty() {
+            return Ok(());
+        }
+        let events = std::mem::take(&mut self.machine(node).process.inbox);
+        self.observers.steps += 1;
+        self.begin_effects(node);
+        let host = &mut self.hosts[node];
+        let replica = host.replica.as_mut().expect("the inbox ends with the process");
+        if self.break_at <= self.observers.steps {
+            breakpoint::before_step(self.observers.steps, id, replica, &events);
+        }
+        replica.on_host_events(host.clock.read(self.observers.now), events, &mut self.effects);
+        self.observe_marks_and_firings();
+        self.observe_step(node)?;
+        self.apply_effects(node)
+    }
+
+    /// Carries out the effects of a node's step. If `crash_mid_step` is set, its host loses power after some of them.
+    #[inline(never)]
+    pub(super) fn apply_server_effects(&mut self, node: usize) -> Result<(), Stop> {
+        let id = self.hosts[node].id;
+        let mut calls = std::mem::take(&mut self.effects.calls);
+        let has_effect = |call: &Call| !matches!(call, Call::Print { .. });
+        let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
+        let crashes = self.hosts[node].crash_mid_step && 0 < count;
+        if crashes {
+            let mut left = self.random.below(Stream::Disk(id), count + 1);
+            calls.retain(|call| !has_effect(call) || left.checked_sub(1).map(|rest| left = rest).is_some());
+        }
+        if self.carry_out(id.into(), id, calls)? == Flow::ProcessEnded {
+            return Ok(());
+        }
+        if crashes {
+            self.counts.fault(FaultKind::CrashMidStep);
+            return self.crash(node);
+        }
+        self.arm_timer(node);
+        Ok(())
+    }
+
+    /// Carries out the calls of a program. The trace has those of a client's host `at` the node that it asks.
+    fn carry_out(&mut self, host: HostId, at: NodeId, calls: Vec<Call>) -> Result<Flow, Stop> {
+        let effects = &self.effects;
+        if !effects.writes.is_empty() || !effects.sends.is_empty() {
+            return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
+        }
+        for call in calls {
+            let flow = match call {
+                Call::Print { line } => {
+                    let line = if host.node().is_some() { line } else { format!("({host}) {line}") };
+                    let (now, step) = (self.observers.now, self.observers.steps);
+                    self.observers.trace.note_text(now, step, at, Description::Print, &line);
+                    Flow::GoesOn
+                }
+                Call::Exit { text } => self.on_exit(host, text).map(|()| Flow::ProcessEnded)?,
+                Call::Unsupported { text } => {
+                    self.servers().unsupported =
+                        Some(format!("{host} needs what cannot be simulated: {text}"));
+                    return Err(Stop::Cutoff(Cutoff::Steps));
+                }
+                Call::Create { .. }
+                | Call::Link { .. }
+                | Call::Rename { .. }
+                | Call::Remove { .. }
+                | Call::Write { .. }
+                | Call::Resize { .. }
+                | Call::SetMode { .. }
+                | Call::Sync { .. }
+                | Call::Install => self.file_call(host, call)?,
+                _ => self.socket_call(host, call).map(|()| Flow::GoesOn)?,
+            };
+            if flow == Flow::ProcessEnded {
+                return Ok(flow);
+            }
+        }
+        Ok(Flow::GoesOn)
+    }
+
+    /// Adds a line about a host to a recorded trace.
+    fn note_host(&mut self, node: NodeId, kind: Description, text: impl FnOnce(&mut Self) -> String) {
+        if self.options.record {
+            let (now, step, text) = (self.observers.now, self.observers.steps, text(self));
+            self.observers.trace.note_text(now, step, node, kind, &text);
+        }
+    }
+}
+
+fn mistake(host: HostId, text: String) -> Stop {
+    let violation =
+        Violation::new(Property::ProcessProtocol, format!("a call of {host} is not valid: {text}"));
+    Violation { node: host.node(), ..violation }.into()
+}

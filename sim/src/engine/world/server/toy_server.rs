@@ -1,0 +1,188 @@
+//! A store on sockets and files, for tests. Node 1 logs each command before it answers. The other nodes pass connections on to it.
+
+use crate::host::{Call, FileKind, HostEvent, HostId, ROOT};
+use crate::prelude::*;
+use crate::{Design, ServerDesign};
+use seaworthy_core::encoding::Encoding;
+use seaworthy_core::kv::{Answer, Command};
+use seaworthy_core::raft::Refusal;
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::types::Token;
+use std::collections::BTreeMap;
+
+const PORT: u16 = 7_000;
+const PRIMARY: HostId = HostId(1);
+
+#[derive(Default)]
+pub(super) struct ToyServer {
+    is_primary: bool,
+    skips_sync: bool,
+    store: Store,
+    /// The number and the size of the log.
+    log: (u64, u64),
+    /// The answers that wait for a sync, by their streams.
+    unsynced: BTreeMap<u64, Answer>,
+    /// At a node that passes connections on: the other stream of each, and what waits until that is open.
+    twins: BTreeMap<u64, (u64, Vec<u8>)>,
+    /// At a client: the request of each stream.
+    requests: BTreeMap<u64, (Token, Vec<u8>)>,
+    streams: u64,
+}
+
+impl Replica for ToyServer {
+    const SYSTEM: &'static str = "toy server";
+    const BUGS: &'static [&'static str] = &["no-sync"];
+
+    type Application = Store;
+    type Message = ();
+    type Write = ();
+    type DurableState = ();
+
+    fn design() -> Design {
+        let commands = ["greet", "fork", "quit"];
+        Design::new().server(commands.into_iter().fold(ServerDesign::new(), ServerDesign::operator_command))
+    }
+
+    fn boot(boot: &Boot<'_>, _: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
+        let host = boot.host().expect("it is a server");
+        let mut server =
+            Self { is_primary: host.id == PRIMARY, skips_sync: boot.has_bug("no-sync"), ..Self::default() };
+        if let Some(log) = host.files.iter().find(|stored| stored.kind == FileKind::File) {
+            let bytes =
+                log.extents.first().filter(|first| first.offset == 0).map_or(&[][..], |first| &first.data);
+            let mut rest = bytes;
+            // A record is the command between two marks, so that a torn one ends the log.
+            while let Some((command, [1, later @ ..])) =
+                rest.strip_prefix(&[1]).and_then(|it| Command::decode(it).ok())
+            {
+                server.store.apply(&command);
+                rest = later;
+            }
+            server.log = (log.file, (bytes.len() - rest.len()) as u64);
+            effects.call(Call::Resize { file: log.file, size: server.log.1 });
+        } else if server.is_primary {
+            server.log = (host.next_file, 0);
+            let (name, kind) = ("log".to_owned(), FileKind::File);
+            effects.call(Call::Create { directory: ROOT, name, file: host.next_file, kind, mode: 0o600 });
+        }
+        effects.call(Call::Listen { port: PORT });
+        effects.call(Call::Print { line: format!("the log has {} bytes", server.log.1) });
+        server
+    }
+
+    fn perform(
+        &mut self,
+        _: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        let Operation::Command(command) = request.operation else { unreachable!("a server has no sessions") };
+        let stream = self.connect(node.into(), effects);
+        self.requests.insert(stream, (token, command.to_bytes()));
+    }
+
+    fn on_host_events(&mut self, _: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        for event in events {
+            match event {
+                HostEvent::Terminate => effects.call(Call::Exit { text: "goodbye".into() }),
+                HostEvent::Operate { command, to } => effects.call(match command.as_str() {
+                    "fork" => Call::Unsupported { text: "fork at main.rs:7".into() },
+                    _ => Call::Datagram { to, port: PORT, from_port: 1, data: command.into() },
+                }),
+                HostEvent::Datagram { data, .. } if data == b"quit" => {
+                    effects.call(Call::Exit { text: "bored".into() })
+                }
+                HostEvent::Datagram { .. } => effects.mark("greeted"),
+                event if self.is_primary => self.serve(event, effects),
+                event if self.requests.is_empty() => self.pass_on(event, effects),
+                event => self.ask(event, effects),
+            }
+        }
+    }
+
+    fn step(&mut self, _: Instant, _: InputOf<Self>, _: &mut Effects<Self>) {}
+
+    fn deadline(&self) -> Instant {
+        Instant::NEVER
+    }
+
+    fn persist((): &mut (), (): ()) {}
+}
+
+impl ToyServer {
+    fn connect(&mut self, to: HostId, effects: &mut Effects<Self>) -> u64 {
+        self.streams += 2;
+        effects.call(Call::Connect {
+            stream: self.streams + 1,
+            to,
+            port: PORT,
+            from_port: self.streams as u16,
+        });
+        self.streams + 1
+    }
+
+    fn serve(&mut self, event: HostEvent, effects: &mut Effects<Self>) {
+        match event {
+            HostEvent::Received { stream, data } => {
+                let (command, _) = Command::decode(&data).expect("a request is one packet");
+                let (file, offset, data) = (self.log.0, self.log.1, [&[1], &data[..], &[1]].concat());
+                self.log.1 += data.len() as u64;
+                effects.call(Call::Write { file, offset, data });
+                self.unsynced.insert(stream, self.store.apply(&command));
+                match self.skips_sync {
+                    true => self.serve(HostEvent::Synced { id: stream, failed: false }, effects),
+                    false => effects.call(Call::Sync { file, id: stream }),
+                }
+            }
+            HostEvent::Synced { failed: true, .. } => {
+                effects.call(Call::Exit { text: "the sync has failed".into() })
+            }
+            HostEvent::Synced { id: stream, .. } => {
+                let answer = self.unsynced.remove(&stream).expect("it has begun the sync");
+                effects.call(Call::Send { stream, data: answer.to_bytes() });
+                effects.call(Call::Close { stream });
+            }
+            _ => {}
+        }
+    }
+
+    fn pass_on(&mut self, event: HostEvent, effects: &mut Effects<Self>) {
+        match event {
+            HostEvent::Received { stream, data } if stream.is_multiple_of(2) => {
+                let twin = self.connect(PRIMARY, effects);
+                self.twins.insert(twin, (stream, data));
+            }
+            HostEvent::Connected { stream } => {
+                effects.call(Call::Send { stream, data: self.twins[&stream].1.clone() })
+            }
+            HostEvent::Received { stream, data } => {
+                let twin = self.twins[&stream].0;
+                effects.call(Call::Send { stream: twin, data });
+                [stream, twin].into_iter().for_each(|stream| effects.call(Call::Close { stream }));
+            }
+            _ => {}
+        }
+    }
+
+    fn ask(&mut self, event: HostEvent, effects: &mut Effects<Self>) {
+        let (stream, result) = match event {
+            HostEvent::Connected { stream } => {
+                return effects.call(Call::Send { stream, data: self.requests[&stream].1.clone() });
+            }
+            HostEvent::Received { stream, data } => {
+                (stream, Ok(Outcome::Answer(Answer::decode(&data).expect("an answer is one packet").0)))
+            }
+            HostEvent::Failed { stream, error: crate::host::StreamError::Refused } => {
+                (stream, Err(Refusal::Busy))
+            }
+            HostEvent::Failed { stream, .. } | HostEvent::Ended { stream } => {
+                (stream, Err(Refusal::Unknown { leader: None }))
+            }
+            _ => return,
+        };
+        effects.reply(self.requests[&stream].0, result);
+        effects.call(Call::Close { stream });
+    }
+}

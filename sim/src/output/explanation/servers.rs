@@ -1,0 +1,206 @@
+//! The lines of the trace that explain the failure of a server.
+//!
+//! Its packets have no known meaning, so they are left out. What explains a failure is the operations or facts that contradict
+//! each other, the faults, what a power loss destroyed, the stalls, and the server's own log.
+
+use super::action_text::action_text;
+use super::subjects::Subjects;
+use super::{Explanation, ShownStep};
+use crate::base::history::HistoryEvent;
+use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
+use crate::scenarios::model::Action;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most lines of each kind. The last ones before the failure are shown.
+const OPERATIONS_MAX: usize = 6;
+const FAULTS_MAX: usize = 24;
+const NOTES_MAX: usize = 8;
+const LEADERS_MAX: usize = 3;
+const PRINTS_PER_NODE: usize = 8;
+
+/// For each of the last power losses that destroyed something, so many calls on files before it.
+const LOSSES_MAX: usize = 3;
+const CALLS_PER_LOSS: usize = 5;
+
+/// The lines that were chosen, each with whether it is one of the facts.
+struct Story<'a> {
+    trace: &'a [TraceLine],
+    chosen: BTreeMap<usize, bool>,
+    /// The nodes that the failure is about.
+    nodes: BTreeSet<NodeId>,
+}
+
+/// Adds the steps and the states to the explanation of a server's run.
+pub(super) fn explain(explanation: Explanation, recording: &Recording, subjects: &Subjects) -> Explanation {
+    let (trace, nodes) = (&recording.trace[..], subjects.nodes.iter().copied().collect());
+    let mut story = Story { trace, chosen: BTreeMap::new(), nodes };
+    story.add_operations(recording, subjects);
+    story.add_disagreement(recording);
+    story.last(trace.len(), FAULTS_MAX, &is_fault);
+    story.last(trace.len(), NOTES_MAX, &|line| line.is_logged());
+    story.last(trace.len(), LEADERS_MAX, &|line| {
+        matches!(line.record, Some(Record::Became { role: Role::Leader, .. }))
+    });
+    story.add_calls_before_losses();
+    story.add_logs();
+    let mut steps = Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact)));
+    steps.extend(actions(recording));
+    steps.sort_by_key(|step| (step.line, !step.lines.is_empty()));
+    let ends = trace.iter().filter(|line| matches!(line.description(), Some((Description::End, _))));
+    Explanation {
+        left_out: trace.len() - story.chosen.len(),
+        steps,
+        states: ends.map(|line| line.text.replacen(" at the end:", ":", 1)).collect(),
+        operations: subjects.operations.clone(),
+        ..explanation
+    }
+}
+
+impl Story<'_> {
+    /// Chooses the last `count` lines before `end` that are `wanted`, and returns them, the latest first.
+    fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&TraceLine) -> bool) -> Vec<usize> {
+        let found = Vec::from_iter((0..end).rev().filter(|line| wanted(&self.trace[*line])).take(count));
+        for line in &found {
+            self.chosen.entry(*line).or_default();
+        }
+        found
+    }
+
+    /// The beginning and the end of each operation, and the node that was asked last.
+    fn add_operations(&mut self, recording: &Recording, subjects: &Subjects) {
+        let wanted = &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)];
+        // The lines of clients correspond to the events of the history, in the same order.
+        let is_of_client =
+            |line: &usize| self.trace[*line].node.is_none() && self.trace[*line].record.is_none();
+        let lines = Vec::from_iter((0..self.trace.len()).filter(is_of_client));
+        for (line, event) in lines.into_iter().zip(&recording.history) {
+            let (HistoryEvent::Invoked { operation, client, .. }
+            | HistoryEvent::Completed { operation, client, .. }) = event;
+            if !wanted.contains(operation) {
+                continue;
+            }
+            self.chosen.insert(line, true);
+            if matches!(event, HistoryEvent::Completed { .. }) {
+                let name = format!("c{}", client.0);
+                let asked =
+                    self.last(line, 1, &|line| line.description() == Some((Description::Asked, &name)));
+                self.nodes.extend(asked.iter().filter_map(|line| self.trace[*line].node));
+            }
+        }
+    }
+
+    fn add_disagreement(&mut self, recording: &Recording) {
+        let Some(Detail::Disagreement(found)) = recording.details.last().map(|placed| &placed.detail) else {
+            return;
+        };
+        for statement in &found.statements {
+            let text = TraceLine::statement_text(&found.key, statement);
+            let line = self.trace.iter().position(|line| line.step == statement.step && line.text == text);
+            self.chosen.extend(line.map(|line| (line, true)));
+            self.nodes.insert(statement.node);
+        }
+    }
+
+    /// What a node did with its files before a power loss shows which sync was missing or late.
+    fn add_calls_before_losses(&mut self) {
+        let is_loss = |line: usize| {
+            matches!(self.trace[line].record, Some(Record::Crashed { .. }))
+                && self.trace.get(line + 1).is_some_and(|next| is_of_kind(next, Description::Fault))
+        };
+        for line in Vec::from_iter((0..self.trace.len()).rev().filter(|line| is_loss(*line)).take(LOSSES_MAX))
+        {
+            let node = self.trace[line].node;
+            self.chosen.entry(line).or_default();
+            self.last(line, CALLS_PER_LOSS, &|line| line.node == node && is_of_kind(line, Description::File));
+        }
+    }
+
+    /// The last lines of the nodes that the failure is about, or else a few of each node.
+    fn add_logs(&mut self) {
+        let count = if self.nodes.is_empty() { PRINTS_PER_NODE / 2 } else { PRINTS_PER_NODE };
+        if self.nodes.is_empty() {
+            self.nodes = self.trace.iter().filter_map(|line| line.node).collect();
+        }
+        for node in self.nodes.clone() {
+            self.last(self.trace.len(), count, &|line| {
+                line.node == Some(node) && is_of_kind(line, Description::Print)
+            });
+        }
+    }
+
+    fn step(&self, line: usize, is_fact: bool) -> ShownStep {
+        let TraceLine { at, step, node, text, .. } = &self.trace[line];
+        let (at, number, node, text) = (*at, *step, *node, text.clone());
+        ShownStep {
+            at,
+            number,
+            node,
+            is_fact,
+            text,
+            message: None,
+            logged: Vec::new(),
+            line,
+            lines: vec![line],
+        }
+    }
+}
+
+fn is_of_kind(line: &TraceLine, wanted: Description) -> bool {
+    line.description().is_some_and(|(kind, _)| kind == wanted)
+}
+
+/// Whether a line tells of a fault of a host, or of its repair.
+fn is_fault(line: &TraceLine) -> bool {
+    match line.record {
+        Some(Record::Booted { .. }) => 0 < line.at.0,
+        Some(record) => matches!(
+            record,
+            Record::Crashed { .. }
+                | Record::DiskFailed { .. }
+                | Record::DiskSpaceChanged { .. }
+                | Record::Rotted { .. }
+                | Record::Paused { .. }
+                | Record::Resumed { .. }
+                | Record::ClockJumped { .. }
+                | Record::Healed
+        ),
+        None => is_of_kind(line, Description::Fault),
+    }
+}
+
+/// The last actions on links and on the speed of disks, whose lines say too little or too much.
+fn actions(recording: &Recording) -> Vec<ShownStep> {
+    let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
+    let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {
+        use Action::*;
+        let is_wanted = matches!(
+            applied.action,
+            Partition { .. }
+                | Cut { .. }
+                | Sever { .. }
+                | Isolate(_)
+                | Clog(_)
+                | Unclog {}
+                | Heal {}
+                | Loss(_)
+                | Duplicate(_)
+                | Latency(_)
+                | SlowDisk { .. }
+        );
+        Some(ShownStep {
+            at: placed.at,
+            number: placed.step,
+            node: None,
+            is_fact: false,
+            text: action_text(&applied.action).filter(|_| is_wanted)?,
+            message: None,
+            logged: Vec::new(),
+            line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),
+            lines: Vec::new(),
+        })
+    });
+    let mut steps = Vec::from_iter(steps);
+    steps.split_off(steps.len().saturating_sub(FAULTS_MAX / 2))
+}
