@@ -25,6 +25,9 @@ pub(crate) struct NewArguments {
         conflicts_with = "random"
     )]
     pub(crate) kind: Kind,
+    /// Let it be a server with its own sockets and files; only in Go
+    #[arg(long, requires = "system", conflicts_with_all = ["random", "kind"])]
+    pub(crate) server: bool,
     /// Write a random scenario of this generator, such as staged; `seaworthy list scenarios` shows the names
     #[arg(long, value_name = "NAME", group = "random")]
     generator: Option<String>,

@@ -12,6 +12,14 @@ use std::fs;
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
     let (folder, kind) = (&arguments.file, arguments.kind);
     let starter = SdkStarter::of(arguments.language);
+    if arguments.server && !matches!(arguments.language, Language::Go) {
+        return Err(Error::Input("there is a starter for a server only in Go: add --language go".into()));
+    }
+    let of_kind = match kind {
+        _ if arguments.server => "server/",
+        Kind::Linearizable => "linearizable/",
+        Kind::Convergent => "convergent/",
+    };
     let shown = path_argument(folder);
     let is_name = |name: &&str| {
         name.starts_with(|c: char| c.is_ascii_alphabetic())
@@ -27,7 +35,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         return Err(Error::Input(format!("{shown} already exists, and was not changed")));
     }
     let files = match &starter {
-        Some(starter) => starter.files(name, kind)?,
+        Some(starter) => starter.files(name, of_kind)?,
         None => rust_crate::files(name, kind)?,
     };
     // `create_dir` fails if a path such as new/../old leads to a folder that exists.
@@ -73,18 +81,14 @@ impl SdkStarter {
         Some(Self { sdk, sdk_folder, test_command })
     }
 
-    /// The path and the text of each file of the project `name`.
-    fn files(&self, name: &str, kind: Kind) -> Result<Vec<(String, String)>, Error> {
+    /// The path and the text of each file of the project `name`. `of_kind` is the folder below `starter`.
+    fn files(&self, name: &str, of_kind: &str) -> Result<Vec<(String, String)>, Error> {
         if ["seaworthy", "seaworthy-sim", "seaworthy-sdk"].contains(&&*name.to_lowercase().replace('_', "-"))
         {
             return Err(Error::Input(format!(
                 "{name} is a name of the SDK: choose another, as in my-protocol"
             )));
         }
-        let of_kind = match kind {
-            Kind::Linearizable => "linearizable/",
-            Kind::Convergent => "convergent/",
-        };
         let place = |(path, text): &(&str, &str)| {
             let Some(path) = path.strip_prefix("starter/") else {
                 return Some((format!("{}{path}", self.sdk_folder), (*text).to_owned()));
