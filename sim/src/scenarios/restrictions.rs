@@ -12,8 +12,14 @@ use std::mem;
 pub(super) struct Unsupported {
     /// Its place, as in `timeline[2].do`.
     pub(super) path: String,
-    /// What it needs, as in `Feature::Leases`.
-    pub(super) needs: String,
+    pub(super) needs: Need,
+}
+
+/// What a part of a scenario needs.
+pub(super) enum Need {
+    Fault(FaultKind),
+    /// In words, as in `Feature::Leases`.
+    Other(String),
 }
 
 impl Declaration {
@@ -87,21 +93,22 @@ fn remove_tail(latency: &mut Distribution) {
     }
 }
 
-fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<String> {
-    let why = if kind.needs_server() && system.server.is_none() { ", which is only for servers" } else { "" };
-    (!system.supports(kind)).then(|| format!("the fault `{}`{why}", kind.name()))
+fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<Need> {
+    (!system.supports(kind)).then_some(Need::Fault(kind))
 }
 
-fn rule_needs(system: &Declaration, rule: &Rule) -> Option<String> {
+fn rule_needs(system: &Declaration, rule: &Rule) -> Option<Need> {
     let raft_kind = rule.kind.filter(|kind| !matches!(kind, MessageKind::Other(_)));
     if let Some(kind) = raft_kind.filter(|_| !system.capabilities.shows_raft_state()) {
-        return Some(format!("Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"));
+        return Some(Need::Other(format!(
+            "Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"
+        )));
     }
     let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
     fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {
         Verdict::Delay(_) if holds_links => None,
         Verdict::Delay(_) | Verdict::Duplicate(_) if system.capabilities.assumes_ordered_links => {
-            Some("messages that overtake each other".into())
+            Some(Need::Other("messages that overtake each other".into()))
         }
         Verdict::Duplicate(_) => fault_needs(system, FaultKind::Duplicate),
         Verdict::Drop => fault_needs(system, FaultKind::Drop),
@@ -118,7 +125,10 @@ impl Remover<'_> {
     /// Resets a setting that needs a feature.
     fn feature<T: Default + PartialEq>(&mut self, path: &str, value: &mut T, feature: Feature) {
         if !self.system.capabilities.has(feature) && mem::take(value) != T::default() {
-            self.removed.push(Unsupported { path: path.into(), needs: format!("`Feature::{feature:?}`") });
+            self.removed.push(Unsupported {
+                path: path.into(),
+                needs: Need::Other(format!("`Feature::{feature:?}`")),
+            });
         }
     }
 
@@ -132,7 +142,7 @@ impl Remover<'_> {
     }
 
     /// Removes the elements that need something.
-    fn list<T>(&mut self, path: &str, list: &mut Vec<T>, needs: impl Fn(&T) -> Option<String>) {
+    fn list<T>(&mut self, path: &str, list: &mut Vec<T>, needs: impl Fn(&T) -> Option<Need>) {
         for (position, element) in mem::take(list).into_iter().enumerate() {
             match needs(&element) {
                 Some(needs) => self.removed.push(Unsupported { path: format!("{path}[{position}]"), needs }),

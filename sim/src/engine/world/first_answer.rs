@@ -66,17 +66,27 @@ mod tests {
     }
 
     #[test]
-    fn nemeses_and_fault_points_begin_after_the_first_answer() {
+    fn a_nemesis_begins_after_the_first_answer() {
         let fields = r#""workload": {"start": "1s"},
             "nemesis": [{"fault": "crash", "every": {"constant": "100ms"}, "for": {"constant": "50ms"}}]"#;
+        for waits in [true, false] {
+            let (_, recording) = run_recorded(&scenario(waits, fields), 0);
+            assert_eq!(first_answer(&recording) <= recording.applied[0].at, waits);
+        }
+    }
+
+    /// The points of our Raft are asked when a snapshot is sent, which node 3 needs before and after the first answer.
+    #[test]
+    fn fault_points_fire_only_after_the_first_answer() {
+        let fields = r#""workload": {"start": "1500ms"}, "cluster": {"snapshot_interval": 1, "trailing_entries": 0},
+            "rules": [{"to": 3, "before": "1s", "verdict": "drop"},
+                {"to": 3, "after": "2s", "before": "2500ms", "verdict": "drop"}]"#;
         for waits in [true, false] {
             let mut scenario = scenario(waits, fields);
             let points = SystemDescription::default().fault_points;
             scenario.fault_points.extend(points.iter().map(|name| FaultPointRule::named(name)));
             let (_, recording) = run_recorded(&scenario, 0);
-            let first = first_answer(&recording);
-            assert_eq!(first <= recording.applied[0].at, waits);
-            assert_eq!(first <= recording.firings[0].at, waits);
+            assert_eq!(first_answer(&recording) <= recording.firings[0].at, waits);
         }
     }
 }

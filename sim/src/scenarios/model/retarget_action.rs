@@ -164,6 +164,18 @@ mod tests {
     }
 
     #[test]
+    fn the_actions_of_servers_keep_their_other_fields() {
+        let who: &[(Target, &[u64])] = &[(Target::Followers, &[2, 3])];
+        assert_eq!(aimed(r#"{"kill": ["followers", 2]}"#, who), r#"[{"kill":[2,3]}]"#);
+        assert_eq!(aimed(r#"{"stop": "followers"}"#, who), r#"[{"stop":2},{"stop":3}]"#);
+        let cut = r#"{"cut_client": {"client": 4, "from": ["followers"]}}"#;
+        assert_eq!(aimed(cut, who), r#"[{"cut_client":{"client":4,"from":[2,3]}}]"#);
+        assert_eq!(aimed(cut, &[]), "[]");
+        let operate = r#"{"operate":{"command":"compact","node":1}}"#;
+        assert_eq!(aimed(operate, who), format!("[{operate}]"));
+    }
+
+    #[test]
     fn the_node_of_an_operation_is_optional() {
         let text = r#"{"invoke":{"client":1,"command":"GET a","node":"leader","stay":false}}"#;
         assert_eq!(aimed(text, &[]), r#"[{"invoke":{"client":1,"command":"GET a","stay":false}}]"#);

@@ -10,9 +10,7 @@ pub(super) fn action_for(name: &str) -> &'static str {
         "add_learner" | "demote" => r#"{ "change_membership": { "learn": [4] } }"#,
         "remove" | "remove_node" | "remove_nodes" | "remove_voter" | "remove_member" | "remove_server"
         | "remove_peer" | "leave" => r#"{ "change_membership": { "remove": [3] } }"#,
-        "kill" | "kill_node" | "stop" | "stop_node" | "fail" | "shutdown" | "shut_down" => {
-            r#"{ "crash": 1 }"#
-        }
+        "kill_node" | "stop_node" | "fail" | "shutdown" | "shut_down" => r#"{ "crash": 1 }"#,
         "start" | "start_node" | "recover" | "revive" | "uncrash" => r#"{ "restart": 1 }"#,
         "freeze" | "suspend" | "sleep" => r#"{ "pause": 1 }"#,
         "unpause" | "unfreeze" | "continue" | "wake" => r#"{ "resume": 1 }"#,

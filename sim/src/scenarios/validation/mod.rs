@@ -8,14 +8,18 @@ mod workload;
 mod environment;
 mod fault_points;
 
+#[cfg(test)]
+mod server_tests;
+
 use super::SystemDescription;
 use super::diagnostic::json_path::Path;
 use super::diagnostic::message_wording::{count, quoted};
 use super::diagnostic::{LIMIT, Problem};
 use super::model::{Distribution, Scenario};
-use super::restrictions::remove_unsupported;
+use super::restrictions::{Need, remove_unsupported};
 use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
 pub(crate) use crate::base::quorums::MAX_NODES;
 use crate::base::time::Span;
 use std::collections::BTreeSet;
@@ -134,12 +138,29 @@ impl Validator<'_> {
         }
         let unsupported = remove_unsupported(&mut self.scenario.clone(), &self.system.declaration);
         for part in unsupported.into_iter().take(LIMIT - self.problems.len()) {
-            let message = format!("{name} does not support {}", part.needs);
-            let help = match self.system.declaration.server {
-                Some(_) => "remove this, or change what the server declares".into(),
-                None => "remove this, or change the `CAPABILITIES` of the replica".into(),
-            };
-            self.problems.push(Problem { code: "E0220", message, path: part.path, help });
+            let (what, help) = self.refusal(part.needs);
+            let message = format!("{name} does not support {what}");
+            self.problems.push(Problem { code: "E0220", message, path: part.path, help: help.into() });
+        }
+    }
+
+    /// What the system does not support, and what would be right.
+    fn refusal(&self, needs: Need) -> (String, &'static str) {
+        let is_server = self.system.declaration.server.is_some();
+        let help = match is_server {
+            true => "remove this, or change what the server declares",
+            false => "remove this, or change the `CAPABILITIES` of the replica",
+        };
+        match needs {
+            Need::Fault(kind) if kind.needs_server() && !is_server => {
+                let help = match kind {
+                    FaultKind::Kill | FaultKind::Stop => r#"`{ "crash": 1 }` stops a node of any system"#,
+                    _ => "remove this; only a server has its own connections and operator commands",
+                };
+                (format!("the fault `{}`, which is only for servers", kind.name()), help)
+            }
+            Need::Fault(kind) => (format!("the fault `{}`", kind.name()), help),
+            Need::Other(what) => (what, help),
         }
     }
 

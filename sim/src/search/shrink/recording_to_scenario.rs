@@ -284,3 +284,34 @@ fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
         verdict,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenarios::model::Workload;
+
+    fn cut(client: u32) -> Action {
+        Action::CutClient { client, from: vec![Target::Node(1)] }
+    }
+
+    #[test]
+    fn a_cut_client_stays_cut_when_another_nemesis_heals() {
+        let applied = [(0, cut(1)), (1, Action::Heal {}), (0, Action::Heal {})].map(|(nemesis, action)| {
+            AppliedAction { at: Time::ZERO, owner: Owner::Nemesis(nemesis), action }
+        });
+        let written = Vec::from_iter(timeline_of(&applied, false).into_iter().map(|event| event.action));
+        assert_eq!(written, [cut(1), Action::Heal {}, cut(1), Action::Heal {}]);
+    }
+
+    #[test]
+    fn the_cut_of_a_client_goes_with_the_client() {
+        let mut scenario = Scenario::named("x", "It holds.");
+        scenario.workload = Some(Workload { clients: 1, ..Workload::default() });
+        let asks = invoke(ClientId(3), "GET k", ReadMode::Leader, NodeId::new(1));
+        scenario.timeline.extend(
+            [cut(1), cut(2), cut(3), asks.clone()].map(|action| TimelineEvent { at: Span::ZERO, action }),
+        );
+        let left = without_cuts_of_absent_clients(scenario).timeline.into_iter().map(|event| event.action);
+        assert_eq!(Vec::from_iter(left), [cut(1), cut(3), asks]);
+    }
+}

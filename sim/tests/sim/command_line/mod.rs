@@ -18,3 +18,4 @@ mod marks;
 mod not_judged;
 mod fuzz_inputs;
 mod check;
+mod whole_language;

@@ -1,0 +1,70 @@
+use crate::base::capabilities::Capabilities;
+use crate::base::declaration::Declaration;
+use crate::base::design::Design;
+use crate::base::server_design::ServerDesign;
+use crate::scenarios::SystemDescription;
+
+const ACTIONS: [&str; 5] = [
+    r#"{"kill": ["leader", 2]}"#,
+    r#"{"stop": "any"}"#,
+    r#"{"reset_connections": 1}"#,
+    r#"{"cut_client": {"client": 2, "from": [1, 3]}}"#,
+    r#"{"operate": {"command": "compact", "node": "leader"}}"#,
+];
+
+const FAULTS: [&str; 7] =
+    ["kill", "kill_leader", "kill_all", "stop", "reset_connections", "cut_client", "operate"];
+
+fn server(server: ServerDesign) -> SystemDescription {
+    let declaration =
+        Declaration::new(Capabilities::BASIC).with_design(Design::new().server(server)).unwrap();
+    SystemDescription { name: "mine".into(), declaration, ..SystemDescription::default() }
+}
+
+fn with_action(action: &str) -> String {
+    format!(
+        r#"{{"name": "x", "claim": "It holds.", "workload": {{}}, "timeline": [{{"at": "1s", "do": {action}}}]}}"#
+    )
+}
+
+fn with_fault(fault: &str) -> String {
+    let nemesis =
+        format!(r#"{{"fault": "{fault}", "every": {{"constant": "1s"}}, "for": {{"constant": "1s"}}}}"#);
+    format!(r#"{{"name": "x", "claim": "It holds.", "workload": {{}}, "nemesis": [{nemesis}]}}"#)
+}
+
+fn error(system: &SystemDescription, text: &str) -> String {
+    system.parse_scenario("x.json", text).unwrap_err().problems.remove(0).message
+}
+
+#[test]
+fn the_faults_of_servers_are_valid_only_for_them_and_beyond_the_released_type() {
+    let system = server(ServerDesign::new().operator_command("compact"));
+    for text in ACTIONS.map(with_action).into_iter().chain(FAULTS.map(with_fault)) {
+        let (scenario, _) = system.parse_scenario("x.json", &text).unwrap();
+        assert_eq!(system.parse_scenario("x.json", &scenario.to_json()).unwrap().0, scenario);
+        assert!(error(&SystemDescription::default(), &text).ends_with("which is only for servers"), "{text}");
+        let released = system.parse("x.json", &text).unwrap_err().problems.remove(0);
+        assert!(released.code == "E0222" && 40 < released.column, "{released:?}");
+    }
+}
+
+#[test]
+fn a_fault_needs_what_it_names_and_must_not_be_ruled_out() {
+    let system = server(ServerDesign::new().operator_command("defragment").without_fault("kill"));
+    assert_eq!(error(&system, &with_action(ACTIONS[4])), "there is no operator command `compact`");
+    assert_eq!(error(&system, &with_fault("kill_all")), "mine does not support the fault `kill`");
+    let absent = with_action(r#"{"cut_client": {"client": 5, "from": [1]}}"#);
+    assert_eq!(error(&system, &absent), "there is no client 5");
+    let without_workload = with_fault("cut_client").replace(r#""workload": {},"#, "");
+    assert_eq!(error(&system, &without_workload), "this fault needs the clients of a workload");
+    let without_commands = server(ServerDesign::new());
+    assert_eq!(error(&without_commands, &with_fault("operate")), "mine does not support the fault `operate`");
+}
+
+#[test]
+fn a_server_cannot_rule_out_a_fault_that_does_not_exist() {
+    let design = Design::new().server(ServerDesign::new().without_fault("kil"));
+    let error = Declaration::new(Capabilities::BASIC).with_design(design).unwrap_err();
+    assert!(error.starts_with("unknown fault `kil`"), "{error}");
+}
