@@ -23,14 +23,14 @@ impl RandomScenarios {
         Self { argument: name, description, generate: for_full_raft, applies_to }
     }
 
-    /// All kinds.
+    /// All kinds but `servers`, whose scenarios [`Scenario`] cannot express.
     pub fn all() -> impl Iterator<Item = Self> {
-        GENERATORS.iter().map(Self::of)
+        GENERATORS.iter().filter(|generator| !generator.is_for_servers()).map(Self::of)
     }
 
     /// The kind that `argument` selects.
     pub fn find(argument: &str) -> Option<Self> {
-        Generator::named(argument).map(Self::of)
+        Self::all().find(|kind| kind.argument == argument)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The released types and functions of sweeps that contain a scenario.
 
-use super::scenario::frozen;
+use super::scenario::{frozen, inexpressible};
 use crate::engine::report::RunReport;
 use crate::scenarios::model::frozen::Scenario;
 use crate::scenarios::{self, Diagnostics, SystemDescription};
@@ -145,6 +145,9 @@ impl Source {
             }
             current::Source::Generated(RandomSelection { argument, origin, system, .. }) => {
                 let generate = match origin {
+                    Origin::Generator(generator) if generator.is_for_servers() => {
+                        return Err(inexpressible(argument, "faults_after_first_answer").into());
+                    }
                     Origin::Generator(generator) => generator.for_full_raft,
                     Origin::Function { generate, .. } => generate,
                 };
@@ -166,7 +169,10 @@ impl Source {
                 let mut names = argument.split(INJECT);
                 let origin = Origin::Function {
                     generate: *generate,
-                    namesake: names.next().and_then(Generator::named),
+                    namesake: names
+                        .next()
+                        .and_then(Generator::named)
+                        .filter(|generator| !generator.is_for_servers()),
                 };
                 let injected = names.map(str::to_owned).collect();
                 current::Source::Generated(RandomSelection {

@@ -175,6 +175,8 @@ impl SystemDescription {
     /// Whether the claim of a scenario is about this kind of system.
     pub(crate) fn is_addressed_by(&self, scenario: &Scenario) -> bool {
         match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
+            // Their faults begin before a server has started, and it obeys none of their settings.
+            _ if self.declaration.server.is_some() => false,
             HoldsFor::AnySystem => true,
             HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
             class => self.class == class,
@@ -223,7 +225,8 @@ impl SystemDescription {
         }
         self.adapt_commands(&mut scenario.timeline, seed);
         self.reset_fields_of_the_store(scenario);
-        if self.draws_fault_points && scenario.fault_points.is_empty() {
+        // The generator of servers chooses lower rates, and may have left all points off.
+        if self.draws_fault_points && self.declaration.server.is_none() && scenario.fault_points.is_empty() {
             let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
             scenario.fault_points.extend(rules);
         }

@@ -16,6 +16,7 @@ mod handovers;
 mod message_orders;
 mod transitions;
 mod swarm;
+mod servers;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -42,11 +43,12 @@ pub(crate) struct Generator {
     /// One sentence for `seaworthy list`.
     pub(crate) description: &'static str,
     pub(crate) shares: Shares,
-    /// Whether a system is meant to survive its scenarios.
+    /// Whether a system with these capabilities is meant to survive its scenarios. [`Self::suits`] is the whole answer.
     pub(crate) applies_to: fn(&Capabilities) -> bool,
     /// Makes its moves on an empty script, which has the seed and the description of the system.
     write: fn(&mut Script<'_>),
-    /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column.
+    /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column. It
+    /// panics for a generator of servers.
     pub(crate) for_full_raft: fn(u64) -> frozen::Scenario,
 }
 
@@ -59,6 +61,8 @@ pub(crate) struct Shares {
     /// For any other. There the checkers see less, so that a mistake must go all the way to a lost entry, which takes more
     /// changes of leader.
     other: u64,
+    /// For a server, whatever it shows.
+    server: u64,
 }
 
 /// Declares a constant for each row, and the list of all.
@@ -76,79 +80,86 @@ generators! {
     SWARM {
         name: "swarm",
         description: "Long random scenarios: each seed draws its own cluster, workload and faults.",
-        shares: Shares { raft: 1, other: 1 },
+        shares: Shares { raft: 1, other: 1, server: 0 },
         applies_to: |_| true,
         write: swarm::write,
     }
     MESSAGE_ORDERS {
         name: "message-orders",
         description: "Small random scenarios, in which messages arrive in any order.",
-        shares: Shares { raft: 5, other: 5 },
+        shares: Shares { raft: 5, other: 5, server: 0 },
         applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
         write: message_orders::write,
     }
     TRANSITIONS {
         name: "transitions",
         description: "Small random scenarios, with faults while a node catches up or the leader changes.",
-        shares: Shares { raft: 6, other: 6 },
+        shares: Shares { raft: 6, other: 6, server: 0 },
         applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
         write: transitions::write,
     }
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 35, other: 24 },
+        shares: Shares { raft: 35, other: 24, server: 0 },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
-        shares: Shares { raft: 12, other: 41 },
+        shares: Shares { raft: 12, other: 41, server: 0 },
         applies_to: |_| true,
         write: leader_changes::write,
     }
     RECONFIGURATIONS {
         name: "reconfigurations",
         description: "Small random scenarios, in which nodes miss changes of the membership.",
-        shares: Shares { raft: 17, other: 4 },
+        shares: Shares { raft: 17, other: 4, server: 0 },
         applies_to: |system| system.has(Feature::MembershipChanges),
         write: reconfigurations::write,
     }
     AFTERMATHS {
         name: "aftermaths",
         description: "Random scenarios of few nodes, with one long fault, under which the cluster must make progress.",
-        shares: Shares { raft: 4, other: 1 },
+        shares: Shares { raft: 4, other: 1, server: 0 },
         applies_to: |_| true,
         write: aftermaths::write,
     }
     STORMS {
         name: "storms",
         description: "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
-        shares: Shares { raft: 1, other: 11 },
+        shares: Shares { raft: 1, other: 11, server: 0 },
         applies_to: |_| true,
         write: storms::write,
     }
     STORAGE_HISTORIES {
         name: "storage-histories",
         description: "Small random scenarios, in which one node truncates its log, stores snapshots and restarts, in any order.",
-        shares: Shares { raft: 10, other: 3 },
+        shares: Shares { raft: 10, other: 3, server: 0 },
         applies_to: |_| true,
         write: storage_histories::write,
     }
     HANDOVERS {
         name: "handovers",
         description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
-        shares: Shares { raft: 8, other: 3 },
+        shares: Shares { raft: 8, other: 3, server: 0 },
         applies_to: |_| true,
         write: handovers::write,
     }
     RECOVERIES {
         name: "recoveries",
         description: "Random scenarios of few nodes under load, which must be as fast after short outages as before.",
-        shares: Shares { raft: 1, other: 1 },
+        shares: Shares { raft: 1, other: 1, server: 0 },
         applies_to: |_| true,
         write: recoveries::write,
+    }
+    SERVERS {
+        name: "servers",
+        description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
+        shares: Shares { raft: 0, other: 0, server: 100 },
+        applies_to: |_| true,
+        write: servers::write,
     }
     LOSS {
         name: "crash-test/loss",
@@ -241,6 +252,18 @@ impl Generator {
         GENERATORS.iter().find(|generator| generator.name == name)
     }
 
+    /// Whether it is only for servers. The released `Scenario` cannot express what it draws.
+    pub(crate) fn is_for_servers(&self) -> bool {
+        0 < self.shares.server
+    }
+
+    /// Whether a system is meant to survive its scenarios.
+    pub(crate) fn suits(&self, system: &SystemDescription) -> bool {
+        let declaration = &system.declaration;
+        (self.applies_to)(&declaration.capabilities)
+            && (declaration.server.is_some() || !self.is_for_servers())
+    }
+
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
     pub(crate) fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
         let mut script = Script::new(seed, system);
@@ -255,9 +278,13 @@ impl Generator {
 
 impl Shares {
     /// Those of a generator that runs only where it is named.
-    const NONE: Self = Self { raft: 0, other: 0 };
+    const NONE: Self = Self { raft: 0, other: 0, server: 0 };
 
     pub(crate) fn of(self, system: &SystemDescription) -> u64 {
-        if system.shows_raft_state() { self.raft } else { self.other }
+        match system.declaration.server {
+            Some(_) => self.server,
+            None if system.shows_raft_state() => self.raft,
+            None => self.other,
+        }
     }
 }

@@ -3,7 +3,7 @@
 use super::scenario_source::Source;
 use super::turns::Turns;
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
-use crate::search::generators::{GENERATORS, Generator, SWARM};
+use crate::search::generators::{GENERATORS, Generator, SERVERS, SWARM};
 use std::ops::Range;
 
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
@@ -25,10 +25,8 @@ impl Mix {
     /// The random scenarios of `sweep`, of `bugs` and of `Sweep::random`.
     pub(crate) fn random(system: &SystemDescription) -> Self {
         // One generator stays, so that a system which no scenario suits gets an error and no empty sweep.
-        let generators = if MAX_NODES < system.min_voters() { &[SWARM] } else { GENERATORS };
-        let is_part = |generator: &&Generator| {
-            0 < generator.shares.of(system) && (generator.applies_to)(&system.declaration.capabilities)
-        };
+        let generators = if MAX_NODES < system.min_voters() { &[SWARM, SERVERS] } else { GENERATORS };
+        let is_part = |generator: &&Generator| 0 < generator.shares.of(system) && generator.suits(system);
         Self::new(generators.iter().filter(is_part).map(|part| Source::of_generator(part, system)).collect())
     }
 

@@ -35,10 +35,7 @@ pub(super) fn names_where(
 
 /// The names of the random and the bundled scenarios that a system must pass.
 pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
-    names_where(
-        |random| (random.applies_to)(&system.declaration.capabilities),
-        |entry| holds_for(entry, system),
-    )
+    names_where(|random| random.suits(system), |entry| holds_for(entry, system))
 }
 
 /// Those of them in the topic that `argument` names; `None` if it names no topic.
@@ -46,7 +43,7 @@ pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Opti
     let wanted = Some(argument).filter(|topic| !topic.is_empty())?;
     names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
     let names = names_where(
-        |random| topic_of(random.name) == wanted && (random.applies_to)(&system.declaration.capabilities),
+        |random| topic_of(random.name) == wanted && random.suits(system),
         |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
     );
     Some(names.collect())

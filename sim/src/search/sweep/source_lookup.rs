@@ -84,7 +84,7 @@ impl Source {
             return Ok(Self::find(argument, system)?.with_bug(bug));
         }
         if let Some(generator) = Generator::named(argument) {
-            if !(generator.applies_to)(&system.declaration.capabilities) {
+            if !generator.suits(system) {
                 return Err(SourceError::Unsupported {
                     argument: generator.name,
                     system: system.name.clone(),
@@ -141,9 +141,7 @@ impl Source {
     pub(crate) fn find_generator(argument: &str, system: &SystemDescription) -> Result<Self, String> {
         let name = argument.split_once(INJECT).map_or(argument, |(name, _)| name);
         if Generator::named(name).is_none() {
-            let applying = GENERATORS
-                .iter()
-                .filter(|generator| (generator.applies_to)(&system.declaration.capabilities));
+            let applying = GENERATORS.iter().filter(|generator| generator.suits(system));
             let names = Vec::from_iter(applying.map(|generator| generator.name)).join(", ");
             return Err(format!("there is no generator {name:?}; {} has: {names}", system.name));
         }
@@ -179,8 +177,11 @@ fn not_found(argument: &str, system: &SystemDescription) -> SourceError {
 
 /// The folder that `argument` names. As in [`Source::find`], the names of random scenarios come before those of files.
 fn folder_of(argument: &str) -> ScenarioFolder {
-    let is_random =
-        GENERATORS.iter().any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
+    // A project of any other system may have a folder `servers`.
+    let is_random = GENERATORS
+        .iter()
+        .filter(|generator| !generator.is_for_servers())
+        .any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
     if is_random { ScenarioFolder::default() } else { ScenarioFolder::read(Path::new(argument)) }
 }
 

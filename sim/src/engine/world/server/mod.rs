@@ -9,6 +9,8 @@ mod actions;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
+mod search_tests;
+#[cfg(test)]
 mod toy_server;
 
 use super::{Stop, World};

@@ -1,6 +1,7 @@
 //! The claim of a random scenario, which lists its features.
 
 use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
 use crate::scenarios::diagnostic::message_wording::count;
 use crate::scenarios::model::{Action, Cluster, ReadModeName, TimelineEvent, Verdict, Workload};
@@ -95,6 +96,9 @@ pub(crate) fn describe(scenario: &Scenario) -> String {
 /// The same, without the settings of a Raft that mean nothing to `system`.
 pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
     let capabilities = &system.declaration.capabilities;
+    if system.declaration.server.is_some() {
+        return describe_for_server(scenario);
+    }
     if capabilities.shows_raft_state() {
         return describe(scenario);
     }
@@ -113,6 +117,22 @@ pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> S
         workload.reads.remove(&ReadModeName::Follower);
     }
     describe(&scenario)
+}
+
+/// A server always has files, and obeys no setting of a Raft. What tells its runs apart are their faults.
+fn describe_for_server(scenario: &Scenario) -> String {
+    let mut features = vec![count(scenario.cluster.nodes, "node")];
+    features.extend(scenario.workload.iter().map(|workload| count(workload.clients.into(), "client")));
+    let random = scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault));
+    let scheduled = scenario.timeline.iter().filter_map(|event| event.action.fault_kind());
+    let scheduled = scheduled.filter(|kind| ![FaultKind::Restart, FaultKind::Heal].contains(kind));
+    let points = (!scenario.fault_points.is_empty()).then(|| "fault points".to_owned());
+    for fault in random.chain(scheduled.map(|kind| kind.name().to_owned())).chain(points) {
+        if !features.contains(&fault) {
+            features.push(fault);
+        }
+    }
+    features.join(", ")
 }
 
 /// The probability as a decimal number: `0.012`.

@@ -1,0 +1,126 @@
+//! Runs for a real server, each of which is expensive: busy clients, and a few classes of faults once it answers.
+//!
+//! A server obeys no setting of a Raft, and nothing tells when it will elect which leader. So the moves fix no order of messages.
+//! Their times are multiples of the election timeout that the server declares.
+
+mod faults;
+#[cfg(test)]
+mod tests;
+
+use super::language::draw::whole_micros;
+use super::language::script::Script;
+use crate::base::capabilities::Feature;
+use crate::base::design::Timeouts;
+use crate::base::time::Span;
+use crate::scenarios::model::{Distribution, FaultPointRule, Workload};
+use crate::scenarios::scalar::Ppm;
+
+/// Those of a server that declares none. Real servers are much slower than the default cluster.
+const USUAL_TIMEOUTS: Timeouts =
+    Timeouts { heartbeat: Span::millis(100), election_min: Span::seconds(1), election_max: Span::seconds(2) };
+
+/// With a shorter unit of time, a run would be over before its clients have had many answers.
+const UNIT_MIN: Span = Span::millis(300);
+
+/// The units that a server may take until it first answers.
+const START: u64 = 2;
+
+/// The libraries of clients back off for many seconds, whatever the timeouts of the server.
+const RECOVERY_MIN: Span = Span::seconds(60);
+
+/// The fault point at which a runtime holds up one thread for a part of an election timeout.
+const STALL: &str = "stall";
+
+pub(super) fn write(script: &mut Script<'_>) {
+    script.server_cluster();
+    let moves = script.choose_faults();
+    let units = START + script.draw.between(7, 11);
+    let pause = if moves.contains(&faults::Move::LongPause) { script.long_pause() } else { Span::ZERO };
+    script.end_at(Span(script.units(units).0 + pause.0));
+    script.scenario.liveness.within = script.units(20).max(RECOVERY_MIN);
+    if script.system.declaration.has_clients {
+        script.scenario.faults_after_first_answer = true;
+        script.busy_clients();
+    }
+    script.fault_points_at_random();
+    for chosen in &moves {
+        script.add_fault(*chosen, moves.len() as u64, pause);
+    }
+}
+
+impl Script<'_> {
+    /// This many of the longest election timeouts.
+    fn units(&self, count: u64) -> Span {
+        Span(count * self.scenario.cluster.election_timeout_max.max(UNIT_MIN).0)
+    }
+
+    /// A cluster with the timeouts of the server, in one data center.
+    fn server_cluster(&mut self) {
+        let nodes = self.server_size();
+        let (system, scenario) = (&self.system.declaration, &mut self.scenario);
+        let Timeouts { heartbeat, election_min, election_max } =
+            system.design.timeouts.unwrap_or(USUAL_TIMEOUTS);
+        let cluster = &mut scenario.cluster;
+        (cluster.nodes, cluster.heartbeat_interval) = (nodes, heartbeat);
+        (cluster.election_timeout_min, cluster.election_timeout_max) = (election_min, election_max);
+        system.design.shape(cluster);
+        // Even the slowest choices leave most of a heartbeat interval, so that a healed cluster keeps its leader.
+        let up_to = |millis| up_to(Span::millis(millis).min(Span(heartbeat.0 / 5)));
+        scenario.network.latency = up_to(self.draw.of(&[(1, 3), (10, 1)]));
+        scenario.network.client_latency = up_to(1);
+        // With slow syncs, more crashes happen while a write is not durable.
+        scenario.disk.sync = up_to(self.draw.any_of(&[2, 20]));
+        scenario.disk.files = system.server.is_some() || system.capabilities.has(Feature::Files);
+    }
+
+    /// Mostly the size nearest to three. A single node is cheap, and has no peer that would hide a loss of data.
+    fn server_size(&mut self) -> u64 {
+        let system = &self.system.declaration;
+        let declared = &system.design.cluster_sizes[..];
+        let others = if declared.is_empty() { &[1, 5] } else { declared };
+        let mut sizes = vec![(system.voters_near(3), 12)];
+        let supported = others.iter().filter(|size| system.supports_voters(**size));
+        sizes.extend(supported.map(|size| (*size, if *size == 1 { 2 } else { 1 })));
+        self.draw.of(&sizes)
+    }
+
+    /// Clients that would issue some hundred operations if there were no fault.
+    fn busy_clients(&mut self) {
+        let (clients, operations) = (self.draw.between(3, 6), self.draw.between(400, 700));
+        let serving = self.scenario.duration.0 - self.units(1).0;
+        let think_time = Distribution::Uniform {
+            min: Span::ZERO,
+            max: whole_micros(Span(2 * serving * clients / operations)),
+        };
+        // The shortest gives up during an election, and the longest waits for its end.
+        let attempt_timeout =
+            whole_micros(Span(self.units(1).0 / 4 * self.draw.of(&[(1, 2), (2, 3), (6, 1)])));
+        self.scenario.workload = Some(Workload {
+            clients: clients as u32,
+            think_time,
+            attempt_timeout,
+            operation_timeout: self.units(3),
+            keys: self.draw.any_of(&[1, 2, 4, 8]),
+            misdirected: Ppm::new(self.draw.any_of(&[50_000, 300_000])),
+            sticky_readers: self.draw.any_of(&[0, 1]),
+            sticky_writers: self.draw.any_of(&[0, 0, 1]),
+            ..Workload::default()
+        });
+    }
+
+    /// Each point is on in half of the runs. A runtime asks for a stall in every step, so at the usual rates a server would
+    /// hardly answer.
+    fn fault_points_at_random(&mut self) {
+        for name in self.system.fault_points.iter().filter(|_| self.system.draws_fault_points) {
+            let Some(mut rule) = FaultPointRule::random(name, self.draw.below(u64::MAX)) else { continue };
+            if *name == STALL {
+                rule.probability = Some(Ppm::new(self.draw.any_of(&[200, 1_000, 3_000, 10_000])));
+            }
+            self.scenario.fault_points.push(rule);
+        }
+    }
+}
+
+fn up_to(max: Span) -> Distribution {
+    Distribution::Uniform { min: whole_micros(Span(max.0 / 10)), max: whole_micros(max) }
+}

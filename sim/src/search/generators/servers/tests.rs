@@ -1,0 +1,133 @@
+use crate::base::capabilities::{Capabilities, Shows};
+use crate::base::design::Design;
+use crate::base::fault::{FAULT_KINDS, FaultKind};
+use crate::base::serialized_name::serialized_name;
+use crate::base::server_design::ServerDesign;
+use crate::base::time::Span;
+use crate::engine::report::Verdict;
+use crate::in_tests::run;
+use crate::scenarios::model::{Action, Scenario};
+use crate::scenarios::{SystemDescription, bundled};
+use crate::search::generators::language::draw::Draw;
+use crate::search::generators::tests::{any_design, systems};
+use crate::search::generators::{FULL_RAFT, SERVERS};
+use crate::search::sweep::{Mix, built_in_names};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+fn server_with(server: ServerDesign) -> SystemDescription {
+    let mut system = FULL_RAFT.clone();
+    system.declaration.capabilities = Capabilities::BASIC;
+    system.declaration = system.declaration.with_design(Design::new().server(server)).unwrap();
+    system.fault_points = &["yield", "stall"];
+    system
+}
+
+fn server() -> SystemDescription {
+    server_with(ServerDesign::new().operator_command("compact"))
+}
+
+fn scenarios(system: &SystemDescription) -> Vec<Scenario> {
+    (0..1_000).map(|seed| SERVERS.scenario(seed, system)).collect()
+}
+
+#[test]
+fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
+    for (number, mut system) in (0..).zip(systems()) {
+        let mut draw = Draw::seeded(!number);
+        let ruled_out = Vec::from_iter(FAULT_KINDS.iter().filter(|_| draw.one_in(5)).map(|kind| kind.name()));
+        let mut server =
+            ruled_out.iter().fold(ServerDesign::new(), |server, name| server.without_fault(name));
+        if draw.one_in(2) {
+            server = server.operator_command("compact");
+        }
+        system.fault_points = draw.any_of(&[&[][..], &["stall"], &["yield", "stall", "own"]]);
+        let declaration = &mut system.declaration;
+        declaration.capabilities =
+            Capabilities { min_voters: 1, shows: Shows::Answers, features: &[], ..declaration.capabilities };
+        (declaration.has_clients, declaration.converges) = (!draw.one_in(4), draw.one_in(4));
+        *declaration = declaration.clone().with_design(any_design(number, true).server(server)).unwrap();
+        for seed in number * 30..(number + 1) * 30 {
+            let scenario = SERVERS.scenario(seed, &system);
+            assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
+            assert_eq!(*system.declaration.design.in_force(&scenario), scenario);
+            assert!(
+                scenario.enabled_faults().iter().all(|kind| !ruled_out.contains(&kind.name())),
+                "{scenario}"
+            );
+            assert_eq!(scenario.faults_after_first_answer, system.declaration.has_clients);
+            let least = Span(15 * scenario.cluster.election_timeout_max.0).max(Span::seconds(60));
+            assert!(least <= scenario.liveness.within, "{scenario}");
+        }
+    }
+}
+
+#[test]
+fn every_fault_occurs_and_a_run_has_few() {
+    let mut names = BTreeSet::new();
+    for scenario in scenarios(&server()) {
+        assert!(scenario.nemesis.len() <= 4 && !scenario.enabled_faults().is_empty(), "{scenario}");
+        names.extend(scenario.nemesis.iter().map(|nemesis| serialized_name(&nemesis.fault)));
+        let scheduled = scenario.timeline.iter().filter_map(|event| event.action.fault_kind());
+        names.extend(scheduled.map(|kind| format!("timeline:{}", kind.name())));
+        let when = |before: Option<Span>| if before.is_some() { "before_a_crash" } else { "at_random" };
+        names.extend(scenario.fault_points.iter().map(|rule| format!("{}:{}", rule.name, when(rule.before))));
+    }
+    let expected = "crash crash_leader crash_majority crash_all kill kill_leader kill_all stop crash_at kill_at fail_sync \
+        fill_disk slow_disk slow_leader_disk partition isolate_leader isolate_any one_way sever bridge clog loss_burst \
+        latency_burst duplicate_burst pause pause_leader reset_connections cut_client jump_clock operate timeline:crash \
+        timeline:kill timeline:restart timeline:pause timeline:loss timeline:corrupt_disk stall:before_a_crash \
+        stall:at_random yield:at_random";
+    assert_eq!(names, expected.split(' ').map(str::to_owned).collect());
+}
+
+#[test]
+fn most_clusters_have_three_nodes_and_a_damaged_disk_is_that_of_a_minority() {
+    let mut sizes = BTreeMap::<u64, u32>::new();
+    for scenario in scenarios(&server()) {
+        *sizes.entry(scenario.cluster.nodes).or_default() += 1;
+        let damaged = scenario.timeline.iter().filter(|event| matches!(event.action, Action::CorruptDisk(_)));
+        assert!(2 * (damaged.count() as u64) < scenario.cluster.nodes);
+    }
+    assert_eq!(Vec::from_iter(sizes.keys().copied()), [1, 3, 5]);
+    assert!(700 < sizes[&3], "{sizes:?}");
+}
+
+#[test]
+fn a_server_that_rules_out_crashes_loses_no_power_in_any_way() {
+    for scenario in scenarios(&server_with(ServerDesign::new().without_fault("crash"))) {
+        let losses = BTreeSet::from([FaultKind::Crash, FaultKind::CrashAt, FaultKind::CrashMidStep]);
+        assert!(scenario.enabled_faults().is_disjoint(&losses), "{scenario}");
+    }
+}
+
+#[test]
+fn it_is_the_whole_mix_of_a_server_and_no_part_of_any_other() {
+    let mix = Mix::random(&server());
+    assert_eq!(Vec::from_iter(mix.sources().map(|source| source.argument())), ["servers"]);
+    assert_eq!(mix.runs_per_seed(), Mix::RANDOM_RUNS_PER_SEED);
+    let is_bundled =
+        |name: &str| bundled().iter().any(|entry| entry.path.strip_suffix(".json") == Some(name));
+    assert!(!built_in_names(&server()).any(is_bundled));
+    assert!(
+        systems().all(|system| Mix::random(&system).sources().all(|source| source.argument() != "servers"))
+    );
+}
+
+/// Our Raft stands in for a server: it has the same timeouts, and gets all faults that need no sockets.
+#[test]
+fn a_correct_system_passes_and_answers_some_hundred_operations() {
+    for [heartbeat, min, max] in
+        [[100, 1_000, 2_000], [1_000, 4_000, 9_000]].map(|all| all.map(Duration::from_millis))
+    {
+        let mut system = FULL_RAFT.clone();
+        system.declaration =
+            system.declaration.with_design(Design::new().timeouts(heartbeat, min, max)).unwrap();
+        let reports = Vec::from_iter((0..60).map(|seed| run(&SERVERS.scenario(seed, &system), seed)));
+        assert_eq!(reports.iter().find(|report| report.verdict != Verdict::Ok), None);
+        let mut answered = Vec::from_iter(reports.iter().map(|report| report.operations.ok));
+        answered.sort_unstable();
+        assert!(200 < answered[30] && answered[59] < 800, "{answered:?}");
+        assert!(55 < reports.iter().filter(|report| !report.faults.is_empty()).count());
+    }
+}
