@@ -10,6 +10,8 @@ type locks struct {
 	held, awaited []lockUse
 	// For each call of Lock whose mutex has been unlocked: whether it was always by the same goroutine.
 	isUnlockedByLocker map[uintptr]bool
+	// Some keys of that map, by their last bits. A server unlocks too often for a look into the map.
+	recorded [256]uintptr
 }
 
 type lockUse struct {
@@ -37,8 +39,9 @@ func (l *locks) release(mutex uintptr, goroutine uint64) {
 	if i < 0 { // TryLock leaves no record.
 		return
 	}
-	if use := l.held[i]; mayHandOff() {
-		if l.isUnlockedByLocker == nil {
+	use := l.held[i]
+	if recorded := &l.recorded[uint8(use.pc)]; mayHandOff() && (*recorded != use.pc || use.goroutine != goroutine) {
+		if *recorded = use.pc; l.isUnlockedByLocker == nil {
 			l.isUnlockedByLocker = map[uintptr]bool{}
 		}
 		if always, isKnown := l.isUnlockedByLocker[use.pc]; always || !isKnown {

@@ -85,7 +85,7 @@ func (n *node) Observe() {
 		n.bubble.Run(min(now, max(next, n.bubble.now+n.bubble.options.TimerSlack/64+time.Microsecond)), nil)
 	}
 	if server.Host != nil && server.Host.HasEvents() {
-		n.bubble.Run(now, server.Host.Deliver)
+		n.bubble.Run(now, deliverEvents)
 	}
 	if n.handler != nil {
 		for _, call := range n.calls {
@@ -93,7 +93,7 @@ func (n *node) Observe() {
 		}
 		n.calls = n.calls[:0]
 	}
-	if n.observe != nil && !n.isObserving {
+	if watcher, ok := n.handler.(server.Watcher); n.observe != nil && !n.isObserving && (!ok || watcher.IsWatching()) {
 		n.bubble.Run(now, n.observe)
 	}
 	if note := n.bubble.mapOrder.takeNote(); note != "" {
@@ -103,6 +103,9 @@ func (n *node) Observe() {
 	n.watchForDeadlock()
 	n.setDeadline(now)
 }
+
+// deliverEvents is no method value, which each step would allocate.
+func deliverEvents() { server.Host.Deliver() }
 
 func (n *node) setDeadline(now time.Duration) {
 	n.deadline = never

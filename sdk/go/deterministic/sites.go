@@ -7,51 +7,54 @@ import (
 	"seaworthy/go/internal/server"
 )
 
-// sites chooses where a server stalls. It passes hundreds of scheduling points in a step, most of them in a few places
-// of its transport. So a firing starts a countdown, which may end in a later step.
+// sites chooses where a server stalls. It passes hundreds of scheduling points in a step, most of them at a few sites of
+// its transport and its metrics. So a firing first watches some steps, and picks one of their sites, each with the same
+// chance. The stall comes at the next pass of that site. No firing depends on another, so `shrink` can remove any.
 type sites struct {
 	// By the address of the point, or the number of its system call. It is nil in the standard library and the SDK.
-	known map[uintptr]*site
-	// How many have been passed in more than one step, and so are likely to come again.
-	recurring  uint64
-	passes     uint64
-	countdowns []countdown
+	known   map[uintptr]*site
+	passes  uint64
+	firings []firing
 }
 
-type site struct {
-	lastPass    uint64
-	firstStep   uint64
-	isRecurring bool
-}
+type site struct{ lastPass uint64 }
 
-type countdown struct {
-	left uint64
-	// It counts only the first pass of each site after this one, which gives a rare site the same chance as a frequent
-	// one. With the largest number, it counts every pass.
-	afterPass uint64
-	random    uint64 // For the length of the stall.
+type firing struct {
+	random rand.PCG
+	// It watches from the first of these on, until the end of the second.
+	afterPass, lastStep uint64
+	seenSites           uint64
+	target              uintptr
+	// Unless it is 0, the firing counts down all passes instead. That reaches a site that comes only once, and a late
+	// iteration of a loop.
+	passesLeft uint64
 }
 
 // pointOfServer is any scheduling point of a server. It has a process of its own, so those in libraries repeat too.
 func (h *host) pointOfServer(pc uintptr) {
-	if !server.Host.HasPoints() {
+	i := h.interleaver
+	if !server.Host.HasPoints() || h.group.Current() == i.exempt {
 		return
 	}
-	site, i := h.sites.at(pc), h.interleaver
-	if site == nil || h.group.Current() == i.exempt {
+	if !i.step.isAsked {
+		if i.ask(); i.step.stalls {
+			i.step.stalls = false
+			h.sites.fire(i.step.choice.random.Uint64(), i.questions)
+		}
+	}
+	// Looking up the site would cost more than all else here.
+	if len(h.sites.firings) == 0 && !i.step.yields && h.total < workUntilSleepPolling && h.sleeps == nil {
+		h.total++
+		return
+	}
+	site := h.sites.at(pc)
+	if site == nil {
 		return
 	}
 	h.countWork()
-	if !i.step.isAsked {
-		i.ask()
-	}
-	if i.step.stalls {
-		i.step.stalls = false
-		h.sites.startCountdown(&i.step.choice.random)
-	}
-	if ended, ok := h.sites.pass(site, i.questions); ok {
-		i.stall(h, pc, ended.random)
-	} else {
+	if random, stalls := h.sites.pass(pc, site, i.questions); stalls {
+		i.stall(h, pc, random)
+	} else if i.step.isAsked {
 		i.atPoint(h, pc)
 	}
 }
@@ -71,32 +74,47 @@ func (s *sites) at(pc uintptr) *site {
 	return found
 }
 
-func (s *sites) startCountdown(random *rand.PCG) {
-	c := countdown{left: random.Uint64() % max(s.recurring, 8), afterPass: s.passes, random: random.Uint64()}
-	if random.Uint64()%3 == 0 {
-		c.left, c.afterPass = random.Uint64()%(4<<(random.Uint64()%9)), ^uint64(0)
+func (s *sites) fire(seed, step uint64) {
+	f := firing{afterPass: s.passes}
+	f.random.Seed(seed, step)
+	if f.lastStep = step + 4<<(f.random.Uint64()%4); f.random.Uint64()%4 == 0 {
+		f.passesLeft = 1 + f.random.Uint64()%(4<<(f.random.Uint64()%10))
 	}
-	s.countdowns = append(s.countdowns, c)
+	s.firings = append(s.firings, f)
 }
 
-// pass returns a countdown that ends here.
-func (s *sites) pass(at *site, step uint64) (ended countdown, ok bool) {
+// A firing whose site has not come again after so many steps is dropped.
+const stepsUntilDrop = 1000
+
+// pass reports whether a firing acts here, and gives a number for the length of its stall.
+func (s *sites) pass(pc uintptr, at *site, step uint64) (random uint64, stalls bool) {
 	previous := at.lastPass
 	s.passes++
-	if at.lastPass = s.passes; previous == 0 {
-		at.firstStep = step
-	} else if !at.isRecurring && at.firstStep != step {
-		at.isRecurring = true
-		s.recurring++
+	at.lastPass = s.passes
+	if len(s.firings) > 0 && s.firings[0].lastStep+stepsUntilDrop < step {
+		s.firings = s.firings[1:]
 	}
-	for i := range s.countdowns {
-		if c := &s.countdowns[i]; previous <= c.afterPass && c.left == 0 {
-			ended = *c
-			s.countdowns = slices.Delete(s.countdowns, i, i+1)
-			return ended, true
-		} else if previous <= c.afterPass {
-			c.left--
+	for i := range s.firings {
+		if f := &s.firings[i]; f.actsAt(pc, previous, step) {
+			random = f.random.Uint64()
+			s.firings = slices.Delete(s.firings, i, i+1)
+			return random, true
 		}
 	}
-	return ended, false
+	return 0, false
+}
+
+func (f *firing) actsAt(pc uintptr, previousPass, step uint64) bool {
+	switch {
+	case f.passesLeft > 0:
+		f.passesLeft--
+		return f.passesLeft == 0
+	case f.lastStep < step:
+		return f.target == pc
+	case previousPass <= f.afterPass:
+		if f.seenSites++; f.random.Uint64()%f.seenSites == 0 {
+			f.target = pc
+		}
+	}
+	return false
 }

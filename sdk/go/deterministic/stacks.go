@@ -64,12 +64,18 @@ func ownCaller(pc uintptr) uintptr {
 	return pc
 }
 
+// places is a cache.
+var places = map[uintptr]string{}
+
 func placeOf(pc uintptr) string {
-	if pc >= server.SystemCallsMax {
-		return server.DescribeFrame(frameAt(pc))
+	if pc < server.SystemCallsMax {
+		frame, callee := server.UserFrame()
+		return server.DescribeFrame(frame) + ", before " + callee
 	}
-	frame, callee := server.UserFrame()
-	return server.DescribeFrame(frame) + ", before " + callee
+	if places[pc] == "" {
+		places[pc] = server.DescribeFrame(frameAt(pc))
+	}
+	return places[pc]
 }
 
 // describeStack has a line for each call outside of the standard library and the SDK, and one for the go statement.

@@ -134,6 +134,9 @@ func (p *process) operate(command string, to int) {
 // OnMessage implements seaworthy.Handler. A host gets no messages.
 func (*process) OnMessage(seaworthy.Message) {}
 
+// IsWatching implements lines.Watcher.
+func (p *process) IsWatching() bool { return p.host.leads != nil || p.host.value != nil }
+
 // Observe implements seaworthy.Observer.
 func (p *process) Observe() {
 	if p.host.leads != nil {

@@ -11,3 +11,6 @@ type Scheduler interface {
 	// Deadline returns when it needs a step at the latest.
 	Deadline() time.Duration
 }
+
+// Watcher is an observer that says when its method Observe has work. Each call costs a goroutine.
+type Watcher interface{ IsWatching() bool }
