@@ -55,7 +55,8 @@ func TestServerHosts(t *testing.T) {
 	}{
 		{"a host has a name and addresses", "identity", "", 0, `n3 \[127.0.0.1/8 10.0.0.3/16\] \[10.0.0.2\] \[10.0.1.3\] true 0.0.0.0:80`},
 		{"variables come before init, and installed files survive", "identity", timeline(`{"crash": [1]}`, restart), 0, `0\.2000.*it's set 5 n1 root`},
-		{"a disk has a size", "full", "", 0, `written 1020 KiB: write /data/large: no space left on device.*after a removal: <nil>`},
+		{"a disk has a size", "full", "", 0, `written 32764 KiB: write /data/large: no space left on device.*after a removal: <nil>`},
+		{"a large write arrives whole", "large", timeline(`{"kill": [1]}`, restart), 0, `it is the same: true`},
 		{"stores to a mapping survive a kill", "mapped", timeline(`{"kill": [1]}`, restart), 0, `this is start 2`},
 		{"a sync can fail", "syncs", timeline(`{"fail_sync": 1}`), 0, `sync /data/log: input/output error`},
 		{"SIGTERM reaches Notify", "graceful", timeline(`{"stop": 1}`, restart), 0, `stopping, because it was terminated`},
@@ -107,6 +108,6 @@ func TestTheStarterOfAServerLosesAWriteUntilItSyncs(t *testing.T) {
 	scenario := scenarioWith(t, `, "workload": {}`+timeline(`{"crash": ["all"]}`, `{"restart": ["all"]}`))
 	sweep := []string{"sweep", scenario, "--seeds", "4", "--max-failures", "1"}
 	buildServer(t, folderWith(t, files)).simulate(t, "", sweep...).expect(1, "VIOLATION linearizability")
-	files["store.go"] = strings.Replace(files["store.go"], "return nil // THE BUG", "return file.Sync() //", 1)
+	files["store.go"] = strings.Replace(files["store.go"], "Sync().\n\treturn nil", "\n\treturn s.journal.Sync()", 1)
 	buildServer(t, folderWith(t, files)).simulate(t, "", sweep...).expect(0, "ok: 4 runs")
 }

@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"bytes"
 	"iter"
 	"maps"
 )
@@ -51,6 +52,15 @@ func (c *content) text() string {
 	return string(buffer[:c.readAt(buffer, 0)])
 }
 
+// zeroBlock is shared by all blocks that have only had zeros written to them. etcd copies 64 MB of these.
+var zeroBlock [blockSize]byte
+
+// staysZero reports whether a piece is a whole block of zeros, where the file has never had anything else.
+func (c *content) staysZero(position int64, piece []byte) bool {
+	block := c.blocks[position/blockSize]
+	return (block == nil || block == &zeroBlock) && bytes.Equal(piece, zeroBlock[:])
+}
+
 // writeAt stops where it would need more than the free blocks.
 func (c *content) writeAt(data []byte, offset, freeBlocks int64) (count int) {
 	for position, piece := range pieces(data, offset) {
@@ -65,9 +75,15 @@ func (c *content) writeAt(data []byte, offset, freeBlocks int64) (count int) {
 			if c.blocks == nil {
 				c.blocks = map[int64]*[blockSize]byte{}
 			}
-			c.blocks[index] = new([blockSize]byte)
+			c.blocks[index] = &zeroBlock
 		}
-		count += copy(c.blocks[index][position%blockSize:], piece)
+		if !c.staysZero(position, piece) {
+			if c.blocks[index] == &zeroBlock {
+				c.blocks[index] = new([blockSize]byte)
+			}
+			copy(c.blocks[index][position%blockSize:], piece)
+		}
+		count += len(piece)
 		c.size = max(c.size, offset+int64(count))
 	}
 	return count

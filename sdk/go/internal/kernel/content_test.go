@@ -16,7 +16,7 @@ func TestASparseFileReadsLikeASlice(t *testing.T) {
 	resize := func(size int) { plain = append(plain[:min(size, len(plain))], make([]byte, max(0, size-len(plain)))...) }
 	for step := range 2000 {
 		offset := random.IntN(12) * random.IntN(2*blockSize+1)
-		switch data := bytes.Repeat([]byte{byte(step)}, 1+random.IntN(2*blockSize)); random.IntN(4) {
+		switch data := bytes.Repeat([]byte{byte(step % 3)}, 1+random.IntN(2*blockSize)); random.IntN(4) {
 		case 0:
 			sparse.resize(int64(offset))
 			resize(offset)

@@ -107,6 +107,7 @@ func (k *Kernel) writev(a arguments) (int, error) {
 }
 
 func (k *Kernel) writeFrom(number int, data []byte) (total int, err error) {
+	k.output.awaitRoom()
 	d, err := k.descriptor(number)
 	if err != nil || !d.isWritable() {
 		return 0, syscall.EBADF

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"math"
+	"slices"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -216,22 +217,50 @@ func (k *Kernel) writeFile(n *inode, data []byte, offset int64) (int, error) {
 	} else if fileSizeMax-int64(len(data)) < offset {
 		return 0, syscall.EFBIG
 	}
-	count := k.store(n, data, offset, k.freeBlocks(n))
-	if count == 0 {
+	total := 0
+	for part := range slices.Chunk(data, bytesPerStep) {
+		if total > 0 {
+			k.output.awaitRoom()
+		}
+		count := k.store(n, part, offset+int64(total), k.freeBlocks(n))
+		n.mirror.writeAt(part[:count], offset+int64(total))
+		if total += count; count < len(part) {
+			break
+		}
+	}
+	if total == 0 {
 		return 0, syscall.ENOSPC
 	}
 	n.touch()
-	n.mirror.writeAt(data[:count], offset)
-	return count, nil
+	return total, nil
 }
 
 func (k *Kernel) store(n *inode, data []byte, offset, freeBlocks int64) int {
-	before := n.usedBlocks()
+	blocksBefore, knownSize := n.usedBlocks(), n.size
 	count := n.writeAt(data, offset, freeBlocks)
-	if k.account(n, n.usedBlocks()-before); count > 0 {
-		k.record(n, k.output.call("write").id("file", n.number).number("offset", int(offset)).data(data[:count]))
+	k.account(n, n.usedBlocks()-blocksBefore)
+	// The simulator needs no blocks that stay zero.
+	start := offset
+	recordUpTo := func(end int64) {
+		if start < end {
+			k.record(n, k.output.call("write").id("file", n.number).number("offset", int(start)).data(data[start-offset:end-offset]))
+			knownSize = max(knownSize, end)
+		}
+	}
+	for position, piece := range pieces(data[:count], offset) {
+		if n.staysZero(position, piece) {
+			recordUpTo(position)
+			start = position + blockSize
+		}
+	}
+	if recordUpTo(offset + int64(count)); knownSize < n.size {
+		k.recordSize(n, n.size)
 	}
 	return count
+}
+
+func (k *Kernel) recordSize(n *inode, size int64) {
+	k.record(n, k.output.call("resize").id("file", n.number).number("size", int(size)))
 }
 
 func (k *Kernel) resizeFile(n *inode, size int64) error {
@@ -241,7 +270,7 @@ func (k *Kernel) resizeFile(n *inode, size int64) error {
 		return syscall.EFBIG
 	}
 	if n.touch(); size != n.size {
-		k.record(n, k.output.call("resize").id("file", n.number).number("size", int(size)))
+		k.recordSize(n, size)
 	}
 	before := n.usedBlocks()
 	n.resize(size)

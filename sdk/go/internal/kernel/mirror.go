@@ -54,7 +54,7 @@ func (m *mirror) resize(size int64) {
 }
 
 func (m *mirror) writeAt(data []byte, offset int64) {
-	if m == nil {
+	if m == nil || len(data) == 0 {
 		return
 	}
 	if end := offset + int64(len(data)); m.size < end {
@@ -93,8 +93,6 @@ func (k *Kernel) collectStores() {
 		}
 	}
 }
-
-var zeroBlock [blockSize]byte
 
 func (k *Kernel) collectStoresOf(n *inode) {
 	m := n.mirror

@@ -67,7 +67,7 @@ func (f *openFile) write(data []byte) (int, error) {
 }
 
 func (f *openFile) writeTo(data []byte, offset int64) (int, error) {
-	switch {
+	switch f.kernel.output.awaitRoom(); {
 	case offset < 0:
 		return 0, syscall.EINVAL
 	case !f.description.isWritable():

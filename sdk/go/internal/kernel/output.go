@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"strconv"
+	"time"
 	"unicode/utf8"
 )
 
@@ -46,6 +47,16 @@ func (o *output) flushSend() {
 	if data := o.unsent; len(data) > 0 {
 		o.unsent = data[:0]
 		o.add(o.call("send").id("stream", o.sending).data(data))
+	}
+}
+
+// A line of the protocol has at most 16 MiB.
+const bytesPerStep = 4 << 20
+
+// awaitRoom lets a program that writes much go on in the next step.
+func (o *output) awaitRoom() {
+	for bytesPerStep < len(o.calls)+len(o.unsent)+len(o.log) {
+		time.Sleep(time.Microsecond)
 	}
 }
 

@@ -26,6 +26,8 @@ func (k *Kernel) addSystemFiles() {
 		k.addSystemFile(name, syscall.S_IFDIR|0o755, "")
 	}
 	k.addSystemFile("/proc/self/exe", syscall.S_IFLNK|0o777, Executable)
+	const memoryFormat = "MemTotal: %d kB\nMemFree: %d kB\nMemAvailable: %[2]d kB\n"
+	k.addSystemFile("/proc/meminfo", syscall.S_IFREG|0o444, fmt.Sprintf(memoryFormat, memoryBytes>>10, memoryBytes>>11))
 	k.addSystemFile("/etc/hosts", syscall.S_IFREG|0o644, k.hostsFile())
 	k.addSystemFile("/etc/nsswitch.conf", syscall.S_IFREG|0o644, "hosts: files\n")
 	k.addSystemFile("/etc/passwd", syscall.S_IFREG|0o644, "root:x:0:0:root:/root:/bin/sh\n")

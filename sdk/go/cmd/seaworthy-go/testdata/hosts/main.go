@@ -4,6 +4,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"log"
@@ -12,6 +13,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"os/user"
+	"slices"
 	"syscall"
 	"time"
 
@@ -21,7 +23,7 @@ import (
 
 var starts = map[string]func(*server.Host){
 	"repeats": repeats, "identity": identity, "full": fillDisk, "mapped": countInMapping, "syncs": syncForever,
-	"graceful": stopGracefully, "stalls": passManyPoints,
+	"graceful": stopGracefully, "large": writeMuch, "stalls": passManyPoints,
 	"idle":        func(*server.Host) {},
 	"system-call": func(*server.Host) { _, _ = syscall.InotifyInit1(0) },
 	"subprocess":  func(*server.Host) { _ = exec.Command("git", "status").Run() },
@@ -43,7 +45,7 @@ func main() {
 		},
 		Install:   func(h *server.Host) error { return os.WriteFile("/etc/installed", []byte(h.Name), 0o644) },
 		Variables: map[string]string{"DECLARED": "it's set"},
-		DiskSize:  1 << 20,
+		DiskSize:  32 << 20,
 	})
 }
 
@@ -68,9 +70,21 @@ func identity(h *server.Host) {
 
 func fillDisk(h *server.Host) {
 	file := must(os.Create("/data/large"))
-	count, err := file.Write(make([]byte, 2<<20))
+	count, err := file.Write(make([]byte, 33<<20))
 	h.Note("it has written ", count>>10, " KiB: ", err)
 	h.Note("after a removal: ", errors.Join(file.Close(), os.Remove(file.Name()), os.WriteFile("/data/small", []byte("x"), 0o644)))
+}
+
+// writeMuch has more to say than one line of the protocol can take, and blocks of zeros in between and at the end.
+func writeMuch(h *server.Host) {
+	data := slices.Concat([]byte("start"), make([]byte, 20_000), bytes.Repeat([]byte("x"), 13<<20), make([]byte, 20_955))
+	if h.ID != 1 {
+		return
+	} else if stored, err := os.ReadFile("/data/large"); err == nil {
+		h.Note("it is the same: ", bytes.Equal(stored, data))
+	} else {
+		must(0, os.WriteFile("/data/large", data, 0o644))
+	}
 }
 
 func countInMapping(h *server.Host) {
