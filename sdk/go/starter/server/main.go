@@ -15,7 +15,10 @@ import (
 
 func main() {
 	server.Serve(server.Server{
-		System:  seaworthy.System{Name: "my-protocol", Guarantee: seaworthy.Linearizability},
+		System: seaworthy.System{
+			Name: "my-protocol", Guarantee: seaworthy.Linearizability,
+			UnsupportedFaults: []string{"corrupt_disk"}, // The journal has no checksums.
+		},
 		Start:   start,
 		Perform: perform,
 	})
@@ -23,7 +26,7 @@ func main() {
 
 // start runs on each node: at first, and after each crash.
 func start(h *server.Host) {
-	log.Fatal(runStore(":80", "/data", h.Nodes.Expand("{name}:80")))
+	log.Fatal(runStore(":80", "/data/journal", h.Nodes.Expand("{name}:80")))
 }
 
 var client = http.Client{Timeout: 2 * time.Second}

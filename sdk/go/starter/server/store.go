@@ -2,7 +2,7 @@ package main
 
 // An ordinary server, which knows nothing of the simulator.
 //
-// Each node keeps a version of each key in a file. A write asks a majority for their versions, and stores a higher one
+// Each node keeps a version of each key in a journal. A write asks a majority for their versions, and stores a higher one
 // on a majority. A read stores the highest version that it finds on a majority too, so no later read can see an older
 // one (Attiya, Bar-Noy and Dolev).
 
@@ -13,12 +13,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log"
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -35,14 +33,19 @@ func compare(a, b version) int {
 }
 
 type store struct {
-	folder string
 	nodes  []string // The addresses of all nodes.
 	client http.Client
-	files  sync.Mutex
+
+	mutex    sync.Mutex
+	versions map[string]version
+	journal  *os.File
 }
 
-func runStore(address, folder string, nodes []string) error {
-	s := &store{folder: folder, nodes: nodes, client: http.Client{Timeout: 500 * time.Millisecond}}
+func runStore(address, journal string, nodes []string) error {
+	s := &store{nodes: nodes, client: http.Client{Timeout: 500 * time.Millisecond}, versions: map[string]version{}}
+	if err := s.load(journal); err != nil {
+		return err
+	}
 	routes := http.NewServeMux()
 	routes.HandleFunc("/keys/{key}", s.handleClient)
 	routes.HandleFunc("POST /versions/{key}", s.handlePeer)
@@ -121,46 +124,56 @@ func (s *store) handlePeer(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	s.files.Lock()
-	defer s.files.Unlock()
-	path := filepath.Join(s.folder, r.PathValue("key"))
-	kept, err := load(path)
-	if err == nil && compare(kept, offered) < 0 {
-		log.Printf("storing %s as version %d of %s", offered.Value, offered.Counter, path)
-		kept, err = offered, save(path, offered)
-	}
-	if err != nil {
-		log.Fatal(err)
-	}
-	_ = json.NewEncoder(w).Encode(kept) // The peer may be gone.
-}
-
-// load returns the last version in a file. It skips a line that a crash has torn.
-func load(path string) (last version, err error) {
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return version{}, nil
-	}
-	for line := range bytes.Lines(text) {
-		if v := (version{}); json.Unmarshal(line, &v) == nil {
-			last = v
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	key := r.PathValue("key")
+	if compare(s.versions[key], offered) < 0 {
+		log.Printf("storing %s=%s", key, offered.Value)
+		if err := s.save(key, offered); err != nil {
+			log.Fatal(err)
 		}
 	}
-	return last, err
+	_ = json.NewEncoder(w).Encode(s.versions[key]) // The peer may be gone.
 }
 
-func save(path string, v version) error {
-	line, err := json.Marshal(v)
+// record is a line of the journal.
+type record struct {
+	Key     string
+	Version version
+}
+
+func (s *store) save(key string, v version) error {
+	line, err := json.Marshal(record{key, v})
 	if err != nil {
 		return err
 	}
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	s.versions[key] = v
+	if _, err := fmt.Fprintf(s.journal, "\n%s\n", line); err != nil {
+		return err
+	}
+	// The bug: a power loss can still undo the write. To fix it, return s.journal.Sync().
+	return nil
+}
+
+// load reads the journal. It skips a line that a crash has torn.
+func (s *store) load(path string) (err error) {
+	if s.journal, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
+		return err
+	}
+	text, err := io.ReadAll(s.journal)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	if _, err := fmt.Fprintf(file, "\n%s\n", line); err != nil {
-		return err
+	for line := range bytes.Lines(text) {
+		if r := (record{}); json.Unmarshal(line, &r) == nil {
+			s.versions[r.Key] = r.Version
+		}
 	}
-	return nil // THE BUG: a power loss can still take the version away. Return file.Sync() instead.
+	// After a kill or a failed sync, a line can be readable and yet not durable.
+	for key, v := range s.versions {
+		if err := s.save(key, v); err != nil {
+			return err
+		}
+	}
+	return nil
 }
