@@ -37,6 +37,8 @@ pub(crate) enum Description {
     File,
     /// What a fault has done to the host of a server.
     Fault,
+    /// A change that a power loss has undone.
+    Loss,
     /// The host of a client begins to ask this node.
     Asked,
     /// A packet between this node and the host of a client.
@@ -54,6 +56,7 @@ impl Description {
             Self::Print => "prints:",
             Self::File => "files:",
             Self::Fault => "host:",
+            Self::Loss => "loses",
             Self::Asked => "is asked by",
             Self::ClientPacket => "client packet:",
         }
@@ -75,7 +78,7 @@ impl TraceLine {
     pub(crate) fn description(&self) -> Option<(Description, &str)> {
         let (_, rest) = self.text.split_once(' ').filter(|_| self.node.is_some() && self.record.is_none())?;
         use Description::*;
-        let kinds = [Note, Write, State, End, Print, File, Fault, Asked, ClientPacket];
+        let kinds = [Note, Write, State, End, Print, File, Fault, Loss, Asked, ClientPacket];
         kinds.into_iter().find_map(|kind| Some((kind, rest.strip_prefix(kind.words())?.trim_start())))
     }
 }

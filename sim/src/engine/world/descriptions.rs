@@ -31,6 +31,8 @@ pub(super) struct Descriptions<R: Replica> {
     writes: Vec<usize>,
     /// The disks before these changes.
     disks: Vec<R::DurableState>,
+    /// Whether the durable state says anything. That of a Raft is shown as its log, and a server has files instead.
+    shows_disks: bool,
 }
 
 enum DiskChange<R: Replica> {
@@ -42,7 +44,7 @@ impl<R: Replica> Descriptions<R> {
     /// A node starts. The last line of the trace says so.
     pub(super) fn on_boot(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
         self.states[position(host.id)] = None;
-        if observers.trace.has_own_words() {
+        if self.shows_disks {
             if let Some(text) = disk_text::<R>(host.disk.durable()) {
                 observers.trace.value_bytes += text.len();
                 let text = observers.trace.values.shorten(Place::Disk(host.id), &text);
@@ -57,7 +59,7 @@ impl<R: Replica> Descriptions<R> {
 
     /// The oldest pending write of a node becomes durable.
     pub(super) fn on_durable(&mut self, host: &Host<R>, observers: &mut Observers<R>) {
-        if let Some(write) = host.disk.pending().next().filter(|_| observers.trace.has_own_words()) {
+        if let Some(write) = host.disk.pending().next().filter(|_| self.shows_disks) {
             self.writes[position(host.id)] += 1;
             self.add(host.id, DiskChange::Written(write.clone()), observers);
         }
@@ -94,6 +96,7 @@ impl<R: Replica> World<'_, R> {
                 changes: Vec::new(),
                 writes: vec![0; self.hosts.len()],
                 disks: vec![R::DurableState::default(); self.hosts.len()],
+                shows_disks: self.observers.trace.has_own_words() && self.servers.is_none(),
             });
         }
     }
@@ -152,7 +155,9 @@ impl<R: Replica> World<'_, R> {
     /// Describes the nodes at the end of the run, and the history of their disks.
     #[cold]
     pub(super) fn describe_end(&mut self) {
-        let Some(Descriptions { states, changes, disks: first_disks, .. }) = self.descriptions.take() else {
+        let Some(Descriptions { states, changes, disks: first_disks, shows_disks, .. }) =
+            self.descriptions.take()
+        else {
             return;
         };
         let has_own_words = self.observers.trace.has_own_words();
@@ -161,7 +166,7 @@ impl<R: Replica> World<'_, R> {
         for (host, state) in self.hosts.iter().zip(states) {
             let replica = host.replica.as_ref();
             running_states.push(state.filter(|_| replica.is_some()));
-            disks.push(has_own_words.then(|| disk_text::<R>(host.disk.durable())).flatten());
+            disks.push(shows_disks.then(|| disk_text::<R>(host.disk.durable())).flatten());
             let application = || Some(replica.filter(|_| has_own_words)?.application()? as &dyn Any);
             stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
             parts.push(Vec::new());

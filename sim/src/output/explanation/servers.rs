@@ -18,11 +18,13 @@ const OPERATIONS_MAX: usize = 6;
 const FAULTS_MAX: usize = 24;
 const NOTES_MAX: usize = 8;
 const LEADERS_MAX: usize = 3;
-const PRINTS_PER_NODE: usize = 8;
+const PRINTS_PER_NODE: usize = 6;
 
-/// For each of the last power losses that destroyed something, so many calls on files before it.
+/// The last power losses that destroyed something: their number, the most lines about what each destroyed, and the calls on files
+/// before it.
 const LOSSES_MAX: usize = 3;
-const CALLS_PER_LOSS: usize = 5;
+const LINES_PER_LOSS: usize = 5;
+const CALLS_PER_LOSS: usize = 4;
 
 /// The lines that were chosen, each with whether it is one of the facts.
 struct Story<'a> {
@@ -107,12 +109,14 @@ impl Story<'_> {
     fn add_calls_before_losses(&mut self) {
         let is_loss = |line: usize| {
             matches!(self.trace[line].record, Some(Record::Crashed { .. }))
-                && self.trace.get(line + 1).is_some_and(|next| is_of_kind(next, Description::Fault))
+                && self.trace.get(line + 1).is_some_and(|next| is_of_kind(next, Description::Loss))
         };
         for line in Vec::from_iter((0..self.trace.len()).rev().filter(|line| is_loss(*line)).take(LOSSES_MAX))
         {
             let node = self.trace[line].node;
-            self.chosen.entry(line).or_default();
+            let lost = (line + 1..self.trace.len())
+                .take_while(|next| is_of_kind(&self.trace[*next], Description::Loss));
+            self.chosen.extend([line].into_iter().chain(lost.take(LINES_PER_LOSS)).map(|line| (line, false)));
             self.last(line, CALLS_PER_LOSS, &|line| line.node == node && is_of_kind(line, Description::File));
         }
     }

@@ -150,7 +150,7 @@ impl PageData {
                     line,
                     match line.description() {
                         Some((Description::Write | Description::File, _)) => Kind::Disk,
-                        Some((Description::Fault, _)) => Kind::Fault,
+                        Some((Description::Fault | Description::Loss, _)) => Kind::Fault,
                         Some((Description::State | Description::End, _)) => Kind::Log,
                         _ => Kind::Message,
                     },

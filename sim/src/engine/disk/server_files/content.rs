@@ -2,6 +2,7 @@
 
 use crate::interface::host::Extent;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::rc::Rc;
 
 /// The bytes that a disk writes whole or not at all.
@@ -18,12 +19,12 @@ pub(super) struct Content {
 }
 
 impl Content {
-    /// Writes `data`, and calls `changed` with the number and the new bytes of each sector, and with the size up to there.
+    /// Writes `data`, and calls `changed` for each sector: with the bytes that were written, its new content, and the size up to there.
     pub(super) fn write(
         &mut self,
         mut offset: u64,
         mut data: &[u8],
-        mut changed: impl FnMut(u64, Sector, u64),
+        mut changed: impl FnMut(Range<u64>, Sector, u64),
     ) {
         while !data.is_empty() {
             let (number, start) = (offset / SECTOR, (offset % SECTOR) as usize);
@@ -34,7 +35,7 @@ impl Content {
             let sector = (bytes != [0; SECTOR as usize]).then(|| Rc::new(bytes));
             let end = self.size.clamp(offset, (number + 1) * SECTOR);
             self.put(number, sector.clone(), end);
-            changed(number, sector, end);
+            changed(offset - part.len() as u64..offset, sector, end);
         }
     }
 

@@ -14,6 +14,7 @@ use crate::base::time::Time;
 use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
 use content::{Content, SECTOR, Sector};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 
 /// The largest file: that of ext4.
 const SIZE_MAX: u64 = 16 << 40;
@@ -56,6 +57,8 @@ struct DirtySector {
     change: u64,
     at: Time,
     number: u64,
+    /// The bytes of the file that this write has changed.
+    written: Range<u64>,
     bytes: Sector,
     /// Where the bytes of the file end in this sector.
     end: u64,
@@ -113,8 +116,9 @@ impl ServerFiles {
             Call::Write { file, offset, data } => {
                 let change = self.changes;
                 let inode = self.to_write(*file, offset.saturating_add(data.len() as u64))?;
-                inode.cached.content.write(*offset, data, |number, bytes, end| {
-                    inode.dirty.push_back(DirtySector { change, at: now, number, bytes, end });
+                inode.cached.content.write(*offset, data, |written, bytes, end| {
+                    let number = written.start / SECTOR;
+                    inode.dirty.push_back(DirtySector { change, at: now, number, written, bytes, end });
                 });
                 // The target of a symbolic link is stored with its name.
                 if inode.kind == FileKind::Symlink {

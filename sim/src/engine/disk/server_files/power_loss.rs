@@ -1,6 +1,5 @@
 //! What a power loss keeps of the changes that were not synced.
 
-use super::content::SECTOR;
 use super::{Change, Entry, Inode, ServerFiles};
 use crate::base::time::{Span, Time};
 use crate::engine::disk::file_system::{CrashLosses, Draw};
@@ -117,16 +116,10 @@ impl Inode {
                 self.durable.content.put(sector.number, sector.bytes, sector.end);
             } else {
                 lost_sectors.insert(sector.number);
-                // A lost append begins where the durable bytes end.
-                let first = (sector.number * SECTOR).max(self.appended_from(sector.end));
-                let (least, most) = range.unwrap_or((first, sector.end));
-                range = Some((least.min(first), most.max(sector.end)));
+                let (first, end) = range.unwrap_or((u64::MAX, 0));
+                range = Some((first.min(sector.written.start), end.max(sector.written.end)));
             }
         }
         (range, has_kept)
-    }
-
-    fn appended_from(&self, end: u64) -> u64 {
-        Some(self.durable.content.size).filter(|size| *size < end).unwrap_or(0)
     }
 }

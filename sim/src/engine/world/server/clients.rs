@@ -9,7 +9,7 @@ use crate::engine::host::{PendingRequest, Timer, position};
 use crate::engine::server::{Machine, ServerEvent};
 use crate::engine::trace::Description;
 use crate::engine::world::setup::config;
-use crate::interface::host::{HostEvent, HostId};
+use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::{Boot, Effects, Input, Replica};
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
@@ -129,11 +129,12 @@ impl<R: Replica> World<'_, R> {
         points.node = NodeId::new(HostId::OPERATOR.0);
         step(&mut client.replica, Instant(now.0), &mut self.effects);
         (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, asked);
-        self.effects.logged.iter_mut().for_each(|line| *line = format!("({host}) {line}"));
+        // Its notes are about single operations, and must not hide those of the nodes.
+        let notes = self.effects.logged.drain(..).map(|line| Call::Print { line });
+        let calls = Vec::from_iter(notes.chain(self.effects.calls.drain(..)));
         self.observe_marks_and_firings();
         self.observe_diagnostics(position(asked))?;
         self.take_stated_facts(position(asked))?;
-        let calls = std::mem::take(&mut self.effects.calls);
         self.carry_out(host, asked, calls)?;
         for (token, result) in std::mem::take(&mut self.effects.replies) {
             let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };

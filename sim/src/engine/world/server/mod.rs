@@ -163,7 +163,7 @@ impl<R: Replica> World<'_, R> {
                 Call::Print { line } => {
                     let line = if host.node().is_some() { line } else { format!("({host}) {line}") };
                     let (now, step) = (self.observers.now, self.observers.steps);
-                    self.observers.trace.note_text(now, step, at, Description::Print, &line);
+                    self.observers.trace.note_text(now, step, at, Description::Print, &without_colors(&line));
                     Flow::GoesOn
                 }
                 Call::Exit { text } => self.on_exit(host, text).map(|()| Flow::ProcessEnded)?,
@@ -197,6 +197,14 @@ impl<R: Replica> World<'_, R> {
             self.observers.trace.note_text(now, step, node, kind, &text);
         }
     }
+}
+
+/// A server colors its log if it takes its output for a terminal.
+fn without_colors(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next();
+    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
+    first.into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
 }
 
 fn mistake(host: HostId, text: String) -> Stop {

@@ -18,7 +18,7 @@ use crate::interface::replica::Replica;
 const STOP_TIME: Span = Span::seconds(30);
 
 /// The most losses that the trace names for one power loss.
-const LOSSES_MAX: usize = 12;
+const LOSSES_MAX: usize = 20;
 
 impl<R: Replica> World<'_, R> {
     /// Switches the host of a node on. `None` if the system is no server.
@@ -55,7 +55,7 @@ impl<R: Replica> World<'_, R> {
             losses.texts.push(format!("{more} more changes"));
         }
         for text in losses.texts {
-            self.note_host(id, Description::Fault, |_| format!("the disk loses {text}"));
+            self.note_host(id, Description::Loss, |_| text);
         }
         Ok(())
     }

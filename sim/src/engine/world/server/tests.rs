@@ -93,14 +93,9 @@ fn the_report_of_a_lost_write_has_the_file_and_the_log_but_no_packets() {
         runs.into_iter().find(|(report, _)| report.violation.is_some()).expect("a run fails");
     assert_eq!(report.violated(), Some(Property::Linearizability));
     let text = explain(&report, &recording).join("\n");
-    for part in [
-        "n1 crashed: power loss",
-        "the disk loses",
-        "of /log",
-        "n1 prints: the log has",
-        "is asked by c",
-        "*",
-    ] {
+    for part in
+        ["n1 crashed: power loss", "n1 loses", "of /log", "n1 prints: the log has", "is asked by c", "*"]
+    {
         assert!(text.contains(part), "{part}: {text}");
     }
     assert!(!text.contains("Data") && !text.contains("sector"), "{text}");

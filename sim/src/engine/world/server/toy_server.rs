@@ -66,7 +66,7 @@ impl Replica for ToyServer {
             effects.call(Call::Create { directory: ROOT, name, file: host.next_file, kind, mode: 0o600 });
         }
         effects.call(Call::Listen { port: PORT });
-        effects.call(Call::Print { line: format!("the log has {} bytes", server.log.1) });
+        effects.call(Call::Print { line: format!("the \x1b[1;32mlog\x1b[0m has {} bytes", server.log.1) });
         server
     }
 
