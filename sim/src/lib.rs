@@ -95,7 +95,7 @@
 //! # Modules
 //! | for | modules |
 //! |---|---|
-//! | the system under test | [`replica`], [`capabilities`], [`replica::guarantees`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
+//! | the system under test | [`replica`], [`host`], [`capabilities`], [`replica::guarantees`], [`observation`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
 //! | what happens in a run | [`scenario`], [`fault`], [`swarm`], [`time`], [`randomness`] |
 //! | running | [`cargo_test`], [`fuzz_message_orders!`], [`run`], [`sweep`], [`shrink`] |
 //! | results | [`report`], [`property`], [`history`], [`explanation`], [`artifact`], [`viewer`], `link` |
@@ -128,7 +128,7 @@
 //! - It proves nothing. It searches for counterexamples, in as many runs as you give it.
 //! - It does not enumerate all orders of events.
 //! - It does not corrupt messages, and nodes do not lie. It corrupts disks only where recovery can detect it.
-//! - It does not test a network stack, a real file system or threads: a replica is one synchronous state machine.
+//! - A replica is one synchronous state machine. Its sockets and files, if it has any, are those of a simulated [`host`].
 //! - Only the same binary repeats the run of a seed. A scenario file states what must hold in every version.
 
 #![forbid(unsafe_code)]
