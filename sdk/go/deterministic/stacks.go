@@ -28,7 +28,8 @@ type origin struct {
 	isIterator bool
 }
 
-var iteratorPackages = []string{"maps", "slices", "sync", "internal/sync"}
+// The start of these paths can differ within a program: Go's cache keeps that of the installation which has compiled a file.
+var iteratorFolders = []string{"/src/maps", "/src/slices", "/src/sync", "/src/internal/sync"}
 
 // origins is a cache. A map would take much of the time of a scheduling point.
 var origins [4093]origin
@@ -37,10 +38,8 @@ func originOf(pc uintptr) origin {
 	entry := &origins[pc%uintptr(len(origins))]
 	if entry.pc != pc {
 		folder := path.Dir(frameAt(pc).File)
-		*entry = origin{
-			pc: pc, isOwn: slices.Contains(ownFolders(), folder),
-			isIterator: slices.Contains(iteratorPackages, strings.TrimPrefix(folder, server.StandardFolder)),
-		}
+		entry.pc, entry.isOwn = pc, slices.Contains(ownFolders(), folder)
+		entry.isIterator = !entry.isOwn && slices.ContainsFunc(iteratorFolders, func(end string) bool { return strings.HasSuffix(folder, end) })
 	}
 	return *entry
 }
