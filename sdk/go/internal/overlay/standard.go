@@ -29,6 +29,8 @@ func (f files) changeStandardLibrary(tools toolchain) error {
 		f[filepath.Join(root, strings.TrimPrefix(name, "_std/"))] = string(text)
 	}
 	f[filepath.Join(root, "sync/atomic/bubble.go")] = atomicTwins()
+	// Go's cache would mix files that were compiled in several installations, and reports tell the standard library by its path.
+	f[filepath.Join(root, "runtime/bubble.go")] += fmt.Sprintf("// %q\n", root)
 	for _, p := range slices.Concat(patches, serverPatches) {
 		if p.lastGo != 0 && p.lastGo < tools.minor {
 			continue
