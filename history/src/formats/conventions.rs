@@ -3,8 +3,9 @@
 use super::event::{Event, EventKind, Function, Visit};
 use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
+use super::names::Names;
 use super::parsed_value::Data;
-use super::role::{IgnoredField, Role};
+use super::role::Role;
 use super::unit::{Unit, same_date};
 use super::value_words::ValueWords;
 use super::words::letters;
@@ -18,14 +19,14 @@ pub(crate) struct Observed {
     /// The number of operations that ended with `ok`.
     pub(crate) answered: usize,
     pub(crate) has_keys: bool,
-    /// The name of the column or field that has them.
-    pub(crate) key_field: Option<String>,
     /// See [`JepsenSigns::is_evident`].
     pub(crate) is_of_jepsen: bool,
     /// See [`JepsenSigns::is_possible`].
     pub(crate) may_be_of_jepsen: bool,
-    /// Whether a read returned nil.
+    /// Whether a read returned nil, and its record does not say that it found nothing.
     pub(crate) has_nil_reads: bool,
+    /// Whether the recorder has a field for it, and so needs no nil for a read whose answer is not known.
+    pub(crate) states_result_of_reads: bool,
     /// Whether a key or a value was a text of digits, or a whole number with `.0`.
     pub(crate) has_digit_texts: bool,
     /// Whether a key or a value in a table had spaces around it.
@@ -42,7 +43,7 @@ pub(crate) struct Observed {
     pub(crate) has_failures: bool,
     /// Whether some answer could be wrong, other than a read of nil.
     pub(crate) has_constraining_answers: bool,
-    pub(crate) ignored_fields: Vec<IgnoredField>,
+    pub(crate) names: Names,
     pub(crate) doubts: Vec<Doubt>,
     pub(crate) words: ValueWords,
     /// A word of a table that was read as nil, if nil is also written.
@@ -60,6 +61,10 @@ pub(crate) enum Doubt {
     Answer { field: String, role: Role },
     /// A compare-and-set without success may have found another value.
     FailedCas,
+    /// A record with both a failure and a timeout was taken for this outcome.
+    FailedTimeout(EventKind),
+    /// This output of a read was taken to say that it found nothing.
+    NilWord(String),
     /// The fields of the starts and of the ends may have these units.
     Units([(String, Unit); 2]),
     /// This field may have an answer or a condition that the model lacks.
@@ -114,6 +119,8 @@ pub(crate) struct Conventions {
     pub(crate) are_pairs_keys: bool,
     /// See [`ReadOptions::is_nil_unknown`].
     pub(crate) is_nil_unknown: Option<bool>,
+    /// The same, or else the convention of the format.
+    may_nil_be_unknown: bool,
     pub(crate) uses_times: bool,
     /// See [`ReadOptions::orders_same_time`].
     pub(crate) orders_same_time: bool,
@@ -134,6 +141,9 @@ impl Conventions {
         Self {
             are_pairs_keys,
             is_nil_unknown: options.is_nil_unknown,
+            may_nil_be_unknown: options
+                .is_nil_unknown
+                .unwrap_or(matches!(format, Format::Edn | Format::JepsenLog)),
             uses_times: options.uses_times.unwrap_or(!is_of_jepsen && (format != Format::Edn || needs_times)),
             orders_same_time: options.orders_same_time,
             are_digits_text: options.are_digits_text,
@@ -169,6 +179,7 @@ impl Conventions {
             return Err(mistake.cut_if(time < last));
         }
         self.apply(event);
+        event.is_nil_unknown &= self.may_nil_be_unknown;
         if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
             || !self.observed.words.chosen.is_empty()
         {
@@ -203,7 +214,7 @@ impl Conventions {
         match &mut event.value {
             None => {}
             Some(Data::Nil) => {
-                self.observed.has_nil_reads |= is_answer_of_read(event);
+                self.observed.has_nil_reads |= is_answer_of_read(event) && event.is_nil_unknown;
                 self.writes_nil |= (event.kind, event.function) == (EventKind::Invoke, Function::Write);
             }
             Some(Data::Integer(_)) if !self.locks_have_owners => {}
@@ -305,7 +316,7 @@ fn is_constraining_answer(event: &Event<'_>) -> bool {
         Function::Write | Function::Append | Function::Delete | Function::Enqueue => false,
         Function::HashSet | Function::HashDelete => false,
         Function::Add | Function::Remove => matches!(event.value, Some(Data::Boolean(_))),
-        Function::Read => event.value != Some(Data::Nil),
+        Function::Read => event.value != Some(Data::Nil) || !event.is_nil_unknown,
         Function::Transaction => {
             let accesses = event.value.as_ref().and_then(Data::accesses).unwrap_or_default();
             accesses

@@ -5,10 +5,11 @@
 
 use super::event::{EventKind, Function, Visit};
 use super::mistake::Mistake;
+use super::names::{Field, Names};
 use super::notation::{Notation, Stop};
 use super::parsed_value::Data;
 use super::record::{Record, RecordReader};
-use super::role::{Field, Names, Role};
+use super::role::Role;
 use csv_core::{ReadFieldResult, ReaderBuilder};
 use memchr::{memchr2, memchr3};
 use std::borrow::Cow;
@@ -63,17 +64,19 @@ impl TableReader {
             &text[..line_end.or((ends && !text.is_empty()).then_some(text.len())).ok_or(Stop::Incomplete)?];
         let row = self.cells.row(text, ends);
         let cells = row.as_deref().unwrap_or_default();
-        if !self.fits(cells, records) {
-            let is_data = cells.iter().any(|cell| matches!(cell.data(false), Data::Integer(_)));
-            if !is_data && self.adopt_header(line, &mut records.names) {
-                return Ok(behind_line_end(text, line.len()));
-            }
+        let (fits, is_first) = (self.fits(cells, records), self.fields.is_empty());
+        let is_data = || cells.iter().any(|cell| matches!(cell.data(false), Data::Integer(_)));
+        // A header such as `call,return,op` fits the columns of a table without one.
+        if (is_first || !fits) && !is_data() && self.adopt_header(line, &mut records.names) {
+            return Ok(behind_line_end(text, line.len()));
+        }
+        if !fits {
             // Spreadsheets write empty rows so.
             let is_empty = line.bytes().all(|byte| byte == b' ' || SEPARATORS.contains(&byte));
             if is_empty
                 || line.starts_with("# ")
                 || line.starts_with("//")
-                || (line.starts_with('#') && !is_data)
+                || (line.starts_with('#') && !is_data())
             {
                 return Ok(behind_line_end(text, line.len()));
             }
@@ -133,7 +136,8 @@ impl TableReader {
     fn refuse_further_cells(&self, cells: &[Cell<'_>]) -> Result<(), Mistake> {
         let further = cells.iter().skip(self.columns.len()).find(|cell| !cell.text.trim_ascii().is_empty());
         // A separator in a last column that is ignored, or has the text of an error, moves no other cell.
-        let Some(cell) = further.filter(|_| !matches!(self.columns.last(), Some(None | Some(Role::Error))))
+        let Some(cell) = further
+            .filter(|_| !matches!(self.columns.last(), Some(None | Some(Role::Error | Role::Ignored))))
         else {
             return Ok(());
         };

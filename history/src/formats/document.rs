@@ -72,7 +72,7 @@ impl DocumentReader {
             }
         }
         let mut record = Record::default();
-        record.start = notation.at as u32;
+        (record.start, record.absent_at) = (notation.at as u32, notation.at as u32);
         notation.open()?;
         while !notation.closes(b'}')? {
             let name = notation.name()?;

@@ -1,10 +1,11 @@
 //! The maps and lists around the operations of a document, as in `{"version": 1, "ops": [...]}`.
 
 use super::mistake::Mistake;
+use super::names::Field;
 use super::notation::{Notation, Stop};
 use super::parsed_value::Data;
 use super::record::RecordReader;
-use super::role::{Field, Role};
+use super::role::Role;
 use super::words::{ANY, Meaning};
 use crate::safe_text::shell_quoted;
 
@@ -23,7 +24,7 @@ pub(super) enum Shape {
 /// Reads the next value as far as is needed to tell its shape.
 pub(super) fn shape(notation: &mut Notation<'_>, records: &mut RecordReader) -> Result<Shape, Stop> {
     let end = match notation.peek_behind_tag()? {
-        b'{' => return shape_of_map(notation, records),
+        b'{' => return shape_of_map(notation, records, "", &mut Signs::default()),
         b'[' => b']',
         b'(' => b')',
         _ => return notation.value().map(|_| Shape::Other),
@@ -39,24 +40,51 @@ pub(super) fn shape(notation: &mut Notation<'_>, records: &mut RecordReader) -> 
     Ok(Shape::Other)
 }
 
-fn shape_of_map(notation: &mut Notation<'_>, records: &mut RecordReader) -> Result<Shape, Stop> {
-    let (mut is_named, mut starts, mut has_client, mut has_content) = (false, false, false, false);
+/// What the fields of a map have of an operation.
+#[derive(Default)]
+struct Signs {
+    is_named: bool,
+    starts: bool,
+    has_client: bool,
+    has_content: bool,
+}
+
+/// `path` is empty, or has the names of the maps around this one, each with a dot. Their `signs` count together.
+fn shape_of_map(
+    notation: &mut Notation<'_>,
+    records: &mut RecordReader,
+    path: &str,
+    signs: &mut Signs,
+) -> Result<Shape, Stop> {
     notation.open()?;
     while !notation.closes(b'}')? {
-        let role = records.names.peek(&notation.name()?);
-        if matches!(notation.peek_behind_tag()?, b'{' | b'[' | b'(') {
-            if matches!(shape(notation, records)?, Shape::Operations | Shape::Envelope) {
-                return Ok(Shape::Envelope);
+        let name = notation.name()?;
+        let path = format!("{path}{name}");
+        let role = records.names.peek(&name).or_else(|| records.names.chosen_role(&path));
+        let has_request = matches!(role, Some(Role::Function | Role::Input | Role::Value));
+        let inner = match notation.peek_behind_tag()? {
+            b'{' if has_request || records.names.has_chosen_inside(&path) => {
+                shape_of_map(notation, records, &format!("{path}."), signs)?
             }
-        } else if let (data, Some(Role::Function | Role::Kind | Role::Outcome)) = (notation.value()?, role) {
-            let word = data.word();
-            is_named |= records.words.function(&word).is_some();
-            starts |= records.words.chosen(&word).or(Meaning::of(&word)) == Some(Meaning::Invoke);
+            b'{' | b'[' | b'(' => shape(notation, records)?,
+            _ => {
+                if let (data, Some(Role::Function | Role::Kind | Role::Outcome)) = (notation.value()?, role) {
+                    let word = data.word();
+                    signs.is_named |= records.words.function(&word).is_some();
+                    signs.starts |=
+                        records.words.chosen(&word).or(Meaning::of(&word)) == Some(Meaning::Invoke);
+                }
+                Shape::Other
+            }
+        };
+        if matches!(inner, Shape::Operations | Shape::Envelope) {
+            return Ok(Shape::Envelope);
         }
-        starts |= role == Some(Role::Start);
-        has_client |= role == Some(Role::Process);
-        has_content |= matches!(role, Some(Role::Function | Role::Input | Role::Value));
+        signs.starts |= role == Some(Role::Start);
+        signs.has_client |= role == Some(Role::Process);
+        signs.has_content |= has_request;
     }
+    let Signs { is_named, starts, has_client, has_content } = *signs;
     let is_record = (is_named && (starts || has_client)) || (starts && has_client && has_content);
     Ok(if is_record { Shape::Record } else { Shape::Other })
 }
@@ -126,11 +154,12 @@ impl Envelope {
     }
 
     /// Whether a list of operations belongs to the history. A second one may also be another run, or an excerpt.
-    fn takes(&mut self, name: &str, at: u32, records: &RecordReader) -> Result<bool, Mistake> {
+    fn takes(&mut self, name: &str, at: u32, records: &mut RecordReader) -> Result<bool, Mistake> {
         if records.names.is_chosen(Role::Operations) {
-            return Ok([name, ANY]
-                .iter()
-                .any(|name| matches!(records.names.role(name), Some((Role::Operations, _)))));
+            let is_chosen = |name: &&str| matches!(records.names.role(name), Some((Role::Operations, _)));
+            let list = [name, ANY].into_iter().find(is_chosen).map(|name| records.names.meet(name));
+            list.iter().for_each(|list| records.names.note_use(*list, list.role));
+            return Ok(list.is_some());
         }
         match self.first.replace(name.to_owned()) {
             Some(first) if first != name || self.shared().next().is_none() => {

@@ -29,7 +29,7 @@ pub struct Event<'a> {
 }
 
 impl Event<'_> {
-    /// An event for a reader to fill in.
+    /// An event for a reader to fill in. Its nil may be unknown until the record or the conventions rule that out.
     #[inline(always)]
     pub(super) fn blank() -> Self {
         Self {
@@ -38,7 +38,7 @@ impl Event<'_> {
             function: Function::Read,
             key: None,
             value: None,
-            is_nil_unknown: false,
+            is_nil_unknown: true,
             time: None,
             position: None,
             places: Places::default(),

@@ -18,6 +18,7 @@ mod words;
 mod value_words;
 mod unit;
 mod role;
+mod names;
 mod time;
 mod find_byte;
 mod notation;
@@ -36,12 +37,13 @@ mod model_commands;
 mod same_time;
 mod operations_from_events;
 
-pub(crate) use conventions::{Doubt, Observed};
+pub(crate) use conventions::{Conventions, Doubt, Observed};
 pub use encoding::decode_text;
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
 pub use model_commands::Recorded;
 pub(crate) use model_commands::{key_of, require_key};
+pub(crate) use names::KnownField;
 pub use operations_from_events::{History, read_history};
 pub(crate) use operations_from_events::{Interpreter, Static, read_history_in_batches};
 pub use options::ReadOptions;
@@ -52,10 +54,10 @@ pub(crate) use value_words::ValueUse;
 pub use words::ValueMeaning;
 pub(crate) use words::{ANY, is_error_text, means_no_value};
 
-use conventions::{Conventions, Sample};
+use conventions::Sample;
 use csv::TableReader;
 use document::DocumentReader;
-use event::Visit;
+pub(crate) use event::Visit;
 use input::Input;
 use jepsen_log::LogReader;
 use memchr::memchr;
@@ -167,9 +169,9 @@ impl<R: Read> Events<R> {
         Observed {
             has_spaces: matches!(&self.reader.syntax, Syntax::Table(table) if table.has_spaces),
             has_latin_1: self.input.has_latin_1,
-            ignored_fields: self.reader.records.names.ignored().cloned().collect(),
+            names: self.reader.records.names.clone(),
+            states_result_of_reads: self.reader.records.states_result_of_reads(),
             written_nil_cell: self.reader.records.nil_cell.clone().filter(|_| self.conventions.writes_nil),
-            key_field: self.reader.records.names.name_of(Role::Key).map(str::to_owned),
             doubts: self
                 .reader
                 .records
@@ -299,6 +301,10 @@ impl Reader {
                 })
             {
                 at += length;
+            }
+            if let Some(setting) = ahead.records.timeouts.setting() {
+                self.records.names.dismiss(ahead.records.names.name(setting));
+                continue;
             }
             if ahead.records.has_operations == Some(false) {
                 sample.jepsen = ahead.records.jepsen;

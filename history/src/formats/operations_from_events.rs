@@ -119,7 +119,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
     let mut abandoned = 0;
     let are_pairs_keys = events.conventions().are_pairs_keys;
     // Knossos takes nil for an unknown answer in registers. In sets and transactions it says that there is nothing.
-    let is_nil_unknown = events.conventions().is_nil_unknown.or(model.reads_lists().then_some(false));
+    let is_nil_known = events.conventions().is_nil_unknown.is_none() && model.reads_lists();
     let orders_same_time = events.conventions().orders_same_time;
     if orders_same_time {
         limit = usize::MAX;
@@ -135,7 +135,7 @@ pub(crate) fn read_history_in_batches<M: Interpreter>(
         if are_pairs_keys {
             event.split_key(model.reads_lists());
         }
-        event.is_nil_unknown = is_nil_unknown.unwrap_or(event.is_nil_unknown);
+        event.is_nil_unknown &= !is_nil_known;
         let process = match &event.process {
             Process::Number(number) => *number,
             Process::Name(name) => match names.get_index_of(&**name) {

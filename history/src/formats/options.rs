@@ -12,7 +12,7 @@ pub struct ReadOptions {
     /// found by their usual names.
     pub columns: Vec<(Role, String)>,
     /// Whether a read of nil stands for an answer that is not known. Usually only for registers and counters in EDN
-    /// and in logs of Jepsen.
+    /// and in logs of Jepsen. It never does if the record says that the read found nothing.
     pub is_nil_unknown: Option<bool>,
     /// Whether the times order the events, and not their lines. Usually they do, but in EDN only if they go back
     /// somewhere, and never in a file of Jepsen, which writes its events in their exact order.
@@ -24,6 +24,9 @@ pub struct ReadOptions {
     /// Whether a compare-and-set that failed without an error in a log of Jepsen, or that a field such as `success`
     /// denies, has found another value.
     pub has_failed_cas_compared: bool,
+    /// Whether the outcome is unknown if a record states a failure, and also a timeout or a lost connection. Usually it
+    /// is, unless the `type` of the event is `fail`.
+    pub is_failed_timeout_unknown: Option<bool>,
     /// Words of tables and maps that stand for these types. `*` is every word whose meaning is unknown or in doubt.
     pub outcomes: Vec<(EventKind, String)>,
     /// Words that stand for these operations.

@@ -5,9 +5,10 @@ use super::csv::{SEPARATORS, header};
 use super::envelope::{Shape, shape};
 use super::event::EventKind;
 use super::jepsen_log::{is_call, is_message_of_jepsen};
+use super::names::Names;
 use super::notation::{Notation, Stop};
 use super::record::RecordReader;
-use super::role::{Names, Role};
+use super::role::Role;
 
 /// The most lines of a title above a table or the first map. A log may have any number of other lines.
 const TITLE_LINES_MAX: usize = 20;

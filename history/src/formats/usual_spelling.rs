@@ -23,9 +23,10 @@ pub(super) fn map<'a, const IS_JSON: bool>(
     let (before_name, after_name) = if IS_JSON { ("\"", "\"") } else { (":", "") };
     let mut cursor = Cursor::new(text);
     while cursor.skip("\n").or_else(|| cursor.skip(" ")).is_some() {}
-    cursor.skip("{")?;
-    event.is_nil_unknown = !IS_JSON;
     let places = &mut event.places;
+    // The place of a field that the map lacks is its start.
+    (places.key, places.value, places.time) = (cursor.at(), cursor.at(), cursor.at());
+    cursor.skip("{")?;
     loop {
         if let Some(at) = cursor.field("process", IS_JSON) {
             (event.process, places.process) = (cursor.process()?, at);
@@ -59,7 +60,6 @@ pub(super) fn map<'a, const IS_JSON: bool>(
 
 /// Reads a line of a log of Jepsen.
 pub(super) fn log_line<'a>(text: &'a str, event: &mut Event<'a>) -> Option<usize> {
-    event.is_nil_unknown = true;
     let (mut cursor, places) = (Cursor::new(text), &mut event.places);
     cursor.skip("INFO  jepsen.util - ")?;
     (places.process, event.process) = (cursor.at(), cursor.process()?);

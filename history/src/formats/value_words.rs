@@ -30,7 +30,7 @@ pub(crate) struct ValueWords {
     /// The usual words for no value that were written.
     pub(crate) written: BTreeSet<String>,
     /// Those that were taken for nil.
-    guessed: BTreeSet<String>,
+    pub(crate) guessed: BTreeSet<String>,
 }
 
 impl ValueWords {

@@ -51,16 +51,17 @@ const WORDS: [(Meaning, &str); 7] = [
 ];
 
 /// Parts of the text of an error. The first row that has one counts.
-const PARTS: [(Meaning, &str); 4] = [
-    (
-        Meaning::Info,
-        "timeout timedout deadline indeterminate ambiguous uncertain unknown unavailable cancel connectionreset \
-         connectionlost connectionclosed connectionaborted brokenpipe",
-    ),
+const PARTS: [(Meaning, &str); 5] = [
+    (Meaning::Info, NO_ANSWER),
+    (Meaning::Info, "unknown unavailable cancel"),
     (Meaning::Absent, "keynotfound nokey nosuchkey keydoesnotexist"),
     (Meaning::Refused, "refused rejected aborted denied conflict mismatch precondition"),
     (Meaning::Error, "error exception fail notleader noleader wrongleader"),
 ];
+
+/// Those that say that no answer has come, so that the recorder cannot know of a failure.
+const NO_ANSWER: &str = "timeout timedout deadline indeterminate ambiguous uncertain connectionreset connectionlost \
+                         connectionclosed connectionaborted brokenpipe";
 
 impl Meaning {
     /// The usual meaning of a word in any spelling.
@@ -216,6 +217,14 @@ impl Data<'_> {
         let Self::Text(text) = self else { return false };
         matches!(&**text, r"\N" | "-") || is_among(text, &NULL_WORDS) || is_among(text, &["na", "nan", "nat"])
     }
+}
+
+/// Whether the text of an error leaves the outcome unknown only if nothing else is stated, as `server unavailable` does.
+pub(super) fn is_vague(text: &str) -> bool {
+    let text = letters(text);
+    let has_any = |parts: &str| parts.split(' ').any(|part| text.contains(part));
+    let is_outcome_unknown = text.contains("unknown") && has_any("outcome result stat");
+    has_any(PARTS[1].1) && !has_any(NO_ANSWER) && !is_outcome_unknown
 }
 
 /// Whether a text says that an operation did not succeed.

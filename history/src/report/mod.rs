@@ -7,10 +7,11 @@ mod whole_history;
 mod contradiction;
 mod few_reads;
 mod long_history;
+mod unknown_initial;
 mod timeline;
 
 pub use file::dependence::Dependence;
-pub use file::{CheckCommands, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
+pub use file::{CheckCommands, Convention, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
 pub use long_history::check_while_reading;
 pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};
 pub use timeline::{shortened, timeline};

@@ -1,5 +1,6 @@
 //! A file has the same verdict however it is saved, and a verdict that depends on a convention says so.
 
+mod guesses;
 mod recorders;
 mod units;
 mod value_words;

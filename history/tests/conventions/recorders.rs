@@ -92,7 +92,7 @@ fn a_field_or_word_in_doubt_is_named_with_the_flag_that_settles_it() {
         assert_eq!(result_with(file.as_bytes(), &options), "violation register", "{file}");
     }
     let rows = ["put,a,", "put,b,disk full", "get,b,"];
-    assert_in_each_layout("ok register --column error=reason --outcome 'fail=*'", "op,value,reason", &rows);
+    assert_in_each_layout("ok register --column error=reason --outcome fail='*'", "op,value,reason", &rows);
     let nested = r#"{"version": 1}
         {"op": "put", "value": 1, "start": 1, "end": 2, "meta": {"ok": false}}
         {"op": "get", "value": 1, "start": 3, "end": 4, "meta": {"ok": true}}"#;

@@ -3,25 +3,30 @@
 use super::{assert_in_each_format, in_each_format, result, result_with, warnings};
 use seaworthy_history::formats::ValueMeaning;
 use seaworthy_history::report::FileOptions;
+use seaworthy_history::safe_text::shell_quoted;
 
 const WRITE: [&str; 3] = ["write", "1", "1"];
 const DELETE: [&str; 3] = ["delete", "nil", "nil"];
 
 #[test]
 fn a_usual_word_for_no_value_is_nil() {
-    for word in [r#""(nil)""#, r#""<nil>""#, r#""undefined""#, r#""NOT_FOUND""#, r#""none""#] {
+    for word in [r#""(null)""#, r#""<null>""#, r#""undefined""#, r#""NOT_FOUND""#, r#""none""#] {
         let read = ["read", "nil", word];
-        assert_in_each_format("ok register", &[read, WRITE, DELETE, read]);
+        let ok = |model| format!("ok {model} --value text={}", shell_quoted(word.trim_matches('"')));
+        assert_in_each_format(&ok("register"), &[read, WRITE, DELETE, read]);
         assert_in_each_format("violation register", &[WRITE, read]);
-        assert_in_each_format("ok queue", &[["dequeue", "nil", word]]);
-        assert_in_each_format("ok register", &[["cas", &format!("[{word} 1]"), "true"]]);
-        assert_in_each_format("ok transactions", &[["txn", "[[:r 1 nil]]", &format!("[[:r 1 {word}]]")]]);
+        assert_in_each_format(&ok("queue"), &[["dequeue", "nil", word]]);
+        assert_in_each_format(&ok("register"), &[["cas", &format!("[{word} 1]"), "true"]]);
+        assert_in_each_format(&ok("transactions"), &[["txn", "[[:r 1 nil]]", &format!("[[:r 1 {word}]]")]]);
         assert_in_each_format(
-            "ok register",
+            &ok("register"),
             &[["write", "[1 1]", "nil"], ["read", "[2 nil]", &format!("[2 {word}]")]],
         );
     }
-    assert_eq!(result("op,value,start,end,error\nget,\\N,1,2,\\N\nput,a,3,\\N,\\N\n"), "ok register");
+    assert_eq!(
+        result("op,value,start,end,error\nget,\\N,1,2,\\N\nput,a,3,\\N,\\N\n"),
+        r"ok register --value text='\N'"
+    );
 }
 
 #[test]

@@ -13,13 +13,15 @@ use super::event::{
 };
 use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
+use super::names::{Field, Names};
 use super::parsed_value::Data;
-use super::role::{Field, Names, Role};
+use super::role::Role;
 use super::time::TimeUnit;
 use super::words::{Meaning, Words};
 use super::{Format, ReadOptions};
 use crate::safe_text::shell_quoted;
 use clock::Clock;
+use outcome::Timeouts;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use values::Content;
@@ -36,6 +38,7 @@ pub(super) struct RecordReader {
     pub(super) has_operations: Option<bool>,
     pub(super) habits: Habits,
     pub(super) jepsen: JepsenSigns,
+    pub(super) timeouts: Timeouts,
     pub(super) doubts: Vec<Doubt>,
     /// The first word in a table that was read as nil, such as `None`.
     pub(super) nil_cell: Option<String>,
@@ -45,6 +48,7 @@ pub(super) struct RecordReader {
     open: BTreeMap<String, Function>,
     ignores_times: bool,
     has_failed_cas_compared: bool,
+    is_failed_timeout_unknown: Option<bool>,
 }
 
 /// What some records of a file have shown about its recorder. It decides how those are read that leave a choice.
@@ -84,32 +88,39 @@ impl RecordReader {
             has_operations: None,
             habits: Habits::default(),
             jepsen: JepsenSigns::default(),
+            timeouts: Timeouts::default(),
             doubts: Vec::new(),
             nil_cell: None,
             is_learning: false,
             open: BTreeMap::new(),
             ignores_times: options.uses_times == Some(false),
             has_failed_cas_compared: options.has_failed_cas_compared,
+            is_failed_timeout_unknown: options.is_failed_timeout_unknown,
         }
     }
 
     /// Passes the events of a record to `visit`, if a client caused them.
     pub(super) fn read(&mut self, record: &mut Record<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
-        let process = match record.get(Role::Process) {
+        let process_of = |record: &Record<'_>| match record.get(Role::Process) {
             Some(Data::Integer(number @ 0..)) => Process::Number(*number as u64),
             _ => Process::parse(Cow::Owned(record.word(Role::Process).into_owned())),
         };
+        let outer = record.has(Role::Process).then(|| process_of(record));
+        if !outer.as_ref().is_some_and(Process::is_nemesis) {
+            self.unpack_request(record);
+        }
+        let process = outer.unwrap_or_else(|| process_of(record));
         if process.is_nemesis() {
             self.jepsen.has_nemesis = true;
             return Ok(());
         }
-        self.unpack_request(record);
         let is_call = self.is_call(record);
-        let event = Event { process, is_nil_unknown: self.format == Format::Edn, ..Event::blank() };
+        let event = Event { process, ..Event::blank() };
         let result = match *self.has_operations.get_or_insert(record.has(Role::Start) && !is_call) {
             true => self.operation(record, event, visit),
             false => self.event(record, event, is_call, visit),
         };
+        record.note_uses(&mut self.names);
         if self.is_learning { Ok(()) } else { result }
     }
 
@@ -129,7 +140,7 @@ impl RecordReader {
                 return Ok(());
             }
             if !is_call {
-                event.kind = kind_of(self.outcome(record, event.function)?);
+                event.kind = kind_of(self.outcome(record, event.function, true)?);
             }
             // Seaworthy's own events are in their order, and several can happen at the same virtual time.
             let role = record.either(Role::Output, Role::Command);
@@ -203,7 +214,7 @@ impl RecordReader {
     ) -> Result<(EventKind, Content<'a>), Mistake> {
         self.unpack_response(record, function);
         let answered = |answer| Ok((EventKind::Ok, (Some(answer), Role::Kind)));
-        let meaning = match self.outcome(record, function)? {
+        let meaning = match self.outcome(record, function, has_returned)? {
             Meaning::Return if has_returned => self.outcome_by_output(record, function),
             meaning => meaning,
         };
@@ -244,7 +255,7 @@ impl RecordReader {
         // A wrong type comes first in the line, and an end without an answer needs no name.
         if function.is_err()
             && !is_call
-            && kind_of(self.outcome(record, Function::Transaction)?).is_without_answer()
+            && kind_of(self.outcome(record, Function::Transaction, true)?).is_without_answer()
             && is_nameless
         {
             return Ok(Function::Transaction);
@@ -328,6 +339,8 @@ fn fill<'a>(
     (data, value): Content<'a>,
     time: Role,
 ) -> Result<(), Mistake> {
+    // These parts say that a read found nothing.
+    event.is_nil_unknown = !matches!(value, Role::Found | Role::Kind);
     let [process, kind, function, key, value, time] =
         [Role::Process, Role::Kind, Role::Function, Role::Key, value, time].map(|role| record.at(role));
     (event.value, event.places) = (data, Places { process, kind, function, key, value, time });

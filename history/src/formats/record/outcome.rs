@@ -6,13 +6,38 @@ use crate::formats::Format;
 use crate::formats::conventions::Doubt;
 use crate::formats::event::{EventKind, Function, unknown_kind};
 use crate::formats::mistake::Mistake;
+use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
-use crate::formats::role::{Field, Role};
-use crate::formats::words::{ANY, Meaning, letters};
+use crate::formats::role::Role;
+use crate::formats::words::{ANY, Meaning, is_vague, letters};
 use crate::safe_text::shell_quoted;
 
 /// The most words in doubt that are remembered one by one.
 const DOUBTS_MAX: usize = 4;
+
+/// What the records so far have had in the field `timeout`, which may be a flag or a setting.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::formats) struct Timeouts {
+    /// The field that had the number 1.
+    field: Option<Field>,
+    is_ever_unset: bool,
+    has_greater_numbers: bool,
+}
+
+impl Timeouts {
+    /// The field, if it is a setting: it is 1 in every record, or also has numbers that are no flags.
+    pub(in crate::formats) fn setting(self) -> Option<Field> {
+        self.field.filter(|_| self.has_greater_numbers || !self.is_ever_unset)
+    }
+
+    fn add(&mut self, flag: Option<&Part<'_>>) {
+        match flag.map(|flag| (flag.field, &flag.data)) {
+            Some((field, Data::Integer(1))) => self.field = Some(field),
+            Some((_, Data::Integer(2..))) => self.has_greater_numbers = true,
+            _ => self.is_ever_unset = true,
+        }
+    }
+}
 
 impl RecordReader {
     /// The type of a record, if it has one of the four of Jepsen. Other fields are then remarks, unless they deny an `ok`.
@@ -66,16 +91,48 @@ impl RecordReader {
             (_, Some(is_ok)) => Some(if is_ok { Meaning::Ok } else { Meaning::Refused }),
             (_, None) => Meaning::of_status(&word),
         };
+        // A meaning for `true` is that of a field such as `failed`, and not of `ok` or `timeout` beside it.
+        if label.field.role != Some(Role::Failed)
+            && self.names.has_met(Role::Failed)
+            && label.data.to_flag() == Some(true)
+        {
+            return usual;
+        }
         let is_open = matches!(usual, None | Some(Meaning::Error | Meaning::Refused));
         self.words.chosen(&word).or_else(|| self.words.chosen(ANY).filter(|_| is_open)).or(usual)
     }
 
     /// What the labels of a record that is no call say together.
-    pub(super) fn outcome(&mut self, record: &Record<'_>, function: Function) -> Result<Meaning, Mistake> {
+    pub(super) fn outcome(
+        &mut self,
+        record: &Record<'_>,
+        function: Function,
+        has_returned: bool,
+    ) -> Result<Meaning, Mistake> {
         let stated = self.stated_type(record);
-        if let Some(meaning @ (Meaning::Fail | Meaning::Info)) = stated {
-            return Ok(meaning);
+        if self.is_learning && has_returned && !self.names.is_chosen(Role::Unknown) {
+            let is_timeout = |label: &&Part<'_>| {
+                label.field.role == Some(Role::Unknown)
+                    && self.names.own_name(label.field).eq_ignore_ascii_case("timeout")
+            };
+            self.timeouts.add(record.labels.iter().find(is_timeout));
         }
+        let is_timeout = |label: &Part<'_>| {
+            label.field.role == Some(Role::Error)
+                && self.meaning(label) == Some(Meaning::Info)
+                && !is_vague(&label.data.word())
+        };
+        match stated {
+            Some(Meaning::Fail) if record.labels.iter().any(is_timeout) => {
+                return Ok(self.failed_timeout(EventKind::Fail, function != Function::Read));
+            }
+            Some(meaning @ (Meaning::Fail | Meaning::Info)) => return Ok(meaning),
+            _ => {}
+        }
+        let failure = record.labels.iter().find(|label| {
+            label.field.role != Some(Role::Error)
+                && matches!(self.meaning(label), Some(Meaning::Refused | Meaning::Fail))
+        });
         let says_ok =
             stated.is_some() || record.labels.iter().any(|label| self.meaning(label) == Some(Meaning::Ok));
         let (mut outcome, mut source) = (Meaning::Return, None);
@@ -85,6 +142,9 @@ impl RecordReader {
                 Some(meaning) if self.words.chosen(&label.data.word()).is_some() => meaning,
                 // Jepsen notes errors that its client has handled.
                 _ if is_error && stated.is_some() && self.format == Format::Edn => continue,
+                Some(Meaning::Info) if is_error && failure.is_some() && is_vague(&label.data.word()) => {
+                    continue;
+                }
                 Some(meaning) if !(is_error && says_ok && Meaning::Absent < meaning) => meaning,
                 _ if says_ok => {
                     self.doubt_word(label.field, &label.data.word(), EventKind::Ok);
@@ -96,23 +156,46 @@ impl RecordReader {
                 (outcome, source) = (meaning, Some(label));
             }
         }
-        let Some(label) = source else { return Ok(self.unstated_outcome(function)) };
+        let Some(label) = source else { return Ok(self.unstated_outcome(function, has_returned)) };
         match outcome {
             Meaning::Ok if label.field.role == Some(Role::Outcome) => {
                 self.habits.success_fields[function as usize].get_or_insert(label.field);
             }
             Meaning::Error => self.doubt_word(label.field, &label.data.word(), EventKind::Info),
             Meaning::Refused => self.doubt_refusal(record, label, function),
+            Meaning::Info if self.words.chosen(&label.data.word()).is_none() => {
+                if let Some(failure) = failure {
+                    // A flag says only that there was no success, which is also true after a timeout.
+                    let is_in_doubt = failure.data.to_flag().is_none() && function != Function::Read;
+                    return Ok(self.failed_timeout(EventKind::Info, is_in_doubt));
+                }
+            }
             _ => {}
         }
         Ok(outcome)
     }
 
+    /// The outcome of a record that states a failure, and also a timeout or a lost connection.
+    fn failed_timeout(&mut self, usual: EventKind, is_in_doubt: bool) -> Meaning {
+        if is_in_doubt && self.is_failed_timeout_unknown.is_none() {
+            self.doubt(Doubt::FailedTimeout(usual));
+        }
+        let chosen = |is_unknown| if is_unknown { Meaning::Info } else { Meaning::Fail };
+        self.is_failed_timeout_unknown.map_or(usual.into(), chosen)
+    }
+
+    /// See [`Observed::states_result_of_reads`](crate::formats::Observed::states_result_of_reads).
+    pub(in crate::formats) fn states_result_of_reads(&self) -> bool {
+        self.names.has_met(Role::Found) || self.habits.success_fields[Function::Read as usize].is_some()
+    }
+
     /// If other operations of its kind say that they succeeded, one that says nothing may not have: Go leaves out `false`.
-    fn unstated_outcome(&mut self, function: Function) -> Meaning {
+    fn unstated_outcome(&mut self, function: Function, has_returned: bool) -> Meaning {
         let Some(field) = self.habits.success_fields[function as usize] else { return Meaning::Return };
         self.words.chosen("").or(self.words.chosen(ANY)).unwrap_or_else(|| {
-            self.doubt_word(field, "", EventKind::Info);
+            if has_returned {
+                self.doubt_word(field, "", EventKind::Info);
+            }
             Meaning::Error
         })
     }

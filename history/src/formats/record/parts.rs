@@ -1,13 +1,11 @@
 //! The cells of a row, or the fields of a map, by their roles.
 
+use crate::formats::names::{Field, Names};
 use crate::formats::parsed_value::Data;
-use crate::formats::role::{Field, Names, ROLES, Role, suggests_error, suggests_outcome};
+use crate::formats::role::{ROLES, Role};
 use crate::formats::unit::Unit;
 use crate::formats::words::letters;
 use std::borrow::Cow;
-
-/// The longest name of a map whose fields are looked at. It is copied for each of them.
-const PATH_MAX: usize = 64;
 
 /// A row or a map.
 #[derive(Default)]
@@ -35,7 +33,7 @@ pub(super) struct Part<'a> {
 impl Part<'_> {
     /// The role and the unit, if this is a field such as `unit` or `end_unit`.
     fn to_unit(&self, names: &mut Names) -> Option<(Role, Unit)> {
-        let name = names.name(self.field).trim_end_matches(['s', 'S']);
+        let name = names.own_name(self.field).trim_end_matches(['s', 'S']);
         let (subject, end) = name.split_at_checked(name.len().checked_sub("unit".len())?)?;
         let unit = end.eq_ignore_ascii_case("unit").then(|| Unit::of_name(&self.data.word()))??;
         let subject = letters(subject);
@@ -60,37 +58,40 @@ impl<'a> Record<'a> {
         if let Some(other) = field.role.and_then(|role| self.slot(role).as_mut())
             && let Some(time) = other.with_fraction(&part, names).or_else(|| part.with_fraction(other, names))
         {
+            names.note_use(field, field.role);
+            names.note_use(other.field, field.role);
             return *other = time;
         }
+        for (name, data) in part.data.fields().into_iter().flatten() {
+            if let Some(inner) = names.meet_in_map(field, name) {
+                self.add(inner, data.clone(), at, names);
+            }
+        }
         match field.role {
-            Some(Role::Kind | Role::Outcome | Role::Error | Role::Failed | Role::Unknown) => {
+            Some(Role::Ignored) => return,
+            Some(role) if role.is_label() => {
                 self.labels.retain(|other| other.field != field);
                 return self.labels.push(part);
             }
             Some(role) => match &mut self.parts[role as usize] {
-                Some(other) if field.rank < other.field.rank || field == other.field => {
+                Some(other) if field == other.field => return *other = part,
+                Some(other) if field.rank < other.field.rank || names.is_namesake(field, other.field) => {
                     std::mem::swap(other, &mut part)
                 }
-                Some(_) if role == Role::Key && names.is_chosen(role) => return self.further_keys.push(part),
+                Some(_) if role == Role::Key && names.is_chosen(role) => {
+                    names.note_use(field, Some(role));
+                    self.further_keys.retain(|other| other.field != field);
+                    return self.further_keys.push(part);
+                }
                 Some(_) => {}
                 free => return *free = Some(part),
             },
-            // The fields of another map have names such as `meta.ok`.
-            None if (1..=PATH_MAX).contains(&names.name(field).len()) => {
+            None => {
                 if let Some(unit) = part.to_unit(names) {
+                    names.note_use(field, Some(unit.0));
                     return self.units.push(unit);
                 }
-                for (name, data) in part.data.fields().into_iter().flatten() {
-                    let path = format!("{}.{name}", names.name(field));
-                    if names.peek(name).or_else(|| names.peek(&path)).is_some()
-                        || suggests_error(name)
-                        || suggests_outcome(name)
-                    {
-                        self.add(names.meet(&path), data.clone(), at, names);
-                    }
-                }
             }
-            None => {}
         }
         names.ignore(part.field, &part.data);
     }
@@ -157,18 +158,48 @@ impl<'a> Record<'a> {
     /// Whether a part is a map, and one of its fields has one of these roles.
     pub(super) fn has_inside(&self, outer: Role, roles: &[Role], names: &mut Names) -> bool {
         let mut fields = self.get(outer).and_then(Data::fields).into_iter().flatten();
-        fields.any(|(name, _)| names.peek(name).is_some_and(|role| roles.contains(&role)))
+        self.holds_chosen(outer, names)
+            || fields.any(|(name, _)| names.peek(name).is_some_and(|role| roles.contains(&role)))
+    }
+
+    /// See [`Names::holds_chosen`].
+    pub(super) fn holds_chosen(&self, outer: Role, names: &Names) -> bool {
+        self.part(outer).is_some_and(|part| names.holds_chosen(names.name(part.field), outer))
+    }
+
+    /// Notes the fields without a role in an answer that is a map. A `value` may also have the argument, but not as a flag.
+    pub(super) fn ignore_inside_answer(&self, names: &mut Names) {
+        let Some(part) = self.part(self.either(Role::Output, Role::Value)) else { return };
+        let fields = part.data.fields().into_iter().flatten();
+        for (name, data) in
+            fields.filter(|(_, data)| self.has(Role::Output) || matches!(data, Data::Boolean(_)))
+        {
+            names.meet_unused(part.field, name).into_iter().for_each(|field| names.ignore(field, data));
+        }
+    }
+
+    /// Notes the role that each field has had in this record. It may differ from that of its name.
+    pub(super) fn note_uses(&self, names: &mut Names) {
+        for (role, part) in Role::all().zip(&self.parts) {
+            part.iter().for_each(|part| names.note_use(part.field, Some(role)));
+        }
+        for Part { field, .. } in &self.labels {
+            names.note_use(*field, field.role.filter(|role| role.is_label()).or(Some(Role::Outcome)));
+        }
     }
 
     /// Replaces a part that is a map by its fields. The value among them gets the role `value`.
     pub(super) fn unpack(&mut self, outer: Role, value: Role, names: &mut Names) {
-        let Some(Part { data, at, .. }) = self.slot(outer).take_if(|part| part.data.fields().is_some())
+        let Some(Part { data, at, field: map }) =
+            self.slot(outer).take_if(|part| part.data.fields().is_some())
         else {
             return;
         };
         for (name, data) in data.fields().into_iter().flatten() {
-            let mut field = names.meet(name);
+            let mut field = names.meet_unpacked(map, name);
             match field.role {
+                role if names.is_chosen_by_path(field) && role != Some(outer) => continue,
+                Some(Role::Value) if names.holds_chosen(names.name(map), outer) => field.role = None,
                 Some(Role::Value) => field.role = Some(value),
                 // Rust writes a result as `{"Ok": 7}`.
                 Some(Role::Outcome) if name == "Ok" && !matches!(data, Data::Boolean(_)) => {

@@ -82,8 +82,12 @@ impl RecordReader {
         if !may_be_value && record.has_inside(Role::Output, &CONTENT, &mut self.names) {
             self.habits.packs_answers |= is_read(function);
             record.unpack(Role::Output, Role::Output, &mut self.names);
-        } else if self.habits.packs_answers {
+        } else if self.habits.packs_answers || record.holds_chosen(Role::Output, &self.names) {
             record.unpack(Role::Output, Role::Output, &mut self.names);
+        }
+        if function == Function::CompareAndSet || (is_write(function) && !self.habits.writes_maps) {
+            // The model has no use for a map as their answer, but one of its fields may deny the success.
+            record.ignore_inside_answer(&mut self.names);
         }
         if self.is_output_an_outcome(record, function) {
             let output = record.slot(Role::Output).take();
@@ -119,6 +123,11 @@ impl RecordReader {
                         record.has(Role::Value)
                     }
                     Some(Meaning::Invoke) | None => false,
+                    Some(_) if self.words.is_text(&word) => false,
+                    Some(Meaning::Absent) => {
+                        self.doubt(Doubt::NilWord(word.into_owned()));
+                        true
+                    }
                     Some(_) => true,
                 }
             }

@@ -1,22 +1,24 @@
 //! Checks a file as `seaworthy check` does: within limits of memory, and with the conventions on which the verdict depends.
 
+mod survey;
+mod choice;
+mod guesses;
 pub(super) mod dependence;
-mod unwritten;
 
 use super::long_history::Reading;
-use super::standard_model::{answer_of_read, check_workload, usual_initial};
+use super::standard_model::{check_workload, usual_initial};
+use super::unknown_initial::check_with_unknown_initial;
 use super::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use crate::formats::{
-    Data, Doubt, Event, EventKind, Events, Format, Function, Observed, Process, ReadError, ReadOptions, Role,
-    ValueMeaning, means_no_value,
+    Doubt, Events, Format, Function, Observed, ReadError, ReadOptions, Role, ValueMeaning, means_no_value,
 };
 use crate::safe_text::shell_quoted;
 use crate::{Budget, Value};
-use dependence::{Dependence, OtherReading, other_readings};
-use rustc_hash::FxHashSet;
+use choice::Choice;
+use dependence::{Dependence, Trials};
 use std::io::{self, Cursor, Read};
 use std::rc::Rc;
-use unwritten::Unwritten;
+use survey::{Survey, Surveyed};
 
 /// The most operations that [`check_file`] keeps in memory, unless [`FileOptions::in_memory`] is set.
 pub const KEPT_MAX: usize = 4_000_000;
@@ -24,7 +26,7 @@ pub const KEPT_MAX: usize = 4_000_000;
 /// The most bytes of a pipe that are kept, so that it can be read again.
 const PIPE_MAX: u64 = 16 << 20;
 
-/// A longer history is not checked again by other conventions: that would multiply the time.
+/// A longer history is checked again with other guesses only if [`FileOptions::is_strict`]: that multiplies the time.
 const RECHECKED_MAX: usize = 200_000;
 
 /// Checks the commands of a store whose model this crate does not have. The number is [`CheckOptions::in_memory_max`].
@@ -40,12 +42,32 @@ pub struct FileOptions {
     pub workload: Option<Workload>,
     /// See [`CheckOptions::initial`]. It is also the number with which counters start.
     pub initial: Option<Value>,
+    /// Whether each register had some value before the recording. It replaces `initial`, and keeps all operations in memory.
+    pub is_initial_unknown: bool,
+    /// The conventions that the user has confirmed. No verdict rests on them as a guess.
+    pub confirmed: Vec<Convention>,
+    /// Whether a column that matches no field is an error, and guesses are also tried for a long history.
+    pub is_strict: bool,
     /// The work that a search may do.
     pub budget: Budget,
     /// Whether all operations are kept in memory, however many they are.
     pub in_memory: bool,
     /// What checks a history of [`Function::Command`]s.
     pub commands: Option<CheckCommands>,
+}
+
+/// A convention that holds unless a field of [`ReadOptions`] is set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Convention {
+    /// The opposite of [`ReadOptions::are_digits_text`].
+    DigitsAreNumbers,
+    /// The opposite of [`ReadOptions::keeps_spaces`].
+    SpacesAreTrimmed,
+    /// The opposite of [`ReadOptions::orders_same_time`].
+    SameTimeIsConcurrent,
+    /// The opposite of [`ReadOptions::has_failed_cas_compared`].
+    FailedCasComparedNothing,
 }
 
 /// The result for a file.
@@ -64,6 +86,12 @@ pub struct FileReport {
     pub is_constraining: bool,
     /// Whether bytes that are not UTF-8 were read as Latin-1.
     pub has_latin_1: bool,
+    /// Each role in which a column or field was read, with its name.
+    pub fields: Vec<(Role, String)>,
+    /// The names of the other columns and fields.
+    pub ignored_fields: Vec<String>,
+    /// Whether the verdict depends on a guess about the file, or may do so. `dependences` or `warnings` name it.
+    pub rests_on_guess: bool,
     /// The conventions on which the verdict depends, or may depend.
     pub dependences: Vec<Dependence>,
     /// Signs that the file is meant in a way for which there is no option, each as a clause.
@@ -90,13 +118,19 @@ pub enum FileError {
         name = shell_quoted(.0)
     )]
     KeyUnclear(String),
+    /// No field has the name that the user gave for this role, and [`FileOptions::is_strict`] is set.
+    #[error("{}", unmatched_column(*.0, .1))]
+    UnmatchedColumn(Role, String),
+    /// [`FileOptions::is_initial_unknown`] is set, and the file is no history of registers.
+    #[error("--unknown-initial applies only to the model `register`")]
+    InitialMustBeKnown,
 }
 
 /// Opens a file at its start.
 type Open<'a> = dyn FnMut() -> io::Result<Box<dyn Read>> + 'a;
 
-/// Checks a file. If it makes use of a convention that `options` leave open, it is checked by the other one, too. `open` is
-/// called only once unless the file `can_be_opened_again`.
+/// Checks a file. If that takes guesses, it is checked with the other ones, too. `open` is called for each reading, and
+/// only once unless the file `can_be_opened_again`.
 ///
 /// # Errors
 /// If the file cannot be read, is wrong, too long or ambiguous.
@@ -132,12 +166,23 @@ fn judge(
         options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
     }
     let mut pass = Pass::over(open, &options, Detail::Counterexample)?;
+    if options.is_initial_unknown && pass.workload != Some(Workload::Standard(StandardModel::Register)) {
+        return Err(FileError::InitialMustBeKnown);
+    }
+    let unmatched =
+        Vec::from_iter(pass.observed.names.unmatched().filter(|_| 0 < pass.report.operations).cloned());
+    // The same flags may serve for several files, of which only some have a field that is to be ignored.
+    let unmatched = Vec::from_iter(unmatched.into_iter().filter(|(role, _)| *role != Role::Ignored));
+    if let Some((role, name)) = unmatched.first().filter(|_| options.is_strict) {
+        return Err(FileError::UnmatchedColumn(*role, name.clone()));
+    }
     let written_words = pass.observed.words.written.clone();
     if can_be_opened_again && pass.observed.words.wrong_guesses().next().is_some() {
         options.reading.values.extend(written_words.iter().map(|word| (ValueMeaning::Text, word.clone())));
         pass = Pass::over(open, &options, Detail::Counterexample)?;
     }
-    let are_times_open = options.reading.uses_times.is_none();
+    let are_times_open =
+        options.reading.uses_times.is_none() || unmatched.iter().any(|(role, _)| *role == Role::Time);
     let needs_times = pass.observed.has_unsorted_times && !pass.observed.is_of_jepsen;
     if can_be_opened_again && are_times_open && needs_times && !pass.uses_times {
         // The times go back only after the first events. If they cannot order the events, the lines do.
@@ -157,101 +202,80 @@ fn judge(
         }
     }
     pass.observed.words.written = written_words;
-    if can_be_opened_again && pass.is_linearizable() == Some(false) && pass.report.operations <= RECHECKED_MAX
-    {
-        pass.unwritten = Unwritten::of(open, &pass, &options).unwrap_or_default();
-    }
-    let dependences =
-        dependences(open, can_be_opened_again, &pass, other_readings(&pass, &options, are_times_open))?;
-    let warnings = warnings(&pass, &dependences);
+    let is_read_again = can_be_opened_again && (options.is_strict || pass.report.operations <= RECHECKED_MAX);
+    let (dependences, is_complete) =
+        Trials::new(is_read_again.then_some(open), &pass, &options, are_times_open).run()?;
+    let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
+                   ignored=NAME";
+    let guesses = signs_of_misreading(&pass, &options)
+        .filter(|_| dependences.is_empty())
+        .or((!is_complete).then(|| untried.to_owned()));
+    let rests_on_guess = !dependences.is_empty() || guesses.is_some();
+    let warnings = unmatched.iter().map(|(role, name)| unmatched_column(*role, name));
+    let warnings = warnings.chain(guesses).chain(unchecked_fields(&pass)).collect();
     let is_constraining = pass.observed.has_constraining_answers
         || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
-    let Pass { format, workload, report, observed, .. } = pass;
-    let (answered, has_latin_1) = (observed.answered, observed.has_latin_1);
-    Ok(FileReport { format, workload, report, answered, is_constraining, has_latin_1, dependences, warnings })
+    let Pass { format, workload, report, observed: Observed { answered, has_latin_1, names, .. }, .. } = pass;
+    Ok(FileReport {
+        format,
+        workload,
+        report,
+        answered,
+        is_constraining,
+        has_latin_1,
+        fields: names.roles().map(|(role, name)| (role, name.to_owned())).collect(),
+        ignored_fields: names.unused().map(str::to_owned).collect(),
+        rests_on_guess,
+        dependences,
+        warnings,
+    })
 }
 
-/// See [`FileReport::warnings`].
-fn warnings(pass: &Pass, dependences: &[Dependence]) -> Vec<String> {
+fn unmatched_column(role: Role, name: &str) -> String {
+    format!("`{}` matches no field", Choice::Column(role, name.to_owned()))
+}
+
+/// The warning that the recorder may have caused the verdict in a way that no flag undoes.
+fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
+    if !pass.is_linearizable()? {
+        return pass.survey.other_spelling(&pass.initial).filter(|_| !options.is_initial_unknown);
+    }
+    pass.observed.doubts.iter().find_map(|doubt| match doubt {
+        Doubt::Units([(start, _), (end, _)]) if pass.uses_times => Some(format!(
+            "the ends in {end:?} are hundreds of times as large as the starts in {start:?}; take both from one clock, or \
+             name their units with --unit"
+        )),
+        _ => None,
+    })
+}
+
+/// The warnings that a history has passed without answers that the model lacks.
+fn unchecked_fields(pass: &Pass) -> impl Iterator<Item = String> {
     let doubts = pass.observed.doubts.iter().filter(|_| pass.is_linearizable() == Some(true));
-    let warnings = doubts.filter_map(|doubt| match doubt {
-        Doubt::Units([(start, _), (end, _)]) if pass.uses_times && !suggests(dependences, "--unit") => {
-            Some(format!(
-                "the ends in {end:?} are hundreds of times as large as the starts in {start:?}; take both \
-             from one clock, or name their units with --unit"
-            ))
-        }
+    doubts.filter_map(|doubt| match doubt {
         Doubt::Unchecked { field, function } => Some(format!(
-            "the field {field:?} of a {} is not checked; if it tells the value before it, \
-             record a `cas`",
+            "the field {field:?} of a {} is not checked; if it tells the value before it, record a `cas`",
             Function::NAMES[*function as usize][0]
         )),
         _ => None,
-    });
-    warnings.chain(pass.unwritten.warning.clone().filter(|_| dependences.is_empty())).collect()
+    })
 }
 
-fn suggests(dependences: &[Dependence], flag: &str) -> bool {
-    dependences.iter().any(|dependence| dependence.flag.starts_with(flag))
-}
-
-/// The conventions on which the verdict of a pass depends: those of the other readings that have another one.
-fn dependences(
-    open: &mut Open<'_>,
-    can_be_opened_again: bool,
-    pass: &Pass,
-    readings: Vec<OtherReading>,
-) -> Result<Vec<Dependence>, FileError> {
-    let mut dependences: Vec<Dependence> = Vec::new();
-    for OtherReading { mut dependence, options, key, is_plausible } in readings {
-        // Another initial value explains the same reads.
-        let is_explained = dependence.flag.starts_with("--value nil") && suggests(&dependences, "--initial");
-        if is_explained || dependences.iter().any(|known| known.convention == dependence.convention) {
-            continue;
-        }
-        if can_be_opened_again && pass.report.operations <= RECHECKED_MAX {
-            // After an error it is clear that the file is not meant so, unless only a word has to be explained.
-            let Ok(other) = Pass::over(open, &options, Detail::Verdict) else {
-                dependences.extend(is_plausible.then_some(dependence));
-                continue;
-            };
-            if other.observed.answered == 0 {
-                continue;
-            }
-            // A column with another value for each operation is more likely its number than its key.
-            let is_unlikely = key.is_some() && !other.repeats_a_key;
-            if other.is_linearizable() == pass.is_linearizable() || (is_unlikely && !dependence.would_pass) {
-                continue;
-            }
-            dependence.is_certain = other.is_linearizable().is_some();
-            if let Some(column) = key.filter(|_| other.is_linearizable() == Some(true) && !is_unlikely) {
-                return Err(FileError::KeyUnclear(column));
-            }
-        }
-        dependences.push(dependence);
-    }
-    Ok(dependences)
+/// Whether each read returns a value that one write has written.
+fn reads_single_values(workload: Workload) -> bool {
+    use StandardModel::{Hash, Queue, Register, Transactions};
+    matches!(workload, Workload::Standard(Register | Hash | Queue | Transactions))
 }
 
 /// One reading of a file with its verdict.
-pub(super) struct Pass {
-    pub(super) format: Format,
-    pub(super) workload: Option<Workload>,
+struct Pass {
+    format: Format,
+    workload: Option<Workload>,
     report: Report,
-    pub(super) observed: Observed,
-    pub(super) initial: Value,
-    pub(super) uses_times: bool,
-    /// The first value that a read returned, other than nil.
-    pub(super) first_read: Option<Value>,
-    pub(super) has_appends: bool,
-    /// Whether two operations have the same key in a column or field.
-    repeats_a_key: bool,
-    /// Whether a read returned the empty text.
-    pub(super) reads_empty_text: bool,
-    /// Whether a client started an operation at the time at which another one of it ended.
-    pub(super) has_same_time: bool,
-    /// Empty unless there is a violation.
-    unwritten: Unwritten,
+    observed: Observed,
+    survey: Survey,
+    initial: Value,
+    uses_times: bool,
 }
 
 impl Pass {
@@ -263,58 +287,30 @@ impl Pass {
         };
         let has_commands = events.find(|event| Some(event.function == Function::Command)) == Some(true);
         let initial = options.initial.clone().unwrap_or_else(|| usual_initial(&events));
-        let first_read = events.find(|event| answer_of_read(event, true).and_then(Data::to_value));
-        let has_appends = events.find(|event| (event.function == Function::Append).then_some(())).is_some();
-        let mut keys = FxHashSet::default();
-        let is_repeated = |event: &Event<'_>| match &event.key {
-            Some(key) => {
-                (event.kind == EventKind::Invoke && !keys.insert(key.to_any_value())).then_some(true)
-            }
-            None => (event.kind == EventKind::Invoke).then_some(false),
-        };
-        let repeats_a_key = events.find(is_repeated) == Some(true);
-        let (mut reads_empty_text, mut has_same_time, mut ends) = (false, false, FxHashSet::default());
-        events.find(|event| {
-            reads_empty_text |=
-                matches!(answer_of_read(event, true), Some(Data::Text(text)) if text.is_empty());
-            let client = match &event.process {
-                Process::Number(number) => Value::Integer(*number as i64),
-                Process::Name(name) => Value::from(&**name),
-            };
-            match event.kind {
-                EventKind::Invoke => has_same_time |= ends.contains(&(client, event.time?)),
-                _ => _ = ends.insert((client, event.time?)),
-            }
-            None::<()>
-        });
+        let mut survey = Survey::default();
         let (workload, report) = match options.commands.filter(|_| has_commands && options.workload.is_none())
         {
             Some(check) => (None, check(&mut events, options.budget, in_memory_max)?),
             None => {
                 let workload = options.workload.unwrap_or_else(|| Workload::recognise(&events));
                 let reading = Reading { budget: options.budget, in_memory_max, kept_max, detail };
-                (Some(workload), check_workload(&mut events, workload, initial.clone(), reading)?)
+                survey = Survey::new(RECHECKED_MAX, reads_single_values(workload));
+                let events = &mut Surveyed(&mut events, &mut survey);
+                let report = match workload {
+                    Workload::Standard(StandardModel::Register) if options.is_initial_unknown => {
+                        check_with_unknown_initial(events, reading)
+                    }
+                    _ => check_workload(events, workload, initial.clone(), reading),
+                };
+                (Some(workload), report?)
             }
         };
         let (format, observed, uses_times) = (events.format(), events.observed(), events.uses_times());
-        Ok(Self {
-            format,
-            workload,
-            report,
-            observed,
-            initial,
-            uses_times,
-            first_read,
-            has_appends,
-            repeats_a_key,
-            reads_empty_text,
-            has_same_time,
-            unwritten: Unwritten::default(),
-        })
+        Ok(Self { format, workload, report, observed, survey, initial, uses_times })
     }
 
     /// `None` if that is not decided.
-    pub(super) fn is_linearizable(&self) -> Option<bool> {
+    fn is_linearizable(&self) -> Option<bool> {
         match self.report.verdict {
             ReportedVerdict::Linearizable => Some(true),
             ReportedVerdict::NotLinearizable(_) => Some(false),
@@ -323,17 +319,10 @@ impl Pass {
     }
 
     /// Whether a read of nil counts as one whose answer is not known.
-    pub(super) fn is_nil_unknown(&self, options: &FileOptions) -> bool {
+    fn is_nil_unknown(&self, options: &FileOptions) -> bool {
         let has_single_values =
             matches!(self.workload, Some(Workload::Standard(StandardModel::Register) | Workload::Counter));
         let is_of_jepsen = matches!(self.format, Format::Edn | Format::JepsenLog);
         options.reading.is_nil_unknown.unwrap_or(is_of_jepsen && has_single_values)
-    }
-
-    /// Whether no column has this role, and the user has not said so.
-    pub(super) fn lacks(&self, role: Role, options: &FileOptions) -> bool {
-        let is_there =
-            if role == Role::Key { self.observed.has_keys } else { self.observed.last_time.is_some() };
-        !is_there && options.reading.columns.iter().all(|(chosen, _)| *chosen != role)
     }
 }

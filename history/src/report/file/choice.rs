@@ -1,0 +1,85 @@
+//! One answer to a question that a file leaves open, as a change of the options and as the flag that makes it.
+
+use super::{Convention, FileOptions};
+use crate::Value;
+use crate::formats::{EventKind, Role, Unit, ValueMeaning};
+use crate::safe_text::shell_quoted;
+use std::fmt;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Choice {
+    Column(Role, String),
+    Outcome(EventKind, String),
+    Word(ValueMeaning, String),
+    Unit(String, Unit),
+    Initial(Value),
+    UnknownInitial,
+    IsNilUnknown(bool),
+    IsFailedTimeoutUnknown(bool),
+    UsesTimes(bool),
+    /// The opposite of a convention.
+    Against(Convention),
+    Confirm(Convention),
+}
+
+impl Choice {
+    pub(super) fn apply(&self, options: &mut FileOptions) {
+        let reading = &mut options.reading;
+        match self.clone() {
+            Self::Column(role, name) => {
+                reading.uses_times = (role == Role::Time).then_some(true).or(reading.uses_times);
+                reading.columns.push((role, name));
+            }
+            Self::Outcome(kind, word) => reading.outcomes.push((kind, word)),
+            Self::Word(meaning, word) => reading.values.insert(0, (meaning, word)),
+            Self::Unit(name, unit) => reading.units.push((name, unit)),
+            Self::Initial(value) => options.initial = Some(value),
+            Self::UnknownInitial => options.is_initial_unknown = true,
+            Self::IsNilUnknown(is) => reading.is_nil_unknown = Some(is),
+            Self::IsFailedTimeoutUnknown(is) => reading.is_failed_timeout_unknown = Some(is),
+            Self::UsesTimes(uses) => reading.uses_times = Some(uses),
+            Self::Against(Convention::DigitsAreNumbers) => reading.are_digits_text = true,
+            Self::Against(Convention::SpacesAreTrimmed) => reading.keeps_spaces = true,
+            Self::Against(Convention::SameTimeIsConcurrent) => reading.orders_same_time = true,
+            Self::Against(Convention::FailedCasComparedNothing) => reading.has_failed_cas_compared = true,
+            Self::Confirm(convention) => options.confirmed.push(convention),
+        }
+    }
+}
+
+impl Convention {
+    /// Its flag, the value that stands for it, and the one for its opposite.
+    fn flag(self) -> [&'static str; 3] {
+        match self {
+            Self::DigitsAreNumbers => ["--digits", "number", "text"],
+            Self::SpacesAreTrimmed => ["--spaces", "trim", "keep"],
+            Self::SameTimeIsConcurrent => ["--same-time", "concurrent", "lines"],
+            Self::FailedCasComparedNothing => ["--failed-cas", "nothing", "compared"],
+        }
+    }
+}
+
+impl fmt::Display for Choice {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Column(role, name) => write!(f, "--column {}={}", role.name(), shell_quoted(name)),
+            Self::Outcome(kind, word) => write!(f, "--outcome {}={}", kind.name(), shell_quoted(word)),
+            Self::Word(meaning, word) => {
+                let name =
+                    ValueMeaning::named().find(|(named, _)| named == meaning).map_or("", |(_, name)| name);
+                write!(f, "--value {name}={}", shell_quoted(word))
+            }
+            Self::Unit(name, unit) => write!(f, "--unit {}={}", shell_quoted(name), unit.name()),
+            Self::Initial(Value::Text(text)) => write!(f, "--initial {}", shell_quoted(text)),
+            Self::Initial(value) => write!(f, "--initial {value}"),
+            Self::UnknownInitial => write!(f, "--unknown-initial"),
+            Self::IsNilUnknown(is) => write!(f, "--nil-read {}", if *is { "unknown" } else { "absent" }),
+            Self::IsFailedTimeoutUnknown(is) => {
+                write!(f, "--failed-timeout {}", if *is { "info" } else { "fail" })
+            }
+            Self::UsesTimes(uses) => write!(f, "--order {}", if *uses { "time" } else { "lines" }),
+            Self::Against(convention) => write!(f, "{} {}", convention.flag()[0], convention.flag()[2]),
+            Self::Confirm(convention) => write!(f, "{} {}", convention.flag()[0], convention.flag()[1]),
+        }
+    }
+}

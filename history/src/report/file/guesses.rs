@@ -1,0 +1,342 @@
+//! The guesses that one reading of a file has made, as far as they could have caused its verdict.
+
+use super::choice::Choice;
+use super::survey::{SHOWN_MAX, is_blank};
+use super::{Convention, FileOptions, Pass};
+use crate::Value;
+use crate::formats::{
+    ANY, Doubt, EventKind, Format, KnownField, Role, ValueMeaning, ValueUse, is_error_text,
+};
+use crate::report::{StandardModel, Workload};
+
+/// The most columns that are tried in each role.
+const COLUMNS_MAX: usize = 8;
+
+/// The most words that are tried in another meaning.
+const WORDS_MAX: usize = 3;
+
+/// The most bytes of a value that is tried as the initial one. A longer one comes from a write.
+const INITIAL_MAX: usize = 20;
+
+/// Something that a reading has assumed, with one alternative.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Guess {
+    /// What was assumed, as a clause.
+    pub(super) convention: String,
+    pub(super) instead: Vec<Choice>,
+    pub(super) confirmation: Vec<Choice>,
+    /// Whether the alternative can only lead towards the other verdict. All such alternatives need one reading together.
+    pub(super) is_one_way: bool,
+    /// Whether the file may be meant so even if it has a mistake then.
+    pub(super) is_plausible: bool,
+}
+
+/// Collects the guesses of one reading.
+struct Guesses<'a> {
+    pass: &'a Pass,
+    options: &'a FileOptions,
+    is_linearizable: bool,
+    found: Vec<Guess>,
+}
+
+/// The guesses that could have caused a verdict. `are_times_open` if the user has not said what orders the events.
+pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) -> Vec<Guess> {
+    let (Some(workload), Some(is_linearizable), 1..) =
+        (pass.workload, pass.is_linearizable(), pass.observed.answered)
+    else {
+        return Vec::new();
+    };
+    let mut guesses = Guesses { pass, options, is_linearizable, found: Vec::new() };
+    pass.observed.doubts.iter().for_each(|doubt| guesses.of_doubt(doubt));
+    guesses.of_ignored_outcomes();
+    guesses.of_columns(are_times_open);
+    guesses.of_key_parts();
+    guesses.of_initial_value(workload);
+    guesses.of_values(workload);
+    guesses.of_words();
+    if are_times_open {
+        guesses.of_order();
+    }
+    let is_confirmed = |guess: &Guess| matches!(guess.confirmation[..], [Choice::Confirm(convention)] if options.confirmed.contains(&convention));
+    guesses.found.retain(|guess| !is_confirmed(guess));
+    guesses.found
+}
+
+impl<'a> Guesses<'a> {
+    fn add(&mut self, convention: impl Into<String>, instead: Choice, confirmation: Choice) -> &mut Guess {
+        let (convention, instead, confirmation) = (convention.into(), vec![instead], vec![confirmation]);
+        self.found.push(Guess { convention, instead, confirmation, is_one_way: false, is_plausible: false });
+        self.found.last_mut().expect("it was added")
+    }
+
+    fn add_convention(&mut self, text: &str, convention: Convention) -> &mut Guess {
+        self.add(text, Choice::Against(convention), Choice::Confirm(convention))
+    }
+
+    /// Adds the guess that a field does not have this role.
+    fn add_ignored(&mut self, field: &KnownField, role: Role) -> &mut Guess {
+        let name = field.name.trim();
+        let [instead, confirmation] = [role, Role::Ignored].map(|role| Choice::Column(role, name.to_owned()));
+        self.add(format!("{name:?} is ignored"), instead, confirmation)
+    }
+
+    /// Adds the guess that a word in the place of a value has one meaning, and not the other one.
+    fn add_word(&mut self, word: &str, taken: ValueMeaning, other: ValueMeaning) {
+        let convention = format!(
+            "the answer {word:?} counts as {}",
+            if taken == ValueMeaning::Nil { "nil" } else { "a value" }
+        );
+        let [instead, confirmation] = [other, taken].map(|meaning| Choice::Word(meaning, word.to_owned()));
+        self.add(convention, instead, confirmation).is_one_way = other == ValueMeaning::Unknown;
+    }
+
+    /// The names that the user has given for a role, without those that match no field.
+    fn chosen(&self, role: Role) -> impl Iterator<Item = &'a String> {
+        let names = &self.pass.observed.names;
+        let columns = self.options.reading.columns.iter().filter(move |column| column.0 == role);
+        columns.filter(|column| names.unmatched().all(|unmatched| unmatched != *column)).map(|(_, name)| name)
+    }
+
+    fn is_open(&self, role: Role) -> bool {
+        self.chosen(role).next().is_none()
+    }
+
+    fn is_open_word(&self, word: &str) -> bool {
+        self.options.reading.values.iter().all(|(_, chosen)| chosen != word)
+    }
+
+    fn of_doubt(&mut self, doubt: &Doubt) {
+        let column = |role, name: &str| Choice::Column(role, name.to_owned());
+        match doubt {
+            Doubt::Word { field, word, taken } => {
+                // An unknown outcome allows all that the other two allow.
+                let other = if self.is_linearizable { EventKind::Fail } else { EventKind::Info };
+                let others =
+                    [Some(other), (self.is_linearizable && word.is_empty()).then_some(EventKind::Ok)];
+                for other in others.into_iter().flatten().filter(|other| other != taken) {
+                    let subject =
+                        if word == ANY { "an unknown word".to_owned() } else { format!("{word:?}") };
+                    let convention = format!("{subject} in the field {field:?} counts as `{}`", taken.name());
+                    let [instead, confirmation] =
+                        [other, *taken].map(|kind| Choice::Outcome(kind, word.clone()));
+                    self.add(convention, instead, confirmation).is_one_way =
+                        other == EventKind::Info || (*taken == EventKind::Info && !word.is_empty());
+                }
+            }
+            Doubt::FailedTimeout(taken) if (*taken == EventKind::Info) == self.is_linearizable => {
+                let convention =
+                    format!("a failure with a timeout or a lost connection counts as `{}`", taken.name());
+                let [instead, confirmation] =
+                    [!self.is_linearizable, self.is_linearizable].map(Choice::IsFailedTimeoutUnknown);
+                self.add(convention, instead, confirmation).is_one_way = true;
+            }
+            Doubt::Found(field) => {
+                let denies_writes =
+                    |other: &Doubt| matches!(other, Doubt::Word { field: same, .. } if same == field);
+                if self.is_linearizable && !self.pass.observed.doubts.iter().any(denies_writes) {
+                    let convention = format!("a read whose {field:?} is false has failed");
+                    self.add(convention, column(Role::Found, field), column(Role::Outcome, field));
+                }
+            }
+            Doubt::Answer { field, role } => {
+                let output =
+                    column(Role::Output, self.pass.observed.names.name_of(Role::Output).unwrap_or(""));
+                let none = column(Role::Output, "");
+                let (instead, confirmation) =
+                    if *role == Role::Output { (column(*role, field), none) } else { (none, output) };
+                self.add(format!("{field:?} is not the answer of a read"), instead, confirmation);
+            }
+            Doubt::NilWord(word) if self.is_linearizable && self.is_open_word(word) => {
+                self.add_word(word, ValueMeaning::Nil, ValueMeaning::Text);
+            }
+            Doubt::FailedCas if self.is_linearizable => {
+                let convention = Convention::FailedCasComparedNothing;
+                self.add_convention("a cas without success has compared nothing", convention).is_one_way =
+                    true;
+            }
+            Doubt::Units([(start, coarse), (end, fine)]) if self.is_linearizable && start != end => {
+                let convention = format!("{start:?} and {end:?} have the same unit");
+                let [instead, confirmation] = [coarse, fine].map(|unit| Choice::Unit(start.clone(), *unit));
+                let guess = self.add(convention, instead, confirmation);
+                guess.instead.push(Choice::Unit(end.clone(), *fine));
+                guess.confirmation.push(Choice::Unit(end.clone(), *fine));
+            }
+            _ => {}
+        }
+    }
+
+    fn of_ignored_outcomes(&mut self) {
+        let observed = &self.pass.observed;
+        // The types of Jepsen say it all.
+        if self.chosen(Role::Outcome).any(String::is_empty)
+            || (self.pass.format == Format::Edn && observed.may_be_of_jepsen && observed.has_failures)
+        {
+            return;
+        }
+        let may_be_swapped = self.pass.survey.has_cas && observed.names.name_of(Role::Swapped).is_none();
+        for field in
+            observed.names.ignored().filter(|field| !field.outcome_roles().is_empty()).take(COLUMNS_MAX)
+        {
+            let is_flag = field.outcome_roles().contains(&Role::Failed);
+            if is_flag && may_be_swapped && self.is_open(Role::Swapped) {
+                self.add_ignored(field, Role::Swapped);
+            }
+            for role in field.outcome_roles() {
+                // An error alone makes the outcome unknown, which no history fails by.
+                let failure = (*role == Role::Error && self.is_linearizable)
+                    .then(|| Choice::Outcome(EventKind::Fail, ANY.to_owned()));
+                let guess = self.add_ignored(field, *role);
+                guess.is_plausible = true;
+                guess.instead.extend(failure);
+            }
+        }
+    }
+
+    fn of_columns(&mut self, are_times_open: bool) {
+        let Pass { observed, survey, workload, .. } = self.pass;
+        let is_register = *workload == Some(Workload::Standard(StandardModel::Register));
+        for role in [Role::Key, Role::Time, Role::Output, Role::Value, Role::Input] {
+            let is_wanted = match role {
+                _ if !self.is_open(role) => continue,
+                Role::Key => !observed.has_keys,
+                Role::Time => observed.last_time.is_none() && are_times_open,
+                Role::Output => is_register && survey.first_read.as_ref().is_none_or(is_blank),
+                _ => false,
+            };
+            let is_linearizable = self.is_linearizable;
+            let fields = observed.names.ignored().filter(|field| match field.role {
+                Some(lost) if lost == role => role != Role::Time && !is_linearizable,
+                Some(_) => is_wanted && role == Role::Output,
+                None => is_wanted && !field.is_remark,
+            });
+            fields.take(COLUMNS_MAX).for_each(|field| _ = self.add_ignored(field, role));
+        }
+    }
+
+    fn of_key_parts(&mut self) {
+        let names = &self.pass.observed.names;
+        let Some(key) = names.name_of(Role::Key).filter(|_| self.is_open(Role::Key)) else { return };
+        for field in names.ignored().filter(|field| field.may_be_part_of_key()).take(COLUMNS_MAX) {
+            self.add_ignored(field, Role::Key).instead.push(Choice::Column(Role::Key, key.to_owned()));
+        }
+    }
+
+    fn of_initial_value(&mut self, workload: Workload) {
+        let Pass { initial, survey, .. } = self.pass;
+        let convention = match workload {
+            _ if self.options.initial.is_some() || self.options.is_initial_unknown => return,
+            Workload::Counter => "counters start at 0",
+            Workload::Standard(StandardModel::Register | StandardModel::Transactions) => match initial {
+                Value::Nil => "registers start without a value",
+                _ => "registers start with the empty text",
+            },
+            _ => return,
+        };
+        let first = survey.early_values().next().filter(|first| !survey.is_composed(first));
+        let mut others = match self.is_linearizable {
+            true => vec![Value::Nil],
+            false if workload == Workload::Counter => survey.first_read.iter().cloned().collect(),
+            false => {
+                let blank = survey.early_values().find(|value| is_blank(value));
+                blank.into_iter().chain(first).cloned().chain(survey.has_appends.then(|| "".into())).collect()
+            }
+        };
+        others.dedup();
+        others.retain(|other| other != initial && !other.is_list() && other.text().len() <= INITIAL_MAX);
+        let confirmation = Choice::Initial(initial.clone());
+        for other in others {
+            self.add(convention, Choice::Initial(other), confirmation.clone());
+        }
+        let is_register = workload == Workload::Standard(StandardModel::Register);
+        if is_register
+            && !self.is_linearizable
+            && (first.is_some() || survey.has_appends || survey.is_partial())
+        {
+            self.add(convention, Choice::UnknownInitial, confirmation).is_one_way = true;
+        }
+    }
+
+    fn of_values(&mut self, workload: Workload) {
+        let (observed, reading) = (&self.pass.observed, &self.options.reading);
+        let is_unknown = self.pass.is_nil_unknown(self.options);
+        // For Elle, nil is the empty list.
+        let is_nil_open =
+            observed.has_nil_reads && reading.is_nil_unknown.is_none() && workload != Workload::ListAppend;
+        if is_nil_open
+            && is_unknown == self.is_linearizable
+            && (is_unknown || !observed.states_result_of_reads)
+        {
+            let convention = match is_unknown {
+                true => "a read of nil counts as one whose answer is not known",
+                false => "a read of nil has found no value",
+            };
+            self.add(convention, Choice::IsNilUnknown(!is_unknown), Choice::IsNilUnknown(is_unknown))
+                .is_one_way = true;
+        }
+        if observed.has_digit_texts && !reading.are_digits_text && !self.pass.survey.has_appends {
+            self.add_convention("a text of digits counts as that number", Convention::DigitsAreNumbers);
+        }
+        if observed.has_spaces && !reading.keeps_spaces {
+            self.add_convention("spaces around a cell are left out", Convention::SpacesAreTrimmed);
+        }
+    }
+
+    fn of_words(&mut self) {
+        let Pass { observed, survey, .. } = self.pass;
+        let guessed = observed
+            .words
+            .guessed
+            .iter()
+            .filter(|word| self.is_linearizable || observed.words.written.contains(*word));
+        let nil_words = guessed.chain(&observed.written_nil_cell).filter(|word| self.is_open_word(word));
+        for word in Vec::from_iter(nil_words.take(WORDS_MAX)) {
+            self.add_word(word, ValueMeaning::Nil, ValueMeaning::Text);
+        }
+        if self.is_linearizable {
+            return;
+        }
+        let unwritten = |usage| {
+            let values = survey.unwritten(usage).filter(|value| !value.is_list());
+            values
+                .map(|value| value.text().into_owned())
+                .filter(|word| word.len() <= SHOWN_MAX && self.is_open_word(word))
+        };
+        let answers = unwritten(ValueUse::Read).chain(unwritten(ValueUse::Repeated));
+        let mut errors: Vec<String> = Vec::new();
+        for word in answers.filter(|word| is_error_text(word)) {
+            if errors.len() < WORDS_MAX && !errors.contains(&word) {
+                errors.push(word);
+            }
+        }
+        // A recorder has one word for nil.
+        let lacks_nil = self.options.reading.values.iter().all(|(meaning, _)| *meaning != ValueMeaning::Nil);
+        let nils =
+            observed.words.written.iter().cloned().chain(unwritten(ValueUse::Read).take(lacks_nil.into()));
+        let nils = Vec::from_iter(nils.filter(|word| !errors.contains(word)).take(WORDS_MAX));
+        errors.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Unknown));
+        nils.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Nil));
+    }
+
+    fn of_order(&mut self) {
+        let Pass { observed, survey, uses_times, format, .. } = self.pass;
+        let is_same_time_open = !self.options.reading.orders_same_time
+            && !self.options.confirmed.contains(&Convention::SameTimeIsConcurrent);
+        if is_same_time_open && survey.has_same_time && self.is_linearizable && observed.has_unsorted_times {
+            let convention =
+                "operations of one client that end and start at the same time count as concurrent";
+            self.add_convention(convention, Convention::SameTimeIsConcurrent).is_one_way = true;
+        }
+        let convention = match (uses_times, observed.has_unsorted_times) {
+            (true, true) if *format == Format::Edn || observed.may_be_of_jepsen => {
+                "the times order the events"
+            }
+            (true, false) if observed.has_equal_times && self.is_linearizable => {
+                "events with the same time count as concurrent"
+            }
+            (false, true) => "the lines order the events",
+            _ => return,
+        };
+        self.add(convention, Choice::UsesTimes(!uses_times), Choice::UsesTimes(*uses_times)).is_one_way =
+            !observed.has_unsorted_times;
+    }
+}

@@ -1,0 +1,105 @@
+//! Checks registers that had unknown values before the recording. Each key passes if it does with some first value.
+
+use super::long_history::Reading;
+use super::{Detail, Report, ReportedVerdict, report};
+use crate::formats::{EventSource, ReadError, Static, read_history_in_batches};
+use crate::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
+use crate::{Operation, Outcome, Value};
+use indexmap::{IndexMap, IndexSet};
+use rustc_hash::FxBuildHasher;
+
+type RegisterOperation = Operation<KeyedCommand<RegisterCommand>, RegisterAnswer>;
+
+pub(super) fn check_with_unknown_initial(
+    events: &mut dyn EventSource,
+    reading: Reading,
+) -> Result<Report, ReadError> {
+    let mut removed = 0;
+    let mut history = read_history_in_batches(
+        &Static::<Keyed<Register>>::new(),
+        events,
+        reading.kept_max,
+        &mut |recorder| {
+            // Too many operations are only counted.
+            removed += recorder.remove_ended(u64::MAX - 1);
+            2 * recorder.operations().len() + (1 << 16)
+        },
+    )?;
+    let whole = Report::new(&history, ReportedVerdict::NeedsWholeHistory);
+    if 0 < removed {
+        return Ok(Report { operations: removed + whole.operations, ..whole });
+    }
+    let calls: Vec<u64> = history.operations.iter().map(|operation| operation.call).collect();
+    let mut keys: IndexMap<Value, Vec<RegisterOperation>, FxBuildHasher> = IndexMap::default();
+    for operation in std::mem::take(&mut history.operations) {
+        keys.entry(operation.command.key.clone()).or_default().push(operation);
+    }
+    let mut undecided = 0;
+    'keys: for operations in keys.into_values() {
+        history.operations = operations;
+        let verdict = |first: &Value, detail| {
+            report(&Keyed(Register::new(first.clone())), &history, reading.budget, detail)
+                .map(|report| report.verdict)
+        };
+        let (candidates, mut is_decided) = (first_values(&history.operations), true);
+        for first in &candidates {
+            match verdict(first, Detail::Verdict)? {
+                ReportedVerdict::Linearizable => continue 'keys,
+                verdict => is_decided &= matches!(verdict, ReportedVerdict::NotLinearizable(_)),
+            }
+        }
+        if !is_decided {
+            undecided += 1;
+            continue;
+        }
+        // The first value that explains the most operations shows the violation best.
+        let mut violations = Vec::new();
+        for first in candidates.iter().take(if reading.detail == Detail::Verdict { 1 } else { usize::MAX }) {
+            if let ReportedVerdict::NotLinearizable(found) = verdict(first, reading.detail)? {
+                violations.push(found);
+            }
+        }
+        let mut found =
+            violations.into_iter().rev().max_by_key(|found| found.started).expect("there is a candidate");
+        let mut own_calls: Vec<u64> = history.operations.iter().map(|operation| operation.call).collect();
+        own_calls.sort_unstable();
+        let last_call = own_calls[found.started.saturating_sub(1)];
+        found.started = calls.iter().filter(|call| **call <= last_call).count();
+        found.reason += "; no other first value fits all answers";
+        return Ok(Report { verdict: ReportedVerdict::NotLinearizable(found), ..whole });
+    }
+    let verdict =
+        if undecided == 0 { ReportedVerdict::Linearizable } else { ReportedVerdict::Undecided(undecided) };
+    Ok(Report { verdict, ..whole })
+}
+
+/// Values of which one is as good a first value of this key as any other.
+///
+/// The first value is seen at most by the first operation in the order that determines the register's value, and that has
+/// started when the first such operation ends. Only appends can have changed the value until then.
+fn first_values(operations: &[RegisterOperation]) -> IndexSet<Value, FxBuildHasher> {
+    let model = Keyed(Register::default());
+    let ends =
+        operations.iter().filter(|operation| operation.is_checkpoint(&model)).map(|operation| operation.end);
+    let first_end = ends.min().unwrap_or(u64::MAX);
+    let (mut values, mut appended) = (IndexSet::default(), Vec::new());
+    for operation in operations.iter().filter(|operation| operation.call <= first_end) {
+        match (&operation.command.command, &operation.outcome) {
+            (_, Outcome::Failed | Outcome::Ok(RegisterAnswer::Differs)) => {}
+            (RegisterCommand::CompareAndSet(value, _), _)
+            | (_, Outcome::Ok(RegisterAnswer::Value(value))) => {
+                values.insert(value.clone());
+            }
+            (RegisterCommand::Append(text), _) => appended.push(&**text),
+            _ => {}
+        }
+    }
+    let mut next = 0;
+    while let Some(text) = values.get_index(next).map(|value| value.text().into_owned()) {
+        values.extend(appended.iter().filter_map(|end| text.strip_suffix(end)).map(Value::from));
+        next += 1;
+    }
+    // A value that no file has, so that each compare-and-set finds another one.
+    values.insert(Value::from("\u{fdd1}"));
+    values
+}
