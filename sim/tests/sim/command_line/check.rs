@@ -57,6 +57,7 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
     insta::assert_snapshot!(text, @r#"
         exit 2
         VIOLATION all/bad.csv: not linearizable after 4 of 4 operations (register)
+          read as process=process type=type operation=operation value=value time=time key=key; ignored nothing
           "x": read "a" of process 3 is impossible: "x": write "a" of process 1 came
           first, then "x": write "b" of process 1, and nothing since then leads to this
           answer
@@ -66,9 +67,11 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
           process 3  "x": read "a"                                   ├───────┤
 
         EMPTY all/cut.edn: 1 operation without an answer, so nothing was checked
+          read as process=process type=type operation=f; ignored nothing
         warning: all/cut.edn:2: the last event is cut off and was left out
         EMPTY all/empty.log: no operations
         ok all/good.jsonl: 1 operation (set)
+          read as process=process type=type operation=f value=value; ignored nothing
         warning: all/good.jsonl: no read was answered, so any system would pass
         1 VIOLATION: 5 histories: 1 ok, 1 not linearizable, 1 unreadable, 2 empty; 1 other file skipped
         error[E0301]: unknown operation: its workload is not supported
@@ -105,6 +108,7 @@ fn a_skipped_file_is_named() {
     insta::assert_snapshot!(text, @r#"
         exit 0
         ok ./a.csv: 1 operation (register)
+          read as process=process type=type operation=operation value=value; ignored nothing
         ok: 1 history: 1 ok; 2 other files skipped
         warning: ./b.csv is not a history in a known format and was skipped
         skipped ./c.md: not a history in a known format
@@ -216,7 +220,7 @@ fn a_folder_with_links_to_itself_is_read_once() {
     for name in ["a", "b"] {
         std::os::unix::fs::symlink(".", folder.path().join(name)).unwrap();
     }
-    let text = as_text(&seaworthy(folder.path()).args(["check", "."]).output().unwrap());
+    let text = as_text(&seaworthy(folder.path()).args(["check", "--quiet", "."]).output().unwrap());
     assert_eq!(text, "exit 0\nok ./history.csv: 1 operation (register)\n");
 }
 
@@ -236,6 +240,7 @@ fn too_few_steps_are_no_pass() {
     insta::assert_snapshot!(text, @r#"
         exit 3
         UNDECIDED hard.csv: 12 operations (register); 1 key would need more --steps
+          read as process=process type=type operation=operation value=value; ignored nothing
     "#);
     let output = seaworthy(folder.path()).args(&arguments[..4]).output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
@@ -262,10 +267,33 @@ fn a_compressed_history_is_read_from_standard_input_and_reported_as_json() {
           "answered": 4,
           "assumptions": [],
           "cut_off": false,
+          "fields": {
+            "key": [
+              "key"
+            ],
+            "operation": [
+              "operation"
+            ],
+            "process": [
+              "process"
+            ],
+            "time": [
+              "time"
+            ],
+            "type": [
+              "type"
+            ],
+            "value": [
+              "value"
+            ]
+          },
           "file": "standard input",
+          "guesses": [],
+          "ignored_fields": [],
           "input": "csv",
           "model": "register",
           "operations": 4,
+          "rests_on_guess": false,
           "schema_version": 1,
           "type": "history",
           "verdict": "violation",
@@ -388,7 +416,7 @@ fn the_documented_recorder_finds_stale_reads_of_a_redis_replica() {
         let recorder =
             Command::new(python).current_dir(&folder).arg("record.py").args(ports).status().unwrap();
         assert!(recorder.success());
-        as_text(&seaworthy(folder.path()).args(["check", "history.csv"]).output().unwrap())
+        as_text(&seaworthy(folder.path()).args(["check", "--quiet", "history.csv"]).output().unwrap())
     };
     let alone = Redis::start(folder.path(), &[]);
     assert_eq!(check(&alone, &alone), "exit 0\nok history.csv: 8,000 operations (register)\n");

@@ -19,3 +19,4 @@ mod not_judged;
 mod fuzz_inputs;
 mod check;
 mod whole_language;
+mod check_guesses;

@@ -3,7 +3,7 @@
 use super::values::positive;
 use clap::{Args, ValueEnum};
 use seaworthy_history::formats::{Data, EventKind, Format, Function, Role, Unit, ValueMeaning};
-use seaworthy_history::report::{FileOptions, StandardModel, Workload};
+use seaworthy_history::report::{Convention, FileOptions, StandardModel, Workload};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 
@@ -28,7 +28,7 @@ a whole operation. Files may be compressed (gzip or zstd).
 Examples:
   seaworthy check history.csv
   seaworthy check history.csv --column key=account --outcome fail=busy
-  seaworthy check histories/ --format json
+  seaworthy check histories/ --strict --format json
   seaworthy check history.edn --html history.html";
 
 #[derive(Debug, Args)]
@@ -46,8 +46,14 @@ pub(crate) struct CheckArguments {
     /// Value of all registers or counters at the start [default: nil, or 0]
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
     pub(crate) initial: Option<String>,
+    /// Each register had some value before the recording
+    #[arg(long, conflicts_with = "initial")]
+    unknown_initial: bool,
+    /// A verdict that rests on a guess is "undecided", and a --column that matches no field is an error
+    #[arg(long)]
+    pub(crate) strict: bool,
     /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input, output, outcome,
-    /// error, failed, unknown, found, expected, new, swapped, operations or duration
+    /// error, failed, unknown, found, expected, new, swapped, operations or duration, or that is ignored
     #[arg(long, value_name = "ROLE=NAME", value_parser = column)]
     column: Vec<(Role, String)>,
     /// Word of the files that means invoke, ok, fail or info; * is every word in doubt
@@ -62,24 +68,27 @@ pub(crate) struct CheckArguments {
     /// Unit of a field with times: s, ms, us or ns; * is every field that states none
     #[arg(long, value_name = "NAME=UNIT", value_parser = unit)]
     unit: Vec<(String, Unit)>,
-    /// Order of an end and a start of one client at the same time
-    #[arg(long, value_name = "HOW", default_value = "concurrent")]
-    same_time: SameTime,
+    /// Order of an end and a start of one client at the same time [default: concurrent]
+    #[arg(long, value_name = "HOW")]
+    same_time: Option<SameTime>,
     /// What orders the events; Jepsen's own files use lines [default: time; in EDN only if times go back]
     #[arg(long, value_name = "BY")]
     order: Option<Order>,
     /// What a read of nil has found; logs of Jepsen are read like EDN [default: absent; for registers in EDN unknown]
     #[arg(long, value_name = "AS")]
     nil_read: Option<NilRead>,
-    /// What the text "4" is
-    #[arg(long, value_name = "AS", default_value = "number")]
-    digits: Digits,
-    /// What happens to spaces around a cell
-    #[arg(long, value_name = "HOW", default_value = "trim")]
-    spaces: Spaces,
-    /// What a cas did that failed in a log of Jepsen, or had no success
-    #[arg(long, value_name = "AS", default_value = "nothing")]
-    failed_cas: FailedCas,
+    /// What the text "4" is [default: number]
+    #[arg(long, value_name = "AS")]
+    digits: Option<Digits>,
+    /// What happens to spaces around a cell [default: trim]
+    #[arg(long, value_name = "HOW")]
+    spaces: Option<Spaces>,
+    /// What a cas did that failed in a log of Jepsen, or had no success [default: nothing]
+    #[arg(long, value_name = "AS")]
+    failed_cas: Option<FailedCas>,
+    /// Outcome of a failure with a timeout or a lost connection [default: info; fail if that is its type]
+    #[arg(long, value_name = "AS")]
+    failed_timeout: Option<FailedTimeout>,
     /// Maximum number of steps for each key, before the result is "undecided"
     #[arg(long, value_name = "N", default_value = "1000000000", value_parser = positive::<NonZeroU64>)]
     pub(crate) steps: NonZeroU64,
@@ -121,6 +130,7 @@ choices! {
     Digits: Number, Text;
     Spaces: Trim, Keep;
     FailedCas: Nothing, Compared;
+    FailedTimeout: Info, Fail;
 }
 
 impl CheckArguments {
@@ -138,14 +148,23 @@ impl CheckArguments {
         options.reading.operations.clone_from(&self.operation);
         options.reading.values.clone_from(&self.value);
         options.reading.units.clone_from(&self.unit);
-        options.reading.orders_same_time = self.same_time == SameTime::Lines;
+        options.reading.orders_same_time = self.same_time == Some(SameTime::Lines);
         let names_time = self.column.iter().any(|(role, _)| *role == Role::Time);
         options.reading.uses_times =
             self.order.map(|order| order == Order::Time).or(names_time.then_some(true));
         options.reading.is_nil_unknown = self.nil_read.map(|read| read == NilRead::Unknown);
-        options.reading.are_digits_text = self.digits == Digits::Text;
-        options.reading.keeps_spaces = self.spaces == Spaces::Keep;
-        options.reading.has_failed_cas_compared = self.failed_cas == FailedCas::Compared;
+        options.reading.are_digits_text = self.digits == Some(Digits::Text);
+        options.reading.keeps_spaces = self.spaces == Some(Spaces::Keep);
+        options.reading.has_failed_cas_compared = self.failed_cas == Some(FailedCas::Compared);
+        options.reading.is_failed_timeout_unknown =
+            self.failed_timeout.map(|outcome| outcome == FailedTimeout::Info);
+        let conventions = [
+            (self.same_time == Some(SameTime::Concurrent)).then_some(Convention::SameTimeIsConcurrent),
+            (self.digits == Some(Digits::Number)).then_some(Convention::DigitsAreNumbers),
+            (self.spaces == Some(Spaces::Trim)).then_some(Convention::SpacesAreTrimmed),
+            (self.failed_cas == Some(FailedCas::Nothing)).then_some(Convention::FailedCasComparedNothing),
+        ];
+        options.confirmed.extend(conventions.into_iter().flatten());
         options.workload = self.model.map(|model| match model {
             ModelName::Register => Workload::Standard(StandardModel::Register),
             ModelName::Lock => Workload::Standard(StandardModel::Lock),
@@ -157,6 +176,8 @@ impl CheckArguments {
             ModelName::ListAppend => Workload::ListAppend,
         });
         options.initial = self.initial.as_deref().and_then(|value| Data::of_word(value).to_value());
+        options.is_initial_unknown = self.unknown_initial;
+        options.is_strict = self.strict;
         options.budget.steps = self.steps.get();
         options.in_memory = self.in_memory;
         options

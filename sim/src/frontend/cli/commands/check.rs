@@ -68,9 +68,11 @@ fn checked(arguments: &CheckArguments, file: &InputFile) -> Result<Option<Checke
     let mut options = arguments.options();
     options.commands =
         Some(|events, budget, in_memory_max| check_while_reading(&Store, events, budget, in_memory_max));
-    match check_file(&mut || file.open(), file.can_be_read_again(), &options) {
+    match check_file(&mut file.opener(), file.can_be_read_again(), &options) {
         Err(FileError::Read(ReadError::UnknownFormat)) if file.is_in_folder => Ok(None),
-        result => Ok(Some(CheckedHistory { file: file.name(), result: result? })),
+        result => {
+            Ok(Some(CheckedHistory { file: file.name(), result: result?, is_strict: arguments.strict }))
+        }
     }
 }
 

@@ -1,24 +1,32 @@
-//! The output of `seaworthy check`: as text of at most 80 columns, and as JSON.
+//! The output of `seaworthy check`: as text, and as JSON.
 
 use super::human_output::{counted, grouped};
+use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use seaworthy_history::report::{
-    Counterexample, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
+    Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
 };
+use seaworthy_history::safe_text::shell_quoted;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::io;
 
-/// The width of the text.
+/// The width of the explanation of a violation.
 const WIDTH: usize = 80;
 
 /// The most operations of a timeline. Few violations need more: they count how often something happened.
 const ROWS_MAX: usize = 12;
 
+/// The most characters of the name of a field.
+const NAME_MAX: usize = 60;
+
 /// A history with its result.
 pub(crate) struct CheckedHistory {
     pub(crate) file: String,
     pub(crate) result: FileReport,
+    /// Whether a verdict that rests on a guess is undecided.
+    pub(crate) is_strict: bool,
 }
 
 /// The verdict about a history, with its name in JSON.
@@ -36,6 +44,7 @@ impl CheckedHistory {
     pub(crate) fn verdict(&self) -> HistoryVerdict {
         match self.result.report.verdict {
             _ if self.result.answered == 0 => HistoryVerdict::Empty,
+            _ if self.is_strict && self.result.rests_on_guess => HistoryVerdict::Undecided,
             ReportedVerdict::Linearizable => HistoryVerdict::Ok,
             ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
@@ -44,6 +53,25 @@ impl CheckedHistory {
 
     fn model(&self) -> &'static str {
         self.result.workload.map_or("store", Workload::name)
+    }
+
+    /// What the verdict's line says if the verdict rests on a guess.
+    fn guess(&self) -> &'static str {
+        match self.result.dependences.iter().any(|dependence| dependence.is_certain) {
+            true => "rests on a guess",
+            false => "may rest on a guess",
+        }
+    }
+
+    /// Which field has which role, and which are ignored; `None` for a format without fields.
+    fn fields(&self) -> Option<String> {
+        let FileReport { fields, ignored_fields, .. } = &self.result;
+        let name = |name: &String| shell_quoted(&printable(name, NAME_MAX));
+        let roles =
+            Vec::from_iter(fields.iter().map(|(role, field)| format!("{}={}", role.name(), name(field))));
+        let ignored = Vec::from_iter(ignored_fields.iter().map(name));
+        let ignored = if ignored.is_empty() { "nothing".to_owned() } else { ignored.join(" ") };
+        (!roles.is_empty()).then(|| format!("read as {}; ignored {ignored}", roles.join(" ")))
     }
 
     /// What was assumed about the file and may matter.
@@ -64,18 +92,30 @@ impl CheckedHistory {
             }
             _ => None,
         };
+        let dependence = |dependence: &Dependence| match self.is_strict {
+            true => format!("{dependence}, and `{}` confirms the guess", dependence.confirmation),
+            false => dependence.to_string(),
+        };
         encoding
             .into_iter()
             .chain(extent.map(str::to_owned))
-            .chain(self.result.dependences.iter().map(ToString::to_string))
+            .chain(self.result.dependences.iter().map(dependence))
             .chain(self.result.warnings.iter().cloned())
             .collect()
     }
 }
 
-/// Prints the verdict of a history, and the conventions on which it depends.
+/// Prints the verdict of a history, how the file was read, and the conventions on which the verdict depends.
 pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     verdict(output, history)?;
+    if !is_quiet() {
+        if let Some(fields) = history.fields() {
+            output.line(format_args!("  {FAINT}{fields}{FAINT:#}"))?;
+        }
+        if let ReportedVerdict::NotLinearizable(counterexample) = &history.result.report.verdict {
+            violation(output, counterexample)?;
+        }
+    }
     warnings(output, history)?;
     for assumption in history.assumptions() {
         output.line(format_args!("{UNSURE}warning:{UNSURE:#} {}: {assumption}", history.file))?;
@@ -83,7 +123,7 @@ pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
     Ok(())
 }
 
-/// Prints the verdict. For a violation: which operations cannot be ordered, and why.
+/// Prints the verdict in one line.
 fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     let (file, report) = (&history.file, &history.result.report);
     let (model, property) = match history.result.workload {
@@ -93,6 +133,10 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
         _ => (history.model(), "linearizable"),
     };
     let operations = counted(report.operations as u64, "operation");
+    let guess = match history.result.rests_on_guess {
+        true => format!("; {UNSURE}this {}{UNSURE:#}", history.guess()),
+        false => String::new(),
+    };
     match &report.verdict {
         _ if report.operations == 0 => {
             output.line(format_args!("{UNSURE}EMPTY{UNSURE:#} {file}: no operations"))
@@ -100,8 +144,15 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
         _ if history.result.answered == 0 => output.line(format_args!(
             "{UNSURE}EMPTY{UNSURE:#} {file}: {operations} without an answer, so nothing was checked"
         )),
+        verdict if history.is_strict && history.result.rests_on_guess => {
+            let result = if matches!(verdict, ReportedVerdict::Linearizable) { "pass" } else { "violation" };
+            output.line(format_args!(
+                "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; its {result} {}",
+                history.guess()
+            ))
+        }
         ReportedVerdict::Linearizable => {
-            output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}"))
+            output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}{guess}"))
         }
         ReportedVerdict::Undecided(keys) => {
             let keys = counted(*keys as u64, "key");
@@ -114,11 +165,10 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
         )),
         ReportedVerdict::NotLinearizable(counterexample) => {
             output.line(format_args!(
-                "{BAD}VIOLATION{BAD:#} {file}: not {property} after {} of {operations} {FAINT}({}){FAINT:#}",
+                "{BAD}VIOLATION{BAD:#} {file}: not {property} after {} of {operations} {FAINT}({}){FAINT:#}{guess}",
                 grouped(counterexample.started as u64),
                 history.model()
-            ))?;
-            if is_quiet() { Ok(()) } else { violation(output, counterexample) }
+            ))
         }
     }
 }
@@ -141,6 +191,7 @@ fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     Ok(())
 }
 
+/// Prints which operations cannot be ordered, and why.
 fn violation(output: &mut Output, counterexample: &Counterexample) -> io::Result<()> {
     for line in counterexample.reason.lines().flat_map(|line| wrapped(line, WIDTH - 2)) {
         output.line(format_args!("  {line}"))?;
@@ -218,11 +269,27 @@ pub(crate) struct HistoryRecord<'a> {
     answered: usize,
     /// The conventions on which the verdict depends, each as a sentence.
     assumptions: Vec<String>,
+    rests_on_guess: bool,
+    /// The guesses that decide the verdict, or may do so.
+    guesses: Vec<GuessRecord<'a>>,
+    /// For each role of `--column` the fields that were read in it.
+    fields: BTreeMap<&'static str, Vec<&'a str>>,
+    ignored_fields: &'a [String],
     /// The number of operations that have no end although their process started another one.
     abandoned: usize,
     /// Whether the file ended within an event, which was left out.
     cut_off: bool,
     violation: Option<ViolationRecord<'a>>,
+}
+
+#[derive(Serialize)]
+struct GuessRecord<'a> {
+    assumption: &'a str,
+    /// The flags for the other reading, and those for this one.
+    flags: &'a str,
+    confirming_flags: &'a str,
+    /// Whether the other reading was checked and had the other verdict.
+    certain: bool,
 }
 
 #[derive(Serialize)]
@@ -245,13 +312,26 @@ struct OperationRecord {
 
 impl<'a> HistoryRecord<'a> {
     pub(crate) fn new(history: &'a CheckedHistory) -> Self {
-        let CheckedHistory { file, result: FileReport { format, report, answered, .. } } = history;
+        let CheckedHistory { file, result: result @ FileReport { format, report, answered, .. }, .. } =
+            history;
+        let mut fields = BTreeMap::<_, Vec<_>>::new();
+        for (role, name) in &result.fields {
+            fields.entry(role.name()).or_default().push(name.as_str());
+        }
+        let guesses = result.dependences.iter().map(|dependence| GuessRecord {
+            assumption: &dependence.convention,
+            flags: &dependence.flag,
+            confirming_flags: &dependence.confirmation,
+            certain: dependence.is_certain,
+        });
         let violation = match &report.verdict {
-            ReportedVerdict::NotLinearizable(found) => Some(ViolationRecord {
-                reason: &found.reason,
-                started: found.started,
-                operations: found.involved().into_iter().map(OperationRecord::from).collect(),
-            }),
+            ReportedVerdict::NotLinearizable(found) if history.verdict() == HistoryVerdict::Violation => {
+                Some(ViolationRecord {
+                    reason: &found.reason,
+                    started: found.started,
+                    operations: found.involved().into_iter().map(OperationRecord::from).collect(),
+                })
+            }
             _ => None,
         };
         Self {
@@ -263,6 +343,10 @@ impl<'a> HistoryRecord<'a> {
             operations: report.operations,
             answered: *answered,
             assumptions: history.assumptions(),
+            rests_on_guess: result.rests_on_guess,
+            guesses: guesses.collect(),
+            fields,
+            ignored_fields: &result.ignored_fields,
             abandoned: report.abandoned,
             cut_off: report.cut_off.is_some(),
             violation,

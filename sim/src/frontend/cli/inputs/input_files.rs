@@ -7,7 +7,7 @@ use crate::frontend::cli::Error;
 use flate2::read::MultiGzDecoder;
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, BufRead, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::{Path, PathBuf};
 
 /// A file that may contain a history, or the result of a shard.
@@ -111,10 +111,23 @@ impl InputFile {
 
     /// Opens the file. If it is compressed with gzip or zstd, the reader returns the original bytes.
     pub(crate) fn open(&self) -> io::Result<Box<dyn Read>> {
-        let file: Box<dyn Read> = match &self.path {
-            Some(path) => Box::new(File::open(path)?),
-            None => Box::new(io::stdin()),
-        };
+        self.opener()()
+    }
+
+    /// Like [`open`](Self::open) for several readings. They all have the same file, even if its name gets another one.
+    pub(crate) fn opener(&self) -> impl FnMut() -> io::Result<Box<dyn Read>> {
+        let mut opened: Option<File> = None;
+        move || {
+            let Some(path) = &self.path else { return Self::decompressed(Box::new(io::stdin())) };
+            let file = match &mut opened {
+                Some(file) => file.rewind().map(|()| file)?,
+                None => opened.insert(File::open(path)?),
+            };
+            Self::decompressed(Box::new(file.try_clone()?))
+        }
+    }
+
+    fn decompressed(file: Box<dyn Read>) -> io::Result<Box<dyn Read>> {
         let mut file = BufReader::with_capacity(1 << 16, file);
         let start = file.fill_buf()?;
         if start.starts_with(b"\x1f\x8b") {
