@@ -2,5 +2,6 @@
 
 mod stored_files;
 mod scripts;
+mod check_verdicts;
 mod former_names;
 mod former_programs;

@@ -81,7 +81,7 @@ fn json_lines(text: &str) -> Value {
 fn assert_stored_exit_codes(release: &str) {
     let mut archives = names_in(&releases().join(release));
     // The tests of the SDKs run the archives that need their tools.
-    archives.retain(|name| name != "scripts" && !name.starts_with("sdk-"));
+    archives.retain(|name| name.ends_with(".tar.gz") && !name.starts_with("sdk-"));
     assert!(4 <= archives.len());
     for archive in &archives {
         let name = archive.strip_prefix("sim-").and_then(|name| name.strip_suffix(".tar.gz")).unwrap();

@@ -1,0 +1,28 @@
+//! `seaworthy check` gives each stored history the verdict that the last release gave, unless that was wrong.
+
+use crate::program::seaworthy;
+use std::path::Path;
+
+/// Written by `.ci/compatibility/record-verdicts`.
+const RELEASED: &str = include_str!("../../released/373902bf/check-verdicts.txt");
+
+/// The files in their order, each with the exit code of the release and the right one. Each needs a line in the changelog.
+const CORRECTED: [(&str, i32, i32); 5] = [
+    ("all-inside-input.json", 2, 0),
+    ("fail-overruled.csv", 0, 1),
+    ("found-nothing.edn", 0, 1),
+    ("header-call-return.csv", 2, 0),
+    ("timeout-setting.csv", 4, 1),
+];
+
+#[test]
+fn no_verdict_of_the_last_release_changes_unnoticed() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
+    let codes = RELEASED.lines().map(|line| {
+        let (released, file) = line.split_once(' ').unwrap();
+        assert!(folder.join(file).is_file(), "{file} is gone");
+        let output = seaworthy(&folder).args(["check", file]).output().unwrap();
+        (file, released.parse().unwrap(), output.status.code().unwrap())
+    });
+    assert_eq!(Vec::from_iter(codes.filter(|(_, released, code)| released != code)), CORRECTED);
+}
