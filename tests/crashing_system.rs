@@ -1,4 +1,5 @@
-//! A system that ends its process, for `tests/crashes.rs`. The number of nodes selects how.
+//! A system that ends its process, for `tests/crashes.rs`. The number of nodes selects how, and the variable
+//! `SIGNAL` replaces SIGSEGV.
 //!
 //! With the arguments `test FILE` it runs a `Sweep`, as a test does. Otherwise it is the command line.
 
@@ -25,8 +26,9 @@ impl Replica for Crashing {
             5 => process::exit(0),
             // Rust's handler for stack overflows takes the first signal.
             6 => loop {
+                let signal = std::env::var("SIGNAL").unwrap_or_else(|_| "SEGV".to_owned());
                 Command::new("kill")
-                    .args(["-SEGV", &process::id().to_string()])
+                    .args(["-s", &signal, &process::id().to_string()])
                     .status()
                     .expect("there is `kill`");
             },

@@ -73,6 +73,28 @@ fn without_a_crash_the_second_process_changes_nothing() {
 }
 
 #[test]
+fn a_signal_of_a_limit_or_a_scheduler_blames_no_run() {
+    let folder = folder();
+    for signal in ["XCPU", "XFSZ", "USR1", "ALRM"] {
+        let (code, text) = shell(&folder, &format!(r#"env SIGNAL={signal} "$0" run segfault.json"#));
+        assert!(
+            Some(128) < code && text.contains("INTERRUPTED") && !text.contains("CRASH"),
+            "{signal}: {text}"
+        );
+    }
+}
+
+#[test]
+fn an_ignored_sigchld_changes_nothing() {
+    let folder = folder();
+    for name in ["calm", "abort"] {
+        // Other shells do not pass it on.
+        let run = |trap| shell(&folder, &format!(r#"bash -c '{trap} exec "$0" run {name}.json 2>&1' "$0""#));
+        assert_eq!(run(r#"trap "" CHLD;"#), run(""));
+    }
+}
+
+#[test]
 fn a_test_names_the_run_that_crashed() {
     let folder = folder();
     let (_, text) = shell(&folder, r#""$0" test overflow.json 2>&1"#);

@@ -31,6 +31,8 @@ use crate::engine::run::Simulator;
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Exit, Error> {
     output::set_quiet(arguments.quiet);
+    #[cfg(unix)]
+    super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
     let break_at = debugger::set_breakpoint(&arguments);
     let simulator = simulator.clone();

@@ -11,10 +11,11 @@ use crate::engine::run::Simulator;
 use crate::output::artifact::{out_of_environment, unfinished_prefix};
 use crate::search::sweep::{ExaminedRun, Source, run_seed};
 use crash_report::CrashReport;
-use signal_hook::consts::{SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM};
+use signal_hook::consts::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
-use std::{env, fs, io, process};
+use std::process::{self, ExitStatus};
+use std::{env, fs, io};
 use worker::{EndedWorker, Workers};
 
 /// With this variable there is no worker, as a debugger needs it.
@@ -81,8 +82,7 @@ fn repeat(simulator: &Simulator, run: NotedRun<'_>, out: &Path) -> Result<(), Er
 fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) -> io::Result<i32> {
     let EndedWorker { status, unfinished, failures, .. } = ended;
     report.failures(failures)?;
-    let is_sent = |signal: &i32| [SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM].contains(signal);
-    if let Some(signal) = workers.interruption.or(status.signal().filter(is_sent)) {
+    if let Some(signal) = workers.interruption.or(outside_signal(status)) {
         report.stopped(signal, &unfinished)?;
         return Ok(128 + signal);
     }
@@ -94,7 +94,8 @@ fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) ->
             && let Ok(alone) = workers.run(Some(run))
         {
             report.failures(alone.failures)?;
-            let has_crashed = !alone.unfinished.is_empty() && workers.interruption.is_none();
+            let has_crashed = !alone.unfinished.is_empty()
+                && workers.interruption.or(outside_signal(alone.status)).is_none();
             crashes.extend(has_crashed.then_some((run, alone.status)));
         }
     }
@@ -104,6 +105,14 @@ fn report(ended: EndedWorker, workers: &mut Workers, mut report: CrashReport) ->
     crashes.into_iter().try_for_each(|(run, status)| report.crash(status, run))?;
     report.finish()?;
     Ok(if unfinished.is_empty() { Exit::Internal } else { Exit::Failed }.code().into())
+}
+
+/// The signal that has ended a process, unless its own code raises such a signal. A user, a scheduler or a limit such as that
+/// of the CPU time hits whichever run is in progress.
+fn outside_signal(status: ExitStatus) -> Option<i32> {
+    status
+        .signal()
+        .filter(|signal| ![SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP].contains(signal))
 }
 
 fn remove_unfinished_folders(out: &Path, worker: u32) {

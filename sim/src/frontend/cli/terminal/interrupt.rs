@@ -43,6 +43,13 @@ pub(crate) fn watch_and_end_long_runs() -> &'static AtomicBool {
     watch()
 }
 
+/// Undoes a SIGCHLD that the parent has left ignored. The kernel would then discard the exit status of each child process.
+#[cfg(unix)]
+pub(crate) fn keep_exit_statuses() {
+    // Any handler does so, and it cannot be refused for this signal.
+    let _ = flag::register(signal_hook::consts::SIGCHLD, Arc::default());
+}
+
 /// Whether the process has received SIGTERM.
 pub(crate) fn is_terminated() -> bool {
     TERMINATED.load(Ordering::SeqCst)
