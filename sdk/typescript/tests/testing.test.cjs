@@ -1,12 +1,13 @@
 // The test helper, in a project whose path needs quotes. The variable SEAWORTHY names the program.
 
 const assert = require("node:assert/strict");
-const { spawnSync } = require("node:child_process");
+const { spawn, spawnSync } = require("node:child_process");
+const { once } = require("node:events");
 const fs = require("node:fs");
 const { tmpdir } = require("node:os");
 const { after, afterEach, test } = require("node:test");
 const { pathToFileURL } = require("node:url");
-const { sweep } = require("seaworthy-sim/testing");
+const { sweep, sweepAsync } = require("seaworthy-sim/testing");
 
 const { SEAWORTHY, PATH } = process.env;
 const folder = fs.mkdtempSync(`${tmpdir()}/it's a project `);
@@ -49,6 +50,44 @@ test("a sweep without a verdict is an error", () => {
   assert.throws(() => sweep(["node"]), /SEAWORTHY names .* no program/);
   Object.assign(process.env, { SEAWORTHY: "", PATH: folder });
   assert.throws(() => sweep(["node"]), /not on the path/);
+});
+
+test("sweepAsync has the same results", async () => {
+  await sweepAsync(nodeThatStates("1"), idle);
+  await assert.rejects(sweepAsync(nodeThatStates("this.id"), idle), { name: "AssertionError", message: /Replay:/ });
+});
+
+/** Makes the program one that never ends by itself. It holds a pipe open, whose reader is returned once it has started. */
+async function endlessProgram(start) {
+  const pipe = `${fs.mkdtempSync("endless")}/pipe`;
+  spawnSync("mkfifo", [pipe]);
+  fs.writeFileSync(`${pipe}.sh`, `#!/bin/sh\nexec tail -f /dev/null >${pipe}\n`, { mode: 0o755 });
+  process.env.SEAWORTHY = `${pipe}.sh`;
+  const [reader, started] = [fs.createReadStream(pipe), start()];
+  await once(reader, "open");
+  return { started, ended: once(reader.resume(), "end") };
+}
+
+test("the signal of a test ends its sweep", async () => {
+  const controller = new AbortController();
+  const { started, ended } = await endlessProgram(() => sweepAsync(["node"], { signal: controller.signal }));
+  controller.abort();
+  await Promise.all([assert.rejects(started, { name: "AbortError" }), ended]);
+});
+
+const helper = `require(${JSON.stringify(require.resolve("seaworthy-sim/testing"))})`;
+
+test("a sweep ends with the process of its test", async () => {
+  const { started, ended } = await endlessProgram(() => spawn(process.execPath, ["-e", `${helper}.sweep(["node"])`]));
+  started.kill("SIGKILL");
+  assert.deepEqual(await ended, []);
+});
+
+test("a test fails if its sweep has taken longer than its timeout", () => {
+  fs.writeFileSync("slow", "#!/bin/sh\nsleep 0.1\n", { mode: 0o755 });
+  const source = `require("node:test")("slow", { timeout: 1 }, () => ${helper}.sweep(["node"]))`;
+  const env = { PATH, SEAWORTHY: "./slow" };
+  assert.match(spawnSync(process.execPath, ["-e", source], { env, encoding: "utf8" }).stdout, /timed out after 1ms/);
 });
 
 test("options replace the defaults, and a program that only npm has on the path is named by its file", () => {

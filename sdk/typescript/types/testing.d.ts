@@ -20,3 +20,11 @@ export interface SweepOptions {
  * @param system A JavaScript file that calls `serve`, or a command as an array of words.
  */
 export function sweep(system: Path | readonly Path[], options?: SweepOptions): void;
+
+export interface AsyncSweepOptions extends SweepOptions {
+  /** An `AbortSignal`, such as that of the test. It ends the sweep, and the promise is rejected. */
+  signal?: { readonly aborted: boolean };
+}
+
+/** Like `sweep`, but does not block, so that the test runner can stop it at its timeout. */
+export function sweepAsync(system: Path | readonly Path[], options?: AsyncSweepOptions): Promise<void>;
