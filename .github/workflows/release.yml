@@ -45,7 +45,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
-      - run: packaging/build --target "$TARGET" --out target/archives
+      - run: packaging/build --target "$TARGET" --out target/archives --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - run: packaging/test target/archives
       - name: Use the wheel with musl, and with glibc 2.28
         if: runner.os == 'Linux'

@@ -1,4 +1,4 @@
-// Prints the path of the program in the package for this platform, or says what to install.
+// Writes the path of the program in the package for this platform to descriptor 3, or says what to install.
 "use strict";
 
 const fs = require("node:fs");
@@ -11,8 +11,9 @@ const { PLATFORM_PACKAGE, platformPackage } = require(`${__dirname}/../lib/progr
 /** @type {(problem: string) => never} */
 function fail(problem) {
   console.error(`error: the program seaworthy is in the package ${PLATFORM_PACKAGE}, which ${problem}.
-Install both files together, with -g if you have used it before:
-    npm install ./seaworthy-sim-${version}.tgz ./${PLATFORM_PACKAGE}-${version}.tgz
+In a project, install it as optional, so that npm skips it on other platforms:
+    npm install --save-optional ./${PLATFORM_PACKAGE}-${version}.tgz
+If you have installed seaworthy with -g, use that instead of --save-optional.
 There are such files for Linux and macOS, on x64 and arm64. Elsewhere, build the program with cargo.`);
   process.exit(2);
 }
@@ -20,4 +21,4 @@ There are such files for Linux and macOS, on x64 and arm64. Elsewhere, build the
 const { folder, program } = platformPackage() ?? fail("is not installed");
 const installed = require(`${folder}/package.json`).version;
 if (installed !== version) fail(`has version ${installed} instead of ${version}`);
-fs.writeSync(1, program);
+fs.writeSync(3, program);
