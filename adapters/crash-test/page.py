@@ -27,6 +27,9 @@ COVERAGE = {
 }
 
 
+# The name of the link and the status of a limit that a library documents.
+DOCUMENTED = ("documentation", "documented")
+
 # What a finding puts at stake, with its words.
 STAKES = {
     "safety": "safety",
@@ -100,18 +103,21 @@ class Row:
     def finding(self, finding):
         is_defect = finding["kind"] == "defect"
         report = "draft of a report" if finding["report"].startswith("docs/") else "report"
+        # A library's users do not read its sources.
+        is_comment = "/blob/" in finding["report"] and ".md" not in finding["report"]
+        source, status = ("comment in the source", "stated only in a comment") if is_comment else DOCUMENTED
         links = {
             "scenario": finding["scenario"],
             "picture": self.system.picture(finding),
             "with the library alone": finding["reproduction"],
-            report if is_defect else "documentation": finding["report"],
+            report if is_defect else source: finding["report"],
         }
         return [
             anchor(f"finding-{finding['number']}"),
             f"### {label(finding)} {Path(finding['scenario']).stem}",
             finding["summary"],
             f"- At stake: {STAKES[finding['stake']]}.",
-            f"- Status: {STATUSES[finding['status']] if is_defect else 'documented'}.",
+            f"- Status: {STATUSES[finding['status']] if is_defect else status}.",
             f"- Search: {self.search(finding) if is_defect else 'not measured for a documented limit'}.",
             f"- Checker: `` {self.results['findings'][finding['scenario']]} ``",
             f"- Workaround: {finding['workaround'] or 'none.'}",
