@@ -115,6 +115,7 @@ pub(super) mod shrink {
     use crate::engine::run::Simulator;
     use crate::engine::trace::Recording;
     use crate::scenarios::model::frozen::Scenario;
+    use crate::search::injected_bug_search::shrunk_sizes::ShrinkResult;
     use crate::search::shrink::{self as current, Failure, Options, ShrinkError, Size};
 
     /// The result of shrinking.
@@ -140,11 +141,19 @@ pub(super) mod shrink {
         /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
         /// it lists a few of them.
         pub fn regression(&self, simulator: &Simulator) -> Scenario {
+            self.current().regression(simulator).frozen()
+        }
+
+        fn current(&self) -> current::ShrunkScenario {
             let Self { scenario, seed, any_seed, failure, size, candidates, stopped } = self.clone();
             let scenario = scenario.current();
             current::ShrunkScenario { scenario, seed, any_seed, failure, size, candidates, stopped }
-                .regression(simulator)
-                .frozen()
+        }
+    }
+
+    impl From<&ShrunkScenario> for ShrinkResult {
+        fn from(shrunk: &ShrunkScenario) -> Self {
+            Self::from(&shrunk.current())
         }
     }
 
