@@ -46,7 +46,8 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
         declaration.capabilities =
             Capabilities { min_voters: 1, shows: Shows::Answers, features: &[], ..declaration.capabilities };
         (declaration.has_clients, declaration.converges) = (!draw.one_in(4), draw.one_in(4));
-        *declaration = declaration.clone().with_design(any_design(number, true).server(server)).unwrap();
+        let design = Design { always_on: Vec::new(), ..any_design(number, true) };
+        *declaration = declaration.clone().with_design(design.server(server)).unwrap();
         for seed in number * 30..(number + 1) * 30 {
             let scenario = SERVERS.scenario(seed, &system);
             assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
