@@ -90,6 +90,21 @@ impl Baseline {
             Fault::KillAt => self.kill_at(one(Target::Any)?, random, stream),
             Fault::FailSync => fail_sync(one(Target::Any)?),
             Fault::FillDisk => fill_disk(one(Target::Any)?),
+            _ => self.plan_for_server(fault, status, random, stream)?,
+        };
+        Some(plan)
+    }
+
+    /// The same for the faults that only a server has.
+    fn plan_for_server(
+        &self,
+        fault: Fault,
+        status: &ClusterStatus,
+        random: &mut Randomness,
+        stream: Stream,
+    ) -> Option<FaultPlan> {
+        let mut one = |target: Target| resolve(target, status, random, stream).first().copied();
+        Some(match fault {
             Fault::Kill => kill(&[one(Target::Any)?]),
             Fault::KillLeader => kill(&[one(Target::Leader)?]),
             Fault::KillAll => kill(non_empty(&status.nodes_where(|node| node.up))?),
@@ -106,8 +121,8 @@ impl Baseline {
                 let command = random.below(stream, self.operator_commands.len() as u64) as usize;
                 FaultPlan::instant(Action::Operate { command: self.operator_commands[command].clone(), node })
             }
-        };
-        Some(plan)
+            _ => unreachable!("{fault:?} has no plan"),
+        })
     }
 
     fn any(&self, status: &ClusterStatus, random: &mut Randomness, stream: Stream) -> Option<NodeId> {

@@ -19,21 +19,11 @@ impl Action {
                 let (between, and) = (list(between), list(and));
                 some_if(!between.is_empty() && !and.is_empty(), Self::Sever { between, and })
             }
-            Self::Crash(targets) => {
-                let targets = list(targets);
-                some_if(!targets.is_empty(), Self::Crash(targets))
-            }
-            Self::Kill(targets) => {
-                let targets = list(targets);
-                some_if(!targets.is_empty(), Self::Kill(targets))
-            }
+            Self::Crash(targets) => unless_empty(list(targets), Self::Crash),
+            Self::Kill(targets) => unless_empty(list(targets), Self::Kill),
+            Self::Restart(targets) => unless_empty(list(targets), Self::Restart),
             Self::CutClient { client, from } => {
-                let from = list(from);
-                some_if(!from.is_empty(), Self::CutClient { client: *client, from })
-            }
-            Self::Restart(targets) => {
-                let targets = list(targets);
-                some_if(!targets.is_empty(), Self::Restart(targets))
+                unless_empty(list(from), |from| Self::CutClient { client: *client, from })
             }
             Self::ChangeMembership { add, learn, remove, node } => {
                 let [add, learn, remove] = [add, learn, remove].map(|targets| list(targets));
@@ -119,6 +109,10 @@ fn partition(mut groups: Vec<Vec<Target>>) -> Vec<Action> {
 
 fn some_if(aimed: bool, action: Action) -> Vec<Action> {
     if aimed { vec![action] } else { Vec::new() }
+}
+
+fn unless_empty(targets: Vec<Target>, action: impl Fn(Vec<Target>) -> Action) -> Vec<Action> {
+    some_if(!targets.is_empty(), action(targets))
 }
 
 fn each(
