@@ -128,6 +128,7 @@ impl Source {
     }
 
     /// What should be changed in the file although it still works, if anything.
+    #[cfg(feature = "system-cli")]
     pub(crate) fn warnings(&self) -> Option<&Diagnostics> {
         match self {
             Self::Fixed { diagnostics, .. } => {
@@ -153,6 +154,7 @@ impl Source {
     }
 
     /// The first of them, or 0.
+    #[cfg(feature = "system-cli")]
     pub(crate) fn first_seed(&self) -> u64 {
         self.listed_seeds().first().copied().unwrap_or(0)
     }
