@@ -47,7 +47,7 @@ func timeline(actions ...string) string {
 
 func TestServerHosts(t *testing.T) {
 	s := buildServer(t, "testdata/hosts")
-	const restart = `{"restart": [1]}`
+	const restart, setAtLeader = `{"restart": [1]}`, `{"operate": {"command": "set", "node": "leader"}}`
 	for _, row := range []struct {
 		name, program, scenario string
 		code                    int
@@ -61,6 +61,8 @@ func TestServerHosts(t *testing.T) {
 		{"a sync can fail", "syncs", timeline(`{"fail_sync": 1}`), 0, `sync /data/log: input/output error`},
 		{"SIGTERM reaches Notify", "graceful", timeline(`{"stop": 1}`, restart), 0, `stopping, because it was terminated`},
 		{"SIGTERM ends a host by default", "idle", timeline(`{"stop": 1}`, restart), 0, `143`},
+		{"the operator has a host, and a fault can aim at the leader", "operated", timeline(setAtLeader), 1, `n3 is set by 10.0.1.0.*VIOLATION converge`},
+		{"the watched values converge", "operated", "", 0, `\nok\n`},
 		{"an exit has the last words", "exit", "", 1, `no_panic.*exit code 3: its last words`},
 		{"a panic has its place", "panic", "", 1, `no_panic.*it has gone wrong\s+at main.go:\d+`},
 		{"an unknown system call", "system-call", "", 3, `the system call \d+, by syscall.InotifyInit1 at main.go:\d+`},

@@ -37,6 +37,10 @@ var starts = map[string]func(*server.Host){
 }
 
 func main() {
+	if os.Args[1] == "operated" {
+		server.Serve(operatedServer())
+		return
+	}
 	server.Serve(server.Server{
 		System: seaworthy.System{Name: "hosts", NoClients: true},
 		Start: func(h *server.Host) {
