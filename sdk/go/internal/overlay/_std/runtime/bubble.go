@@ -99,9 +99,9 @@ func (b *Bubble) NextTimer() (next int64, ok bool) {
 
 // findFirstAwaited searches the heap of timers from a position downwards. Most timers are left over from time.After.
 func (b *Bubble) findFirstAwaited(position int) {
-	heap := b.group.timers.heap
 	// A timer that was moved is not at its place yet.
-	if position >= len(heap) || heap[position].when >= b.firstAwaited && b.group.timers.minWhenModified.Load() == 0 {
+	heap, moved := b.group.timers.heap, b.group.timers.minWhenModified.Load()
+	if position >= len(heap) || heap[position].when >= b.firstAwaited && (moved == 0 || moved >= b.firstAwaited) {
 		return
 	}
 	if t := heap[position].timer; t.when > 0 && (!t.isChan || t.hchan().recvq.first != nil) {
