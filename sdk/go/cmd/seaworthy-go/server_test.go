@@ -68,6 +68,7 @@ func TestServerHosts(t *testing.T) {
 		{"an unknown system call", "system-call", "", 3, `the system call \d+, by syscall.InotifyInit1 at main.go:\d+`},
 		{"a subprocess", "subprocess", "", 3, `the subprocess git, by exec.\(\*Cmd\).Run at main.go:\d+`},
 		{"a raw socket", "raw-socket", "", 3, `a socket of the family 2 and the type 3, by net.ListenPacket at main.go:\d+`},
+		{"a profile", "profile", "", 3, `a CPU profile, by pprof.StartCPUProfile at main.go:\d+`},
 		{"a stub for cgo", "cgo-stub", "", 3, `UNDECIDED.*cgo, after the message ".*Binary was compiled`},
 	} {
 		t.Run(row.name, func(t *testing.T) {

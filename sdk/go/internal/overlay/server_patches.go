@@ -36,6 +36,9 @@ var serverPatches = []patch{
 	// Go does not promise to run these, and would run them outside of the bubble.
 	prepend("runtime/mfinal.go", "SetFinalizer", "if IsServer { return }"),
 	replace("runtime/mcleanup.go", "arg S) Cleanup {", "arg S) Cleanup { if IsServer { return Cleanup{} };"),
+	// These need a thread that waits for real.
+	prepend("runtime/cpuprof.go", "SetCPUProfileRate", inServer(`if hz > 0 { kernel.Unsupported("a CPU profile") }`)),
+	prepend("runtime/trace.go", "StartTrace", inServer(`kernel.Unsupported("an execution trace")`)),
 	// A loop that only yields must let time pass.
 	prepend("runtime/proc.go", "Gosched", "if CurrentServer() != nil { "+channelPoint+" }"),
 	replace("runtime/proc.go", "//go:nosplit\nfunc Gosched(", "//go:noinline\nfunc Gosched("),

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"os/user"
+	"runtime/pprof"
 	"slices"
 	"syscall"
 	"time"
@@ -29,6 +30,7 @@ var starts = map[string]func(*server.Host){
 	"subprocess":  func(*server.Host) { _ = exec.Command("git", "status").Run() },
 	"raw-socket":  func(*server.Host) { _, _ = net.ListenPacket("ip4:icmp", "0.0.0.0") },
 	"panic":       func(*server.Host) { panic("it has gone wrong") },
+	"profile":     func(*server.Host) { _ = pprof.StartCPUProfile(os.Stdout) },
 	"cgo-stub":    func(*server.Host) { log.Fatal("Binary was compiled with 'CGO_ENABLED=0', this is a stub") },
 	"exit": func(*server.Host) {
 		fmt.Fprint(os.Stderr, "its last words")

@@ -67,6 +67,8 @@ func mappings(p *probe) {
 	p.see("sync and unmap", int(errno), f.Close(), syscall.Munmap(shared), syscall.Munmap(view), syscall.Munmap(private))
 	p.seeFile("a")
 
+	remaps(p)
+
 	reader := must(os.Open("a"))
 	p.see("refused", errorOf(syscall.Mmap(int(reader.Fd()), 0, 8, readWrite, syscall.MAP_SHARED)), errorOf(syscall.Mmap(int(reader.Fd()), 1, 8, syscall.PROT_READ, syscall.MAP_SHARED)))
 	anonymous := must(syscall.Mmap(-1, 0, 1<<20, readWrite, syscall.MAP_PRIVATE|syscall.MAP_ANON))
@@ -74,4 +76,14 @@ func mappings(p *probe) {
 	p.see("anonymous", anonymous[:2])
 	p.see("given back", syscall.Madvise(anonymous, syscall.MADV_DONTNEED), anonymous[:2])
 	p.see("protected", syscall.Mprotect(anonymous, syscall.PROT_NONE), faults(&anonymous[0]), syscall.Munmap(anonymous))
+}
+
+func remaps(p *probe) {
+	const mayMove, size = 1, 1 << 20
+	f := must(os.Create("grown"))
+	check(f.Truncate(size))
+	old, _, _ := syscall.Syscall6(syscall.SYS_MMAP, 0, 8, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED, f.Fd(), 0)
+	moved, register, errno := syscall.Syscall6(syscall.SYS_MREMAP, old, 8, size, mayMove, 0, 0)
+	*(*byte)(unsafe.Add(nil, moved+size-1)) = 'e'
+	p.see("remap", register, int(errno), must(os.ReadFile("grown"))[size-2:])
 }

@@ -20,6 +20,7 @@ type ServerKernel interface {
 	IgnoresSignal(signal uint32) bool
 	AwaitSignal() uint32
 	StartProgram(name string)
+	Unsupported(what string)
 	Exit(code int)
 }
 

@@ -11,7 +11,11 @@ func serverCall(low, high, trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr
 	if result < 0 {
 		return ^uintptr(0), 0, Errno(-result)
 	}
-	return uintptr(result), 0, 0
+	// The second result is a register that Linux leaves as it was. Badger takes it for the new size after mremap.
+	if runtime.GOARCH == "amd64" {
+		return uintptr(result), a3, 0
+	}
+	return uintptr(result), a2, 0
 }
 
 func serverCallNoError(trap, a1, a2, a3 uintptr) (r1, r2 uintptr) {
