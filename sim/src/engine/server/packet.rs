@@ -1,6 +1,5 @@
 //! What travels between two hosts.
 
-use super::streams::EndId;
 use crate::interface::host::HostId;
 use crate::interface::replica::MessageFacts;
 
@@ -29,6 +28,16 @@ pub(crate) enum Payload {
         sender: EndId,
     },
     Datagram(Vec<u8>),
+}
+
+/// The position of one end of a connection. That which has connected has an even one, and its peer the next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct EndId(pub(super) usize);
+
+impl EndId {
+    pub(super) fn peer(self) -> Self {
+        Self(self.0 ^ 1)
+    }
 }
 
 impl Packet {

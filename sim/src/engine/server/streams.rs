@@ -3,7 +3,7 @@
 //! What an end sends stays in its queue until it has arrived. A packet names a range of that queue. The sender is told of a
 //! loss without an acknowledgement, waits as TCP would, and then sends all that is left in one packet.
 
-use super::packet::{Packet, Payload};
+use super::packet::{EndId, Packet, Payload};
 use crate::base::time::{Span, Time};
 use crate::interface::host::{Call, HostEvent, HostId, StreamError};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -24,7 +24,6 @@ const PROBES: u64 = 9;
 /// All connections of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Streams {
-    /// The end that has connected has an even position, and its peer the next one.
     ends: Vec<End>,
     /// The ends that programs have open, by their numbers there.
     open: BTreeMap<(HostId, u64), EndId>,
@@ -32,9 +31,6 @@ pub(crate) struct Streams {
     /// What the caller has to do next, in order.
     pub(crate) outputs: VecDeque<Output>,
 }
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct EndId(usize);
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Output {
@@ -98,12 +94,6 @@ struct Stall {
     retries: u32,
     /// Whether the time of the next repetition is set.
     is_waiting: bool,
-}
-
-impl EndId {
-    fn peer(self) -> Self {
-        Self(self.0 ^ 1)
-    }
 }
 
 impl Streams {

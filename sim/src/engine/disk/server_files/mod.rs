@@ -115,7 +115,7 @@ impl ServerFiles {
             }
             Call::Write { file, offset, data } => {
                 let change = self.changes;
-                let inode = self.to_write(*file, offset.saturating_add(data.len() as u64))?;
+                let inode = self.writable(*file, offset.saturating_add(data.len() as u64))?;
                 inode.cached.content.write(*offset, data, |written, bytes, end| {
                     let number = written.start / SECTOR;
                     inode.dirty.push_back(DirtySector { change, at: now, number, written, bytes, end });
@@ -127,7 +127,7 @@ impl ServerFiles {
                 Ok(())
             }
             Call::Resize { file, size } => {
-                self.to_write(*file, *size)?.cached.content.resize(*size);
+                self.writable(*file, *size)?.cached.content.resize(*size);
                 let entry = Entry { change: self.changes, at: now, file: *file, what: Change::Size(*size) };
                 self.journal.push_back(entry);
                 Ok(())
@@ -223,7 +223,7 @@ impl ServerFiles {
         self.inodes.get_mut(&file).ok_or_else(|| format!("there is no file {file}"))
     }
 
-    fn to_write(&mut self, file: u64, end: u64) -> Result<&mut Inode, String> {
+    fn writable(&mut self, file: u64, end: u64) -> Result<&mut Inode, String> {
         let inode = self.inode(file)?;
         if inode.kind == FileKind::Directory || SIZE_MAX < end {
             return Err(format!("file {file} is a directory, or would have more than 16 TiB"));
