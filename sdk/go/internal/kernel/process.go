@@ -68,6 +68,22 @@ func (k *Kernel) SetSignal(signal uint32, disposition byte) {
 	}
 }
 
+// sigaction lets a server restore the default action of a signal, or ignore it. Only the runtime can have a handler.
+func (k *Kernel) sigaction(a arguments) (int, error) {
+	const defaultHandler, ignoringHandler = 0, 1
+	switch signal, handler := uint32(a.int(0)), at[uintptr](&a, 1); {
+	case handler == nil || a.pointer(2) != nil || ignoringHandler < *handler:
+		k.Unsupported("the handler of a signal")
+	case signal == 0 || signalCount <= signal:
+		return 0, syscall.EINVAL
+	case *handler == defaultHandler:
+		k.SetSignal(signal, 0)
+	default:
+		k.SetSignal(signal, signalIgnored)
+	}
+	return 0, nil
+}
+
 // IgnoresSignal replaces signal.Ignored.
 func (k *Kernel) IgnoresSignal(signal uint32) bool {
 	return signal < signalCount && k.dispositions[signal] == signalIgnored

@@ -118,6 +118,7 @@ var handlers = [...]handler{
 	syscall.SYS_SCHED_YIELD:   point(ignore),
 	syscall.SYS_UMASK:         (*Kernel).setUmask,
 	syscall.SYS_KILL:          (*Kernel).kill,
+	syscall.SYS_RT_SIGACTION:  (*Kernel).sigaction,
 	syscall.SYS_EXIT_GROUP:    (*Kernel).exitGroup,
 	syscall.SYS_UNAME:         (*Kernel).uname,
 	syscall.SYS_SYSINFO:       (*Kernel).sysinfo,

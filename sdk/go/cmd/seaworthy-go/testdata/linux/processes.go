@@ -8,6 +8,7 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+	"unsafe"
 )
 
 func pipes(p *probe) {
@@ -38,4 +39,7 @@ func signals(p *probe) {
 	signal.Stop(received)
 	signal.Ignore(syscall.SIGHUP)
 	p.see("ignore", signal.Ignored(syscall.SIGHUP), signal.Ignored(syscall.SIGTERM), syscall.Kill(os.Getpid(), syscall.SIGHUP))
+	ignoring := [4]uintptr{1}
+	_, _, errno := syscall.RawSyscall6(syscall.SYS_RT_SIGACTION, uintptr(syscall.SIGINT), uintptr(unsafe.Pointer(&ignoring)), 0, 8, 0, 0)
+	p.see("ignore by a system call", errno == 0, syscall.Kill(os.Getpid(), syscall.SIGINT))
 }
