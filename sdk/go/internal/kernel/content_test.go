@@ -13,7 +13,9 @@ func TestASparseFileReadsLikeASlice(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var sparse content
 	var plain []byte
-	resize := func(size int) { plain = append(plain[:min(size, len(plain))], make([]byte, max(0, size-len(plain)))...) }
+	resize := func(size int) {
+		plain = append(plain[:min(size, len(plain))], make([]byte, max(0, size-len(plain)))...)
+	}
 	for step := range 2000 {
 		offset := random.IntN(12) * random.IntN(2*blockSize+1)
 		switch data := bytes.Repeat([]byte{byte(step % 3)}, 1+random.IntN(2*blockSize)); random.IntN(4) {
