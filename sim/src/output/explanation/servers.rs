@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most lines of each kind. The last ones before the failure are shown.
 const OPERATIONS_MAX: usize = 6;
 const FAULTS_MAX: usize = 24;
-const NOTES_MAX: usize = 8;
+const NOTES_MAX: usize = 10;
 const LEADERS_MAX: usize = 3;
 const PRINTS_PER_NODE: usize = 6;
 
@@ -41,7 +41,7 @@ pub(super) fn explain(explanation: Explanation, recording: &Recording, subjects:
     story.add_operations(recording, subjects);
     story.add_disagreement(recording);
     story.last(trace.len(), FAULTS_MAX, &is_fault);
-    story.last(trace.len(), NOTES_MAX, &|line| line.is_logged());
+    story.add_notes();
     story.last(trace.len(), LEADERS_MAX, &|line| {
         matches!(line.record, Some(Record::Became { role: Role::Leader, .. }))
     });
@@ -102,6 +102,16 @@ impl Story<'_> {
             let line = self.trace.iter().position(|line| line.step == statement.step && line.text == text);
             self.chosen.extend(line.map(|line| (line, true)));
             self.nodes.insert(statement.node);
+        }
+    }
+
+    /// The last notes, such as stalls, and those before the last crash of a node that the failure is about: a stall does its harm
+    /// if the node never goes on from there.
+    fn add_notes(&mut self) {
+        self.last(self.trace.len(), NOTES_MAX / 2, &TraceLine::is_logged);
+        for node in self.nodes.clone() {
+            let crash = self.trace.iter().rposition(|line| matches!(line.record, Some(Record::Crashed { node: at, .. }) if at == node));
+            self.last(crash.unwrap_or(self.trace.len()), NOTES_MAX, &|line| line.node == Some(node) && line.is_logged());
         }
     }
 

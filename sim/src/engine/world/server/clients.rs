@@ -22,8 +22,8 @@ pub(super) struct ClientHost<R: Replica> {
     replica: Option<R>,
     pub(super) inbox: Vec<HostEvent>,
     timer: Timer,
-    /// The node that it was last told to ask. Its facts and its lines of the trace count for that node.
-    asked: NodeId,
+    /// The node that it has last heard from, or was told to ask. Its facts and its lines of the trace count for that node.
+    pub(super) peer: NodeId,
     /// The requests without a reply, each with the node that is asked.
     requests: BTreeMap<Token, (NodeId, PendingRequest)>,
 }
@@ -62,13 +62,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Notes the node that a host asks, and starts the host if this is its first use.
-    fn aim_client_host(&mut self, host: HostId, asked: NodeId) -> Result<(), Stop> {
+    fn aim_client_host(&mut self, host: HostId, peer: NodeId) -> Result<(), Stop> {
         if let Some(known) = self.servers().clients.get_mut(&host) {
-            known.asked = asked;
+            known.peer = peer;
             return Ok(());
         }
         let (inbox, timer, requests) = (Vec::new(), Timer::default(), BTreeMap::new());
-        self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, asked, requests });
+        self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
         let design = self.servers().design.clone();
         let start = Machine::new(&design).start(host, &design, self.options.record);
         let seed = self.random.word(Stream::ClientLink(host.client().expect("it is no node"))) ^ host.0 << 32;
@@ -123,19 +123,19 @@ impl<R: Replica> World<'_, R> {
         let now = self.observers.now;
         let servers = self.servers.as_mut().expect("the system is a server");
         let client = servers.clients.get_mut(&host).expect("it has been used");
-        let (asked, points) = (client.asked, &mut self.effects.fault_points);
+        let (peer, points) = (client.peer, &mut self.effects.fault_points);
         // No fault point fires here, and no question counts for a node.
         let has_ended = std::mem::replace(&mut points.ended, true);
         points.node = NodeId::new(HostId::OPERATOR.0);
         step(&mut client.replica, Instant(now.0), &mut self.effects);
-        (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, asked);
+        (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, peer);
         // Its notes are about single operations, and must not hide those of the nodes.
         let notes = self.effects.logged.drain(..).map(|line| Call::Print { line });
         let calls = Vec::from_iter(notes.chain(self.effects.calls.drain(..)));
         self.observe_marks_and_firings();
-        self.observe_diagnostics(position(asked))?;
-        self.take_stated_facts(position(asked))?;
-        self.carry_out(host, asked, calls)?;
+        self.observe_diagnostics(position(peer))?;
+        self.take_stated_facts(position(peer))?;
+        self.carry_out(host, peer, calls)?;
         for (token, result) in std::mem::take(&mut self.effects.replies) {
             let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };
             if request.is_write && result.is_ok() {

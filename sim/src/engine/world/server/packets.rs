@@ -119,6 +119,9 @@ impl<R: Replica> World<'_, R> {
             }
         }
         self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), "");
+        if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
+            client.peer = node;
+        }
         if let Payload::Datagram(data) = packet.payload {
             self.tell(to, HostEvent::Datagram { port, from, from_port, data });
             return Ok(());

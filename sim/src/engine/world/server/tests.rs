@@ -179,6 +179,16 @@ fn a_client_that_is_cut_off_gets_no_answer_while_the_other_does() {
 }
 
 #[test]
+fn what_a_client_says_of_a_late_answer_counts_for_the_node_that_gave_it() {
+    let (_, recording) = with_timeline("", &[("500ms", r#"{"pause": 1}"#), ("1500ms", r#"{"resume": 1}"#)], 1);
+    let answers = recording.trace.windows(2).filter(|pair| pair[0].text.contains("Data to c") && pair[1].text.ends_with("an answer"));
+    assert!(20 < answers.clone().count());
+    for pair in answers {
+        assert_eq!(pair[0].node, pair[1].node, "{}", pair[1]);
+    }
+}
+
+#[test]
 fn damage_names_the_file() {
     let (_, recording) = with_timeline("", &[("1s", r#"{"corrupt_disk": 1}"#)], 1);
     let damage = recording.trace.iter().find(|line| line.text.contains("damaged")).expect("the log has data");

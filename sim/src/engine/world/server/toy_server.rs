@@ -172,6 +172,7 @@ impl ToyServer {
                 return effects.call(Call::Send { stream, data: self.requests[&stream].1.clone() });
             }
             HostEvent::Received { stream, data } => {
+                effects.log("an answer");
                 (stream, Ok(Outcome::Answer(Answer::decode(&data).expect("an answer is one packet").0)))
             }
             HostEvent::Failed { stream, error: crate::host::StreamError::Refused } => {
