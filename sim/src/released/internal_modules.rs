@@ -79,7 +79,7 @@ pub mod fuzzing {
     pub type Target = FuzzTarget;
 
     /// The scenario that the input of the target `schedule` describes, and the rest of the input.
-    pub fn read_schedule(bytes: &[u8]) -> (crate::scenario::Scenario, &[u8]) {
+    pub fn read_schedule(bytes: &[u8]) -> (crate::scenarios::model::frozen::Scenario, &[u8]) {
         let (scenario, rest) = crate::frontend::fuzz::built_in_targets::read_schedule(bytes);
         (scenario.frozen(), rest)
     }

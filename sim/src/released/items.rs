@@ -11,7 +11,7 @@ pub(crate) mod observation {
 
 pub(crate) mod fault {
     use crate::base::fault::frozen::{FAULT_KINDS, FaultKind};
-    use crate::scenario::Scenario;
+    use crate::scenarios::model::frozen::Scenario;
     use std::collections::BTreeSet;
 
     #[deprecated = "use `FAULT_KINDS`"]
@@ -25,7 +25,7 @@ pub(crate) mod fault {
 
 pub(crate) mod swarm {
     #[deprecated = "use `generate`"]
-    pub fn draw(seed: u64) -> crate::scenario::Scenario {
+    pub fn draw(seed: u64) -> crate::scenarios::model::frozen::Scenario {
         crate::swarm::generate(seed)
     }
 }
@@ -34,7 +34,7 @@ pub(crate) mod run {
     use crate::randomness::Randomness;
     use crate::replica::Replica;
     use crate::run::{Recording, RunReport, Simulator};
-    use crate::scenario::Scenario;
+    use crate::scenarios::model::frozen::Scenario;
     use crate::specification::TestedApplication;
     use crate::world::{Options, World};
 

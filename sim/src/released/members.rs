@@ -16,7 +16,7 @@ use crate::randomness::{Randomness, Stream};
 use crate::replica::{MessageFacts, Replica};
 use crate::report::RunReport;
 use crate::scenario::model::{Action, Predicate, ReadModeName, Scenario, Verdict};
-use crate::scenario::scalar::Target;
+use crate::scenarios::scalar::Target;
 use crate::sweep::{Failure, Summary, UndecidedRun};
 use crate::time::Time;
 use crate::trace::{Record, Recording};

@@ -1,7 +1,7 @@
 //! The public form of the generators: their scenarios for a Raft with all features.
 
 use crate::base::capabilities::Capabilities;
-use crate::scenario::Scenario;
+use crate::scenarios::model::frozen::Scenario;
 use crate::search::generators::language::claim;
 use crate::search::generators::{GENERATORS, Generator, SWARM};
 
@@ -48,7 +48,7 @@ pub fn describe(scenario: &Scenario) -> String {
 
 /// Small scenarios in which messages arrive in any order.
 pub mod random_message_order {
-    use crate::scenario::Scenario;
+    use crate::scenarios::model::frozen::Scenario;
     use crate::search::generators::MESSAGE_ORDERS;
 
     /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
@@ -62,7 +62,7 @@ pub mod random_message_order {
 
 /// Small scenarios with faults while a node catches up or the leader changes.
 pub mod transitions {
-    use crate::scenario::Scenario;
+    use crate::scenarios::model::frozen::Scenario;
     use crate::search::generators::TRANSITIONS;
 
     /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
