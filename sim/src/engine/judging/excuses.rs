@@ -20,6 +20,7 @@ impl<R: Replica> Judge<R> {
             let result = match row.property {
                 property if declaration.unchecked.contains(property) => Err(Excuse::SwitchedOff),
                 _ if row.judges_answers && !has_answer => Err(Excuse::NoAnswer),
+                Property::NoPanic if self.has_excused_exit => Err(Excuse::DiskFault),
                 property if row.is_eventual || property == Property::Liveness => recovery,
                 property => checkers.was_judged(property)?,
             };

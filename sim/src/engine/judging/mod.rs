@@ -63,6 +63,8 @@ pub(crate) struct Judge<R: Replica> {
     last_completions: SortedMap<ClientId, Completion<Answer<R>>>,
     /// Whether a client has begun an operation.
     was_asked: bool,
+    /// Whether a fault of its disk has excused the exit of a server.
+    pub(crate) has_excused_exit: bool,
     text: TextForm<R::Application>,
     /// The declaration that would allow the last violation of a checker, and the rule of that violation.
     advice: Option<(&'static PropertyRule, &'static str)>,
@@ -95,6 +97,7 @@ impl<R: Replica> Judge<R> {
             scenario_use: ScenarioUse::new(scenario, specification.has_store_commands),
             last_completions: SortedMap::new(),
             was_asked: false,
+            has_excused_exit: false,
             text: specification.text.clone(),
             advice: None,
             timeouts: vec![RepeatedTimeouts::default(); nodes],

@@ -110,8 +110,12 @@ impl Story<'_> {
     fn add_notes(&mut self) {
         self.last(self.trace.len(), NOTES_MAX / 2, &TraceLine::is_logged);
         for node in self.nodes.clone() {
-            let crash = self.trace.iter().rposition(|line| matches!(line.record, Some(Record::Crashed { node: at, .. }) if at == node));
-            self.last(crash.unwrap_or(self.trace.len()), NOTES_MAX, &|line| line.node == Some(node) && line.is_logged());
+            let crash = self.trace.iter().rposition(
+                |line| matches!(line.record, Some(Record::Crashed { node: at, .. }) if at == node),
+            );
+            self.last(crash.unwrap_or(self.trace.len()), NOTES_MAX, &|line| {
+                line.node == Some(node) && line.is_logged()
+            });
         }
     }
 

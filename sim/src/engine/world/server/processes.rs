@@ -116,22 +116,18 @@ impl<R: Replica> World<'_, R> {
 
     /// A program has ended by itself, for the reason in `text`.
     pub(super) fn on_exit(&mut self, host: HostId, text: String) -> Result<(), Stop> {
-        let excuse = host.node().map(position).and_then(|node| {
-            let machine = self.machine(node);
-            let Process { is_stopping, disk_fault, .. } = machine.process;
-            let excuse = match disk_fault {
-                _ if is_stopping => "after SIGTERM".to_owned(),
-                Some(fault) => format!("after a fault ({fault})"),
-                None if machine.is_damaged => "on its damaged disk".to_owned(),
-                None => return None,
-            };
-            Some((node, excuse, !is_stopping && disk_fault.is_none()))
-        });
-        let Some((node, excuse, refuses_disk)) = excuse else {
-            let violation = Violation::new(Property::NoPanic, format!("{host} has ended: {text}"));
-            return Err(Violation { node: host.node(), ..violation }.into());
+        let violation = Violation::new(Property::NoPanic, format!("{host} has ended: {text}"));
+        let Some(id) = host.node() else { return Err(violation.into()) };
+        let node = position(id);
+        let Machine { is_damaged, process: Process { is_stopping, disk_fault, .. }, .. } =
+            *self.machine(node);
+        let (excuse, refuses_disk) = match disk_fault {
+            _ if is_stopping => ("after SIGTERM".to_owned(), false),
+            Some(fault) => (format!("after a fault ({fault})"), false),
+            None if is_damaged => ("on its damaged disk".to_owned(), true),
+            None => return Err(Violation { node: Some(id), ..violation }.into()),
         };
-        let id = self.hosts[node].id;
+        self.observers.judge.has_excused_exit |= !is_stopping;
         self.end_process(node, &format!("it ends {excuse}: {}", text.lines().next().unwrap_or_default()))?;
         if refuses_disk {
             self.counts.fault(FaultKind::RefusedDisk);

@@ -133,6 +133,7 @@ fn an_exit_needs_a_signal_or_a_fault_of_the_disk() {
     ] {
         let (report, recording) = with_timeline("", &[("1s", action)], 1);
         assert!(has_line(&recording, line), "{action}");
+        assert_eq!(report.reached.not_judged.excuses.contains_key("no_panic"), action.contains("fail_sync"));
         assert_eq!(report.verdict, Verdict::Ok, "{}", headline(&report).1);
     }
 }
@@ -180,8 +181,12 @@ fn a_client_that_is_cut_off_gets_no_answer_while_the_other_does() {
 
 #[test]
 fn what_a_client_says_of_a_late_answer_counts_for_the_node_that_gave_it() {
-    let (_, recording) = with_timeline("", &[("500ms", r#"{"pause": 1}"#), ("1500ms", r#"{"resume": 1}"#)], 1);
-    let answers = recording.trace.windows(2).filter(|pair| pair[0].text.contains("Data to c") && pair[1].text.ends_with("an answer"));
+    let (_, recording) =
+        with_timeline("", &[("500ms", r#"{"pause": 1}"#), ("1500ms", r#"{"resume": 1}"#)], 1);
+    let answers = recording
+        .trace
+        .windows(2)
+        .filter(|pair| pair[0].text.contains("Data to c") && pair[1].text.ends_with("an answer"));
     assert!(20 < answers.clone().count());
     for pair in answers {
         assert_eq!(pair[0].node, pair[1].node, "{}", pair[1]);
