@@ -97,6 +97,30 @@ func TestAServerThatNeedsCgoIsToldWhere(t *testing.T) {
 	tool(t, folder, "build").expect(2, "unsupported: cgo, which the package example.com/server/fast uses in fast.go")
 }
 
+func TestCgoIsBlamedOnlyForWhatItLacks(t *testing.T) {
+	for _, row := range []struct {
+		name, main, portable string
+		isBlamed             bool
+	}{
+		{"a missing import", `import _ "absent"; func main() { fast.Run() }`, "func Run() {}", false},
+		{"a typo", "func main() { fast.Run(); typo() }", "func Run() {}", false},
+		{"a function that the importer lacks", "func main() { fast.Run() }", "", true},
+		{"a function that the package lacks", "func main() { fast.Run() }", "func Run() { inC() }", true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			result := tool(t, folderWith(t, map[string]string{
+				"go.mod":           "module example.com/server\ngo 1.25\n",
+				"main.go":          "package main\nimport \"example.com/server/fast\"\n" + row.main,
+				"fast/fast.go":     "package fast\nimport \"C\"\nfunc Run() {}\nfunc inC() {}\n",
+				"fast/portable.go": "//go:build !cgo\n\npackage fast\n" + row.portable,
+			}), "build").expect(2, "failed")
+			if strings.Contains(result.output, "unsupported: cgo") != row.isBlamed {
+				t.Errorf("cgo should be blamed: %v\n%s", row.isBlamed, result.output)
+			}
+		})
+	}
+}
+
 func TestTheStarterOfAServerLosesAWriteUntilItSyncs(t *testing.T) {
 	files := map[string]string{
 		"go.mod": "module example.com/server\ngo 1.25\nrequire seaworthy/go v0.0.0\nreplace seaworthy/go => " + absolute(t, "../..") + "\n",
