@@ -81,6 +81,8 @@ func outcome(op Operation, guarantee seaworthy.Guarantee, answer any, err error)
 		return `"unknown":true`
 	case isRead && guarantee == seaworthy.Linearizability:
 		answer = registerValue(answer)
+	case op.Type == "write" && guarantee == seaworthy.Linearizability:
+		answer = "ok" // An empty one would look like none in a report.
 	}
 	text, err := json.Marshal(answer)
 	if err != nil {

@@ -28,6 +28,7 @@ func TestAResultOfPerformBecomesOneOfThreeOutcomes(t *testing.T) {
 		{"read", "07", nil, `"answer":"07"`},
 		{"read", nil, io.EOF, `"refused":true`},
 		{"cas", false, nil, `"answer":false`},
+		{"write", "", nil, `"answer":"ok"`},
 		{"write", "ok", io.EOF, `"unknown":true`},
 		{"write", nil, Refused(io.EOF), `"refused":true`},
 	} {
