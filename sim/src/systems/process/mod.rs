@@ -6,7 +6,7 @@
 //!
 //! let simulator = ProcessSystem::start("node raft.js", TIMEOUT)?.simulator();
 //! let scenario = seaworthy_sim::scenario::Scenario::named("calm", "A leader is elected.");
-//! assert_eq!(simulator.simulate(&scenario, 7).violation, None);
+//! assert_eq!(simulator.run(&scenario, 7).violation, None);
 //! # Ok::<(), seaworthy_sim::process::StartError>(())
 //! ```
 //!
