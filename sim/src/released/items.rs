@@ -26,14 +26,16 @@ pub(crate) mod fault {
 pub(crate) mod swarm {
     #[deprecated = "use `generate`"]
     pub fn draw(seed: u64) -> crate::scenarios::model::frozen::Scenario {
-        crate::swarm::generate(seed)
+        crate::released::swarm::generate(seed)
     }
 }
 
 pub(crate) mod run {
+    use crate::engine::report::RunReport;
+    use crate::engine::run::Simulator;
+    use crate::engine::trace::Recording;
     use crate::randomness::Randomness;
     use crate::replica::Replica;
-    use crate::run::{Recording, RunReport, Simulator};
     use crate::scenarios::model::frozen::Scenario;
     use crate::specification::TestedApplication;
     use crate::world::{Options, World};
@@ -43,7 +45,7 @@ pub(crate) mod run {
     #[deprecated = "use `report::FoundViolation`"]
     pub type Found = crate::engine::report::FoundViolation;
     #[deprecated = "use `trace::AppliedAction`"]
-    pub type Deed = crate::trace::AppliedAction;
+    pub type Deed = crate::engine::trace::frozen::AppliedAction;
 
     #[deprecated = "use `Simulator::run_with`"]
     #[inline]
@@ -80,8 +82,9 @@ pub(crate) mod report {
 }
 
 pub(crate) mod sweep {
-    use crate::scenario::{Bundled, SystemDescription, bundled};
-    use crate::sweep::{Batch, Outcome, Runner, Seeds, Source, SourceError, run_seed};
+    use crate::released::sweep::{Batch, Runner, Source, run_seed};
+    use crate::scenarios::{Bundled, SystemDescription, bundled};
+    use crate::search::sweep::{Outcome, Seeds, SourceError};
 
     pub use crate::search::sweep::{
         FailureCause as Cause, catch_panic as caught, replay_command as replay_by_seed,
@@ -115,5 +118,5 @@ pub(crate) mod artifact {
 
 pub(crate) mod shrink {
     #[deprecated = "use `ShrunkScenario`"]
-    pub type Shrunk = crate::shrink::ShrunkScenario;
+    pub type Shrunk = crate::released::failures::shrink::ShrunkScenario;
 }

@@ -1,5 +1,6 @@
 //! The released functions that run a scenario, or a part of its world.
 
+use crate::base::fault::frozen::FaultKind;
 use crate::engine::disk::DiskFailure;
 use crate::engine::nemesis::Nemeses;
 use crate::engine::nemesis::target::ClusterStatus;
@@ -8,7 +9,6 @@ use crate::engine::report::RunReport;
 use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::engine::world::{Options, World};
-use crate::fault::FaultKind;
 use crate::injected_bug_search::BugSearch;
 use crate::protocol_coverage::Coverage;
 use crate::randomness::Randomness;

@@ -1,6 +1,6 @@
 //! The released `Scenario`, and the functions that read one.
 
-use crate::fault::FaultKind;
+use crate::base::fault::frozen::FaultKind;
 use crate::scenarios::model;
 use crate::scenarios::model::frozen::{Action, Scenario};
 use crate::scenarios::scalar::Target;

@@ -97,3 +97,34 @@ pub(crate) struct Nemesis {
     #[serde(rename = "for")]
     pub(crate) duration: Distribution,
 }
+
+/// The released forms, with the released actions and faults.
+pub(super) mod frozen {
+    use super::super::actions::frozen::Action;
+    use super::{Deserialize, Distribution, JsonSchema, Serialize, Span};
+    use crate::base::fault::frozen::Fault;
+
+    /// An action at a fixed time.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct TimelineEvent {
+        /// The time since the start of the run.
+        pub at: Span,
+        /// What happens at this time.
+        #[serde(rename = "do")]
+        pub action: Action,
+    }
+
+    /// A fault that happens repeatedly at random times.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct Nemesis {
+        /// The kind of fault.
+        pub fault: Fault,
+        /// The time between the end of one fault and the start of the next.
+        pub every: Distribution,
+        /// How long one fault lasts.
+        #[serde(rename = "for")]
+        pub duration: Distribution,
+    }
+}

@@ -1,37 +1,9 @@
 //! The released forms of the types that grow, and the conversions. A layer names them only where a released signature has one.
 
 pub use super::actions::frozen::Action;
+pub use super::actions_and_faults::frozen::{Nemesis, TimelineEvent};
 pub use super::scenario::frozen::Scenario;
 pub use crate::base::fault::frozen::Fault;
-
-use super::Distribution;
-use crate::base::time::Span;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
-/// An action at a fixed time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct TimelineEvent {
-    /// The time since the start of the run.
-    pub at: Span,
-    /// What happens at this time.
-    #[serde(rename = "do")]
-    pub action: Action,
-}
-
-/// A fault that happens repeatedly at random times.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Nemesis {
-    /// The kind of fault.
-    pub fault: Fault,
-    /// The time between the end of one fault and the start of the next.
-    pub every: Distribution,
-    /// How long one fault lasts.
-    #[serde(rename = "for")]
-    pub duration: Distribution,
-}
 
 /// A scenario of this type with the given fields, and a copy of all that have the same type in both forms.
 macro_rules! copy {

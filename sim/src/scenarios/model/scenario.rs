@@ -17,7 +17,7 @@ macro_rules! scenario {
         scenario!(pub(crate), $($(#[$about])* $field: $type,)* $($added)*);
 
         pub(super) mod frozen {
-            use super::super::frozen::{Nemesis, TimelineEvent};
+            use super::super::actions_and_faults::frozen::{Nemesis, TimelineEvent};
             use super::*;
 
             scenario!(pub, $($(#[$about])* $field: $type,)*);
