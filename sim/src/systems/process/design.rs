@@ -2,6 +2,7 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::design::Design;
+use crate::base::server_design::ServerDesign;
 use serde::Deserialize;
 use std::time::Duration;
 
@@ -39,6 +40,29 @@ struct TimeoutsJson {
     heartbeat_interval: u64,
     election_timeout_min: u64,
     election_timeout_max: u64,
+}
+
+/// The field `server`. `docs/server-protocol.md` specifies it.
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object, as in {\"operator_commands\":[\"compact\"]}")]
+pub(super) struct ServerJson {
+    operator_commands: Option<Vec<String>>,
+    disk_size: Option<u64>,
+    posix_names: Option<bool>,
+    /// The shell command for the process of a start.
+    pub(super) command: Option<String>,
+}
+
+impl ServerJson {
+    pub(super) fn design(&self) -> ServerDesign {
+        let defaults = ServerDesign::new();
+        ServerDesign {
+            operator_commands: self.operator_commands.clone().unwrap_or_default(),
+            disk_size: self.disk_size.unwrap_or(defaults.disk_size),
+            posix_names: self.posix_names.unwrap_or(false),
+            ..defaults
+        }
+    }
 }
 
 impl From<DesignJson> for Design {

@@ -1,7 +1,6 @@
 //! What a process declares in its first output.
 
-use super::any_system::ServerJson;
-use super::design::DesignJson;
+use super::design::{DesignJson, ServerJson};
 use super::line::parse;
 use super::own_properties::PropertyJson;
 use super::promises::Promises;
@@ -112,7 +111,7 @@ impl Hello {
                 return Err("a `server` needs a `guarantee`, or else `\"clients\":false`".into());
             }
             let ruled_out = hello.unsupported_faults.iter().map(|kind| kind.name());
-            hello.design.server = Some(ruled_out.fold(server.design()?, ServerDesign::without_fault));
+            hello.design.server = Some(ruled_out.fold(server.design(), ServerDesign::without_fault));
         }
         for (feature, same) in
             [(Feature::PreVote, ProcessFeature::PreVote), (Feature::CheckQuorum, ProcessFeature::CheckQuorum)]
@@ -154,6 +153,10 @@ impl Hello {
             ))
         } else if !are_names(&Vec::from_iter(self.properties.iter().map(|own| own.name.clone()))) {
             Err(format!("`properties` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
+        } else if self.design.server.as_ref().is_some_and(|server| !are_names(&server.operator_commands)) {
+            Err(format!(
+                "`operator_commands` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"
+            ))
         } else if !(1..=MAX_NODES).contains(&self.min_voters()) {
             Err(format!("`min_voters` must be from 1 to {MAX_NODES}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {

@@ -1,6 +1,6 @@
 //! The line with which a node of such a process answers an input.
 
-use super::server::ExitJson;
+use super::exit::ExitJson;
 use crate::base::property::Violation;
 use crate::base::short_text::printable;
 use crate::interface::host::Call;

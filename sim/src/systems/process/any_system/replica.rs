@@ -1,7 +1,7 @@
 //! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
 
+use super::exit::last_call;
 use super::output::{Message, NodeOutput, Record, Reply};
-use super::server::last_call;
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};

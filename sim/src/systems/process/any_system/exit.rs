@@ -1,0 +1,34 @@
+//! The fields of an output with which the process of a server ends.
+
+use crate::base::short_text::printable;
+use crate::interface::host::Call;
+use crate::systems::process::line::message_and_stack;
+use crate::systems::process::shared_fields::or_default;
+use serde::Deserialize;
+
+/// The field `exit` of an output.
+#[derive(Debug, Deserialize)]
+#[serde(expecting = "an object, as in {\"code\":1,\"text\":\"its last lines\"}")]
+pub(super) struct ExitJson {
+    code: i64,
+    #[serde(default, deserialize_with = "or_default")]
+    text: String,
+}
+
+/// The call that ends the process, if an output has one of these fields.
+pub(super) fn last_call(
+    unsupported: Option<String>,
+    error: Option<String>,
+    exit: Option<ExitJson>,
+) -> Option<Call> {
+    let exit_text = |ExitJson { code, text }| {
+        // The cause is in the last line.
+        let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
+        let cause = if last.is_empty() { String::new() } else { format!(": {last}") };
+        let earlier =
+            if earlier.is_empty() { String::new() } else { format!("\nits lines before that:\n{earlier}") };
+        format!("exit code {code}{cause}{earlier}")
+    };
+    let unsupported = unsupported.map(|text| Call::Unsupported { text: printable(&text, 1_000) });
+    unsupported.or_else(|| Some(Call::Exit { text: message_and_stack(&error.or(exit.map(exit_text))?) }))
+}
