@@ -86,9 +86,9 @@ impl<R: Replica> World<'_, R> {
                 self.observers.judge.operations.on_sent(client, &request);
                 self.observers.note_detail(|| Detail::RequestSent(client, token));
                 // The client of a server sends its request itself, from its own host.
-                let arrival = match self.servers {
-                    Some(_) => Some(now),
-                    None => self.network.route_client(now, client.0, self.random),
+                let arrival = match self.servers.is_some() {
+                    true => Some(now),
+                    false => self.network.route_client(now, client.0, self.random),
                 };
                 match arrival {
                     Some(arrival) => {

@@ -96,7 +96,7 @@ impl<R: Replica> World<'_, R> {
                 changes: Vec::new(),
                 writes: vec![0; self.hosts.len()],
                 disks: vec![R::DurableState::default(); self.hosts.len()],
-                shows_disks: self.observers.trace.has_own_words() && self.servers.is_none(),
+                shows_disks: self.observers.trace.has_own_words() && !self.servers.is_some(),
             });
         }
     }

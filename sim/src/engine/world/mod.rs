@@ -66,7 +66,7 @@ use operator_requests_after_faults::RecoveryCheck;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{LogIndex, NodeId};
-use server::Servers;
+use server::ServersIfAny;
 use setup::{config, host};
 use std::any::Any;
 use std::borrow::Cow;
@@ -101,8 +101,7 @@ pub struct World<'a, R: Replica> {
     options: Options,
     queue: Agenda<R>,
     hosts: Vec<Host<R>>,
-    /// `None` unless the system has sockets and files.
-    servers: Option<Box<Servers<R>>>,
+    servers: ServersIfAny<R>,
     network: Network,
     clients: Clients<R::Application>,
     nemeses: Nemeses,
@@ -188,7 +187,7 @@ impl<'a, R: Replica> World<'a, R> {
             random,
             options,
             queue: Agenda::new(),
-            servers: declaration.server.as_ref().map(|design| Servers::new(design, nodes.len())),
+            servers: ServersIfAny::new(declaration.server.as_ref(), nodes.len()),
             hosts: nodes.iter().map(|node| host(scenario, *node, &membership, bugs)).collect(),
             network: Network::of(scenario),
             clients: Clients::new(scenario, (specification.commands)(scenario))

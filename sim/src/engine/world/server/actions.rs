@@ -17,6 +17,7 @@ impl<R: Replica> World<'_, R> {
         owner: Owner,
         action: &Action,
     ) -> Result<(), Stop> {
+        assert!(self.servers.is_some(), "validation allows these actions only for a server");
         let targets = match action {
             Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
             Action::Stop(target)
@@ -65,7 +66,7 @@ impl<R: Replica> World<'_, R> {
     /// Arms a fault of the disk, or fills or frees it. Returns false for any other action, and if the system is no server.
     pub(in crate::engine::world) fn apply_file_action(&mut self, id: NodeId, action: &Action) -> bool {
         let (node, is_up) = (position(id), self.is_up(id));
-        let Some(servers) = &mut self.servers else { return false };
+        let Some(servers) = self.servers.as_mut() else { return false };
         let machine = &mut servers.machines[node];
         match *action {
             Action::CrashAt { point, .. } => {
@@ -97,7 +98,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.
     pub(in crate::engine::world) fn heal_clients(&mut self, owner: Owner) -> u64 {
-        let Some(servers) = &mut self.servers else { return 0 };
+        let Some(servers) = self.servers.as_mut() else { return 0 };
         servers.client_cuts.extract_if(.., |cut| owner == Owner::Timeline || cut.0 == owner).count() as u64
     }
 }

@@ -76,7 +76,7 @@ impl<R: Replica> World<'_, R> {
     /// No sync in progress takes longer than the next one may.
     pub(in crate::engine::world) fn shorten_syncs(&mut self, node: usize) {
         let latest = self.observers.now + self.hosts[node].disk.sync.longest();
-        let Some(servers) = &mut self.servers else { return };
+        let Some(servers) = self.servers.as_mut() else { return };
         for sync in servers.machines[node].process.syncs.iter_mut().filter(|sync| latest < sync.due) {
             sync.due = latest;
             self.queue.schedule_for_server(latest, ServerEvent::SyncDue(node));

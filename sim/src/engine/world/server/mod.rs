@@ -47,9 +47,15 @@ pub(super) struct Servers<R: Replica> {
     pub(super) unsupported: Option<String>,
 }
 
-impl<R: Replica> Servers<R> {
-    pub(super) fn new(design: &ServerDesign, nodes: usize) -> Box<Self> {
-        Box::new(Self {
+/// The hosts, if the system is a server. A Raft is none, so its world is compiled without their code.
+pub(super) struct ServersIfAny<R: Replica>(Option<Box<Servers<R>>>);
+
+impl<R: Replica> ServersIfAny<R> {
+    const IS_RAFT: bool = R::CAPABILITIES.shows_raft_state();
+
+    pub(super) fn new(design: Option<&ServerDesign>, nodes: usize) -> Self {
+        let Some(design) = design.filter(|_| !Self::IS_RAFT) else { return Self(None) };
+        Self(Some(Box::new(Servers {
             design: design.clone(),
             machines: (0..nodes).map(|_| Machine::new(design)).collect(),
             clients: BTreeMap::new(),
@@ -57,7 +63,22 @@ impl<R: Replica> Servers<R> {
             client_cuts: Vec::new(),
             clogged: Vec::new(),
             unsupported: None,
-        })
+        })))
+    }
+
+    #[inline(always)]
+    pub(super) fn is_some(&self) -> bool {
+        !Self::IS_RAFT && self.0.is_some()
+    }
+
+    #[inline(always)]
+    fn as_ref(&self) -> Option<&Servers<R>> {
+        if Self::IS_RAFT { None } else { self.0.as_deref() }
+    }
+
+    #[inline(always)]
+    pub(super) fn as_mut(&mut self) -> Option<&mut Servers<R>> {
+        if Self::IS_RAFT { None } else { self.0.as_deref_mut() }
     }
 }
 
@@ -79,6 +100,7 @@ impl<R: Replica> World<'_, R> {
 
     #[inline(never)]
     pub(super) fn handle_server_event(&mut self, event: ServerEvent) -> Result<(), Stop> {
+        assert!(self.servers.is_some(), "only a server has such events");
         match event {
             ServerEvent::Arrival(packet) => self.receive_packet(packet),
             ServerEvent::Alarm(alarm) => self.wake_stream(alarm),

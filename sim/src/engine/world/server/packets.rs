@@ -160,7 +160,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Lets the packets arrive that were held back. Those of links that are still clogged are held again.
     pub(in crate::engine::world) fn release_clogged_packets(&mut self) {
-        for packet in self.servers.iter_mut().flat_map(|servers| std::mem::take(&mut servers.clogged)) {
+        let Some(servers) = self.servers.as_mut() else { return };
+        for packet in std::mem::take(&mut servers.clogged) {
             self.queue.schedule_for_server(self.observers.now, ServerEvent::Arrival(packet));
         }
     }

@@ -108,7 +108,7 @@ impl<R: Replica> World<'_, R> {
 
     /// A node that is still stopping starts again when it has ended.
     pub(in crate::engine::world) fn restart_when_stopped(&mut self, node: usize) {
-        if let Some(servers) = &mut self.servers {
+        if let Some(servers) = self.servers.as_mut() {
             let process = &mut servers.machines[node].process;
             process.is_awaited = process.is_stopping;
         }
@@ -140,7 +140,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Ends the faults of a host. As an operator would, it restarts a process that has met a fault of its disk.
     pub(in crate::engine::world) fn heal_machine(&mut self, node: usize) -> Result<(), Stop> {
-        let Some(servers) = &mut self.servers else { return Ok(()) };
+        let Some(servers) = self.servers.as_mut() else { return Ok(()) };
         servers.client_cuts.clear();
         servers.machines[node].disarm();
         self.fill_disk(node, false);
