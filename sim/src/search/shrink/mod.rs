@@ -64,7 +64,7 @@ const ATTEMPTS: u64 = 6;
 /// The most candidates for each of these runs. The best run gets all remaining candidates.
 const CANDIDATES_PER_ATTEMPT: u64 = 1_500;
 
-/// Options of [`shrink`].
+/// Options of [`shrink`](crate::shrink::shrink).
 pub struct Options<'a> {
     /// The system under test.
     pub simulator: &'a Simulator,
