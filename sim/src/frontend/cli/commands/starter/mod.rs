@@ -12,8 +12,8 @@ use std::fs;
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
     let (folder, kind) = (&arguments.file, arguments.kind);
     let starter = SdkStarter::of(arguments.language);
-    if arguments.server && !matches!(arguments.language, Language::Go) {
-        return Err(Error::Input("there is a starter for a server only in Go: add --language go".into()));
+    if arguments.server && !matches!(arguments.language, Language::Go | Language::Python) {
+        return Err(Error::Input("a starter for a server needs --language go or python".into()));
     }
     let of_kind = match kind {
         _ if arguments.server => "server/",
