@@ -16,6 +16,25 @@ def payload_of(message: Json) -> bytes:
     return binascii.a2b_base64(message["payload"])
 
 
+class _EarlyMessage(Json):
+    """A message that was sent early. It lacks the field `early`, with which a relay would skip the wait for its disk.
+
+    A program that asks for the field by its name still gets it.
+    """
+
+    def __init__(self, message: Json) -> None:
+        super().__init__(message)
+        self.__early = self.pop("early")
+
+    def __missing__(self, key: str) -> Any:
+        if key != "early":
+            raise KeyError(key)
+        return self.__early
+
+    def get(self, key: str, default: Any = None, /) -> Any:
+        return super().get(key, self.__early if key == "early" else default)
+
+
 class BaseNode:
     """A node from a start to its crash. Its constructor may already write, send and set timers."""
 
@@ -112,7 +131,8 @@ class BaseNode:
             self.now, self.__fires = event["now"], event.get("fires") or []
             self._begin_output()
         if kind == "message":
-            self.on_message(event["from"], event["message"])
+            message = event["message"]
+            self.on_message(event["from"], _EarlyMessage(message) if "early" in message else message)
         elif kind == "timeout":
             self.__timers.call_due(self.now)
             if self.deadline is not None and self.deadline <= self.now:

@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from seaworthy_sim import Node
 from seaworthy_sim.testing import sweep
 
 PROGRAM = """
@@ -86,3 +87,16 @@ def test_a_sweep_that_cannot_run_does_not_pass(run, monkeypatch):
     monkeypatch.setenv("SEAWORTHY", "missing")
     with pytest.raises(FileNotFoundError, match="names missing"):
         run("pass")
+
+
+def test_a_message_that_is_passed_on_waits_for_the_disk():
+    class Relay(Node):
+        def on_message(self, sender, message):
+            self.send(3, "Relayed", **{key: value for key, value in message.items() if key not in ("to", "type")})
+            self.note(f"{message['early']} {message.get('early')} {message.get('other')}")
+
+    relay = Relay({"node": 2, "now": 0, "seed": 1, "settings": {}, "nodes": [1, 2, 3]})
+    message = {"to": 2, "type": "Put", "value": 5, "early": True}
+    output = relay.step({"type": "message", "now": 1, "from": 1, "message": message})
+    assert output["sends"] == [{"to": 3, "type": "Relayed", "value": 5}]
+    assert output["notes"] == ["True True None"]
