@@ -1,6 +1,7 @@
 """Sweeps in tests, for pytest and unittest."""
 
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -40,7 +41,9 @@ def sweep(
     report = f"{result.stderr}\n{result.stdout}".strip()
     # A violation, or two runs of one seed that differ.
     if result.returncode in (1, 5):
-        raise AssertionError(report)
+        # The summary of pytest shows only the first line.
+        headline = re.search(r"^(VIOLATION |error: ).*\n", report, re.MULTILINE)
+        raise AssertionError(f"{headline[0]}\n{report}" if headline and headline.start() else report)
     if result.returncode != 0:
         raise RuntimeError(f"{shlex.join(command)} has ended with exit code {result.returncode}:\n{report}")
 

@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -79,6 +80,13 @@ def test_the_report_has_a_command_that_replays_it(run):
     assert command.startswith(os.environ["SEAWORTHY"])
     replay = subprocess.run(command, shell=True, capture_output=True, text=True)
     assert replay.returncode == 1 and "VIOLATION facts_agree" in replay.stdout
+
+
+def test_the_summary_of_pytest_shows_the_violation(tmp_path):
+    (tmp_path / "node.py").write_text(PROGRAM.replace("STATEMENT", 'self.fact("the leader", self.id)'))
+    (tmp_path / "test_node.py").write_text("from seaworthy_sim.testing import sweep\ndef test(): sweep('node.py')")
+    result = subprocess.run([sys.executable, "-m", "pytest"], cwd=tmp_path, capture_output=True, text=True)
+    assert "FAILED test_node.py::test - AssertionError: VIOLATION facts_agree" in result.stdout
 
 
 def test_a_sweep_that_cannot_run_does_not_pass(run, monkeypatch):
