@@ -14,8 +14,6 @@ import com.google.gson.reflect.TypeToken;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.io.Writer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -74,13 +72,7 @@ final class Codec {
     }
 
     static String print(JsonElement tree) {
-        TextWriter text = new TextWriter();
-        try {
-            TREES.write(new JsonWriter(text), tree);
-        } catch (IOException error) {
-            throw new UncheckedIOException(error);
-        }
-        return text.builder.toString();
+        return TREES.toJson(tree);
     }
 
     static long micros(Duration duration) {
@@ -117,31 +109,5 @@ final class Codec {
             }
             return null;
         }
-    }
-
-    /** Unlike a StringWriter, it takes no lock for each character. */
-    private static final class TextWriter extends Writer {
-        private final StringBuilder builder = new StringBuilder(256);
-
-        @Override
-        public void write(int character) {
-            builder.append((char) character);
-        }
-
-        @Override
-        public void write(char[] characters, int offset, int length) {
-            builder.append(characters, offset, length);
-        }
-
-        @Override
-        public void write(String text, int offset, int length) {
-            builder.append(text.substring(offset, offset + length));
-        }
-
-        @Override
-        public void flush() {}
-
-        @Override
-        public void close() {}
     }
 }

@@ -1,16 +1,11 @@
 package seaworthy;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import java.io.BufferedOutputStream;
-import java.io.BufferedReader;
 import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -32,25 +27,27 @@ final class Server {
     }
 
     void answerAll() throws IOException {
-        var inputs = new BufferedReader(new InputStreamReader(System.in, UTF_8), 1 << 16);
-        var outputs = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
-        for (String line = inputs.readLine(); line != null; line = inputs.readLine()) {
-            Json input = new Json(JsonParser.parseString(line));
-            long run = input.get("run").isNull() ? 0 : input.get("run").asLong();
-            String output;
-            try {
-                output = Codec.print(answer(run, input));
-            } catch (Throwable error) {
-                output = Codec.print(Codec.object("error", ErrorText.of(error)));
-            }
-            outputs.write(output.getBytes(UTF_8));
-            outputs.write('\n');
-            if (run == 0) {
-                System.err.flush();
-                outputs.flush();
-            }
+        var inputs = new InputLines(new FileInputStream(FileDescriptor.in));
+        var outputs = new OutputLines(new FileOutputStream(FileDescriptor.out));
+        for (JsonElement line = inputs.next(); line != null; line = inputs.next()) {
+            answerLine(new Json(line), outputs);
         }
         outputs.flush();
+    }
+
+    /** A method of its own is compiled much sooner than the body of a loop. */
+    private void answerLine(Json input, OutputLines outputs) throws IOException {
+        Json runNumber = input.get("run");
+        long run = runNumber.isNull() ? 0 : runNumber.asLong();
+        try {
+            outputs.add(answer(run, input));
+        } catch (Throwable error) {
+            outputs.add(Codec.object("error", ErrorText.of(error)));
+        }
+        if (run == 0) {
+            System.err.flush();
+            outputs.flush();
+        }
     }
 
     private JsonElement answer(long run, Json input) throws Throwable {
