@@ -8,6 +8,8 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- The JVM of the tests is too short-lived for the optimizing compiler. So is Maven's: see .mvn/jvm.config. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5</argLine>
   </properties>
 
   <dependencies>

@@ -30,6 +30,7 @@ final class Jvm {
             // A sweep starts many short processes, one per core.
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
+            "-XX:CompileThresholdScaling=3",
             "-XX:-UsePerfData",
             "-Xms64m",
             // Stdout belongs to the protocol.
