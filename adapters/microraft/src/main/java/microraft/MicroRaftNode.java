@@ -8,10 +8,10 @@ import io.microraft.RaftNodeStatus;
 import io.microraft.RaftRole;
 import io.microraft.executor.RaftNodeExecutor;
 import io.microraft.impl.RaftNodeImpl;
+import io.microraft.impl.state.RaftGroupMembersState;
 import io.microraft.impl.state.RaftState;
 import io.microraft.impl.task.LeaderElectionTimeoutTask;
 import io.microraft.impl.task.PreVoteTimeoutTask;
-import io.microraft.model.message.RaftMessage;
 import io.microraft.statemachine.StateMachine;
 import java.time.Duration;
 import java.util.Comparator;
@@ -26,7 +26,6 @@ import seaworthy.Message;
 import seaworthy.RaftNode;
 import seaworthy.RaftStart;
 import seaworthy.Role;
-import seaworthy.Serialization;
 import seaworthy.Snapshot;
 import seaworthy.Timer;
 
@@ -41,12 +40,13 @@ final class MicroRaftNode extends RaftNode implements RaftNodeExecutor, StateMac
     private final Workarounds workarounds;
     private Timer electionTimer;
     private Snapshot requestedSnapshot;
+    private RaftGroupMembersState shownMembers;
 
     MicroRaftNode(RaftStart start) {
         super(start);
         store = new Store(this, start);
         library = (RaftNodeImpl) io.microraft.RaftNode.newBuilder()
-                .setGroupId("")
+                .setGroupId(Model.GROUP)
                 .setRestoredState(store.restore(start, term, vote))
                 .setConfig(config())
                 .setExecutor(this)
@@ -87,7 +87,7 @@ final class MicroRaftNode extends RaftNode implements RaftNodeExecutor, StateMac
 
     @Override
     protected void onMessage(int sender, Message message) throws ReflectiveOperationException {
-        workarounds.deliver(Serialization.decode(message.payload(), RaftMessage.class));
+        workarounds.deliver(Decoder.decode(message.payload()));
     }
 
     @Override
@@ -168,7 +168,11 @@ final class MicroRaftNode extends RaftNode implements RaftNodeExecutor, StateMac
         leader = Model.id(state.leader());
         commit = state.commitIndex();
         showApplied(state.lastApplied());
-        showMembership(Model.membership(state.members(), state.votingMembers()));
+        // That object is immutable.
+        if (shownMembers != state.effectiveGroupMembers()) {
+            shownMembers = state.effectiveGroupMembers();
+            showMembership(Model.membership(state.members(), state.votingMembers()));
+        }
         if (state.leaderState() != null) {
             var followers = state.leaderState().getFollowerStates();
             followers.forEach((peer, its) -> showFollower(Model.id(peer), its.matchIndex(), its.nextIndex()));

@@ -9,7 +9,6 @@ import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
 import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.log.SnapshotEntry;
-import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,8 +21,9 @@ import seaworthy.Snapshot;
 /** Converts members, entries and snapshots to MicroRaft's model and back. */
 final class Model {
     static final RaftModelFactory FACTORY = new DefaultRaftModelFactory();
+    static final String GROUP = "";
 
-    private record Peer(int id) implements RaftEndpoint, Serializable {
+    private record Peer(int id) implements RaftEndpoint {
         @Override
         public Object getId() {
             return id;

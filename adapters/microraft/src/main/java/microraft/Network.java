@@ -13,15 +13,11 @@ import io.microraft.model.message.RaftMessage;
 import io.microraft.model.message.VoteRequest;
 import io.microraft.model.message.VoteResponse;
 import io.microraft.transport.Transport;
-import java.util.Map;
 import seaworthy.Outgoing;
 import seaworthy.RaftNode;
-import seaworthy.Serialization;
 
-/** MicroRaft's transport. A message is its serialized object, with a text and the fields that the checkers read. */
+/** MicroRaft's transport. A message is a payload, with a text and the fields that the checkers read. */
 record Network(RaftNode node, Store store) implements Transport {
-    private record Label(String kind, String text, Map<String, Object> fields) {}
-
     @Override
     public boolean isReachable(RaftEndpoint peer) {
         return true;
@@ -29,65 +25,55 @@ record Network(RaftNode node, Store store) implements Transport {
 
     @Override
     public void send(RaftEndpoint to, RaftMessage message) {
-        Label label = label(message);
-        Outgoing outgoing = node.sendPayload(Model.id(to), label.kind(), Serialization.encode(message), label.text());
-        outgoing.with("term", message.getTerm());
-        label.fields().forEach(outgoing::with);
+        Outgoing outgoing = sendWithFields(to, message).with("term", message.getTerm());
         if (!store.hasFlushed() || node.hasBug("sends_early")) {
             outgoing.early();
         }
     }
 
-    private static Label label(RaftMessage message) {
+    private Outgoing sendWithFields(RaftEndpoint to, RaftMessage message) {
         if (message instanceof AppendEntriesRequest append) {
-            return new Label(
-                    "AppendEntries",
-                    "commit " + append.getCommitIndex(),
-                    Map.of(
-                            "prev_index",
-                            append.getPreviousLogIndex(),
-                            "prev_term",
-                            append.getPreviousLogTerm(),
-                            "entries",
-                            append.getLogEntries().size()));
+            return send(to, message, "AppendEntries", "commit " + append.getCommitIndex())
+                    .with("prev_index", append.getPreviousLogIndex())
+                    .with("prev_term", append.getPreviousLogTerm())
+                    .with("entries", append.getLogEntries().size());
         } else if (message instanceof AppendEntriesSuccessResponse reply) {
-            return new Label(
-                    "AppendReply",
-                    "query " + reply.getQuerySequenceNumber(),
-                    Map.of("success", true, "match_index", reply.getLastLogIndex()));
+            return send(to, message, "AppendReply", "query " + reply.getQuerySequenceNumber())
+                    .with("success", true)
+                    .with("match_index", reply.getLastLogIndex());
         } else if (message instanceof AppendEntriesFailureResponse reply) {
-            return new Label("AppendReply", "next was " + reply.getExpectedNextIndex(), Map.of("success", false));
+            return send(to, message, "AppendReply", "next was " + reply.getExpectedNextIndex())
+                    .with("success", false);
         } else if (message instanceof PreVoteRequest request) {
-            return new Label("PreVote", "", last(request.getLastLogIndex(), request.getLastLogTerm()));
+            return withLast(send(to, message, "PreVote", ""), request.getLastLogIndex(), request.getLastLogTerm());
         } else if (message instanceof PreVoteResponse reply) {
-            return new Label("PreVoteReply", "", Map.of("granted", reply.isGranted()));
+            return send(to, message, "PreVoteReply", "").with("granted", reply.isGranted());
         } else if (message instanceof VoteRequest request) {
-            return new Label(
-                    "RequestVote",
-                    request.isSticky() ? "" : "in a transfer",
-                    last(request.getLastLogIndex(), request.getLastLogTerm()));
+            Outgoing outgoing = send(to, message, "RequestVote", request.isSticky() ? "" : "in a transfer");
+            return withLast(outgoing, request.getLastLogIndex(), request.getLastLogTerm());
         } else if (message instanceof VoteResponse reply) {
-            return new Label("VoteReply", "", Map.of("granted", reply.isGranted()));
+            return send(to, message, "VoteReply", "").with("granted", reply.isGranted());
         } else if (message instanceof InstallSnapshotRequest request) {
             SnapshotChunk chunk = request.getSnapshotChunk();
             // To the checkers, the sender of an InstallSnapshot claims to lead.
-            return new Label(
-                    request.isSenderLeader() ? "InstallSnapshot" : "FollowerChunk",
-                    chunk == null
-                            ? "offer"
-                            : "chunk " + chunk.getSnapshotChunkIndex() + " of snapshot " + chunk.getIndex(),
-                    last(request.getSnapshotIndex(), request.getSnapshotTerm()));
+            String kind = request.isSenderLeader() ? "InstallSnapshot" : "FollowerChunk";
+            String text = chunk == null
+                    ? "offer"
+                    : "chunk " + chunk.getSnapshotChunkIndex() + " of snapshot " + chunk.getIndex();
+            return withLast(send(to, message, kind, text), request.getSnapshotIndex(), request.getSnapshotTerm());
         } else if (message instanceof InstallSnapshotResponse reply) {
-            return new Label(
-                    "SnapshotReply",
-                    "wants chunk " + reply.getRequestedSnapshotChunkIndex() + " of snapshot "
-                            + reply.getSnapshotIndex(),
-                    Map.of());
+            String text = "wants chunk " + reply.getRequestedSnapshotChunkIndex() + " of snapshot "
+                    + reply.getSnapshotIndex();
+            return send(to, message, "SnapshotReply", text);
         }
-        return new Label("TimeoutNow", "", Map.of());
+        return send(to, message, "TimeoutNow", "");
     }
 
-    private static Map<String, Object> last(long index, int term) {
-        return Map.of("last_index", index, "last_term", term);
+    private Outgoing send(RaftEndpoint to, RaftMessage message, String kind, String text) {
+        return node.sendPayload(Model.id(to), kind, Encoder.encode(message), text);
+    }
+
+    private static Outgoing withLast(Outgoing outgoing, long index, int term) {
+        return outgoing.with("last_index", index).with("last_term", term);
     }
 }
