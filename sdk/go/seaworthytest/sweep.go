@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -52,7 +53,7 @@ func Sweep(t testing.TB, options Options) {
 		}
 	}
 	if err := sweep(ctx, options); err != nil {
-		t.Fatalf("\n%v", err)
+		t.Fatalf("%v", err)
 	}
 }
 
@@ -88,13 +89,23 @@ func sweep(ctx context.Context, options Options) error {
 	report, err := command.CombinedOutput()
 	switch code := command.ProcessState.ExitCode(); {
 	case code == 1 || code == 5: // A violation, or two runs of one seed that differ.
-		return errors.New(string(report))
+		return errors.New(withHeadline(string(report)))
 	case ctx.Err() != nil:
 		return fmt.Errorf("the sweep was stopped before the deadline of the test; raise `go test -timeout`, or sweep less:\n%s", report)
 	case code == 0:
 		return nil
 	}
 	return fmt.Errorf("%s has ended without a verdict (%w):\n%s", shell.Line(command.Args), err, report)
+}
+
+// withHeadline repeats the violation at the top, because the summary of a test runner may show only the first line, and
+// progress comes before the violation.
+func withHeadline(report string) string {
+	headline := regexp.MustCompile(`(?m)^(VIOLATION |error: ).*`).FindStringIndex(report)
+	if headline == nil || headline[0] == 0 {
+		return report
+	}
+	return report[headline[0]:headline[1]] + "\n\n" + report
 }
 
 // system returns the command of the system. That is `go run`, because a built program would be outdated after a fix.

@@ -56,6 +56,24 @@ func (t *hurriedTest) Fatalf(format string, arguments ...any) {
 	t.failure = fmt.Sprintf(format, arguments...)
 }
 
+func TestTheFirstLineNamesTheViolation(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"go.mod":  "module empty",
+		"failing": "#!/bin/sh\necho 1/200 runs in 10s >&2\necho VIOLATION a\necho Replay: it\nexit 1",
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o777); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("SEAWORTHY", "./failing")
+	test := &hurriedTest{TB: t, deadline: time.Now().Add(time.Hour)}
+	Sweep(test, Options{Command: []string{"node"}})
+	if want := "VIOLATION a\n\n1/200 runs in 10s\nVIOLATION a\nReplay: it\n"; test.failure != want {
+		t.Errorf("got %q, want %q", test.failure, want)
+	}
+}
+
 func TestTheDeadlineEndsASweepAndFailsTheTest(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{

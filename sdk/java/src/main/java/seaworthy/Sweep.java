@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Runs {@code seaworthy sweep} in a test, for JUnit 5 or any other runner: {@code Sweep.of(MyNode.class).run()}.
@@ -119,6 +121,12 @@ public final class Sweep {
                         : "the variable SEAWORTHY names " + named + ", which is no program");
     }
 
+    /** The summary of a test runner may show only the first line, and progress comes before the violation. */
+    static String withHeadline(String report) {
+        Matcher headline = Pattern.compile("(?md)^(VIOLATION |error: ).*").matcher(report);
+        return headline.find() && headline.start() > 0 ? headline.group() + "\n\n" + report : report;
+    }
+
     private static void execute(List<String> command) throws IOException, InterruptedException {
         // The timeout of a test could not interrupt a read from a pipe.
         Path log = Files.createTempFile("seaworthy", ".log");
@@ -132,7 +140,7 @@ public final class Sweep {
             int code = process.waitFor();
             String report = new String(Files.readAllBytes(log), UTF_8).strip();
             if (code == EXIT_VIOLATION || code == EXIT_NOT_DETERMINISTIC) {
-                throw new AssertionError(report);
+                throw new AssertionError(withHeadline(report));
             }
             if (code != 0) {
                 throw new IllegalStateException(

@@ -27,10 +27,17 @@ class SweepTest {
                 Sweep.of(AgreeingNode.class, "each its own").scenarios("swarm").options("--jobs=1");
         String report = assertThrows(AssertionError.class, sweep::run).getMessage();
         var replay = Pattern.compile("Replay: +\\S+ (.*)").matcher(report);
-        assertTrue(report.contains("the winner") && replay.find(), report);
+        assertTrue(report.startsWith("VIOLATION ") && report.contains("the winner") && replay.find(), report);
         Process process =
                 new ProcessBuilder("sh", "-c", "\"$0\" " + replay.group(1), Sweep.program(System.getenv())).start();
         assertTrue(new String(process.getInputStream().readAllBytes(), UTF_8).contains("the winner"));
+    }
+
+    @Test
+    void theFirstLineNamesTheViolation() {
+        String report = "1/200 runs in 10s\nstaged seed 2: VIOLATION other\nVIOLATION a\nVIOLATION b";
+        assertEquals("VIOLATION a\n\n" + report, Sweep.withHeadline(report));
+        assertEquals("error: a\nb", Sweep.withHeadline("error: a\nb"));
     }
 
     @Test
