@@ -71,9 +71,18 @@ function invocation(system, settings) {
 function judge(words, { status, signal, stdout, stderr }, stackStartFn) {
   const report = `${stderr}\n${stdout}`.trim();
   // A violation, or two runs of one seed that differ.
-  if (status === 1 || status === 5) throw new AssertionError({ message: `\n${report}\n`, stackStartFn });
+  if (status === 1 || status === 5) throw new AssertionError({ message: `${withHeadline(report)}\n`, stackStartFn });
   if (status !== 0)
     throw new Error(`${shellJoin(words)} has ended with ${signal ?? `exit code ${status}`}:\n${report}`);
+}
+
+/**
+ * The summary of a test runner may show only the first line, and progress comes before the violation.
+ * @param {string} report
+ */
+function withHeadline(report) {
+  const headline = /^(VIOLATION |error: ).*/m.exec(report);
+  return headline?.index ? `${headline[0]}\n\n${report}` : report;
 }
 
 /** @param {api.SweepOptions} settings */

@@ -33,7 +33,7 @@ test("a violation fails with the report, whose command replays it", () => {
     (error) => {
       const replay = spawnSync(error.message.match(/^Replay: +(.*)/m)[1], { shell: true, encoding: "utf8" });
       assert.ok(replay.stdout.includes(error.message.match(/^VIOLATION \w+/m)[0]), replay.stderr);
-      return error instanceof assert.AssertionError;
+      return error instanceof assert.AssertionError && error.message.startsWith("VIOLATION ");
     },
   );
 });
@@ -88,6 +88,19 @@ test("a test fails if its sweep has taken longer than its timeout", () => {
   const source = `require("node:test")("slow", { timeout: 1 }, () => ${helper}.sweep(["node"]))`;
   const env = { PATH, SEAWORTHY: "./slow" };
   assert.match(spawnSync(process.execPath, ["-e", source], { env, encoding: "utf8" }).stdout, /timed out after 1ms/);
+});
+
+test("the starter's test command prints the report once, and begins with the violation", () => {
+  const report = "echo 1/200 runs in 10s >&2; echo VIOLATION of a rule; echo Replay: it";
+  fs.writeFileSync("failing", `#!/bin/sh\n${report}\nexit 1\n`, { mode: 0o755 });
+  fs.mkdirSync("dist");
+  fs.writeFileSync("dist/node.test.js", `require("node:test")("faults", () => ${helper}.sweep(["node"]))`);
+  const command = require("../starter/common/package.json").scripts.test.replace("tsc && ", "");
+  const env = { PATH, SEAWORTHY: "./failing" };
+  const { status, stdout, stderr } = spawnSync(command, { shell: true, env, encoding: "utf8" });
+  assert.equal(status, 1);
+  assert.deepEqual((stdout + stderr).match(/Replay: it/g), ["Replay: it"]);
+  assert.match(stdout, /AssertionError.*: VIOLATION of a rule\n/);
 });
 
 test("options replace the defaults, and a program that only npm has on the path is named by its file", () => {
