@@ -52,6 +52,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.3</version>
         <configuration>
+          <!-- Otherwise each report is printed twice. -->
+          <printSummary>false</printSummary>
           <trimStackTrace>true</trimStackTrace>
         </configuration>
       </plugin>
