@@ -34,6 +34,9 @@ pub(crate) fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
 
 /// Text from outside as a part of one line: without control characters, and cut after `length_max` characters.
 pub(crate) fn printable(text: &str, length_max: usize) -> String {
+    if text.len() <= length_max && text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+        return text.trim_end().to_owned();
+    }
     let mut characters = text
         .trim_end()
         .chars()

@@ -25,7 +25,7 @@ pub(crate) struct PlacedDetail {
 pub(crate) enum Detail {
     /// The next of the [recorded actions](super::Recording::actions) is applied.
     Action,
-    /// The `Debug` form of the message that has just arrived.
+    /// The text of the message that has just arrived, unless its line has all of it.
     Content(String),
     /// The label of the message that has just been sent.
     Label(MessageLabel),

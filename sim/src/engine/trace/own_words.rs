@@ -1,7 +1,8 @@
 //! Turns the messages, writes and states of a system into parts of lines.
 
 use super::Record;
-use super::shortened::shortened;
+use super::bracketed_text::Outline;
+use super::shortened::{Width, shortened, shortened_outline};
 use crate::base::catch_panic::catch_panic;
 use crate::base::short_text::{debug_up_to, printable};
 use crate::interface::replica::MessageName;
@@ -31,7 +32,7 @@ pub(crate) enum Place {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Values {
     /// The last long value at each place.
-    previous: Vec<(Place, String)>,
+    previous: Vec<(Place, Outline)>,
     shared_bytes_used: usize,
     /// Whether nothing is shortened.
     pub(crate) are_whole: bool,
@@ -54,13 +55,19 @@ impl Values {
         }
         let position = self.previous.iter().position(|(other, _)| *other == place);
         let previous = position.map(|position| self.previous.swap_remove(position).1);
-        self.previous.push((place, text.to_owned()));
-        shortened(text, previous.as_deref().as_slice(), VALUE_WIDTH)
+        let outline = Outline::of(text);
+        let line = shortened_outline(&outline, previous.as_slice(), Width::of(VALUE_WIDTH));
+        self.previous.push((place, outline));
+        line
     }
 
     /// The same for a value that is shown beside `others`.
     pub(crate) fn shorten_beside(&self, text: &str, others: &[&str]) -> String {
-        if self.are_whole { printable(text, usize::MAX) } else { shortened(text, others, VALUE_WIDTH) }
+        if self.are_whole {
+            printable(text, usize::MAX)
+        } else {
+            shortened(text, others, Width::of(VALUE_WIDTH))
+        }
     }
 }
 
@@ -86,5 +93,19 @@ pub(super) fn record_text(record: &Record) -> String {
             record.to_string().replacen("@0", "", 1)
         }
         _ => record.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::work_counter::work_of;
+
+    #[test]
+    fn a_long_value_is_read_once() {
+        let (mut values, place) = (Values::default(), Place::Write(NodeId::new(1)));
+        let log = |length| format!("{{\"log\":[{}]}}", "{\"key\":\"a\",\"value\":[1,2]},".repeat(length));
+        values.shorten(place, &log(500));
+        assert_eq!(work_of(|| _ = values.shorten(place, &log(510))), 1);
     }
 }

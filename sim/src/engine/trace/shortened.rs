@@ -1,8 +1,9 @@
 //! Shortens a value so that what differs stays visible: all fields of structs, the ends of lists, and the first place at
 //! which a list or a string differs from that in similar values. Names go before any number does.
 
-use super::bracketed_text::{Group, items, request_text, requests};
+use super::bracketed_text::{Group, Outline, Part, request_text, requests};
 use super::value_names::{Names, are_fields, is_body, split_type};
+use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 
 /// How much of a value is left out.
@@ -13,51 +14,95 @@ struct Level {
     differences: usize,
     /// The most characters of a string.
     string_max: usize,
+    /// The largest [size](Part::size) of an item that stays. One large item must not cost all other lists theirs.
+    item_max: usize,
 }
 
 /// From all to least. The first is used at which the value fits without its names.
-const LEVELS: [Level; 8] = [
-    Level { ends: (100, 100), differences: 0, string_max: 1_000 },
-    Level { ends: (100, 100), differences: 0, string_max: 60 },
-    Level { ends: (1, 4), differences: 3, string_max: 60 },
-    Level { ends: (1, 2), differences: 2, string_max: 40 },
-    Level { ends: (0, 2), differences: 2, string_max: 40 },
-    Level { ends: (0, 1), differences: 1, string_max: 24 },
-    Level { ends: (0, 0), differences: 1, string_max: 24 },
-    Level { ends: (0, 0), differences: 0, string_max: 24 },
+const LEVELS: [Level; 12] = [
+    Level { ends: (100, 100), differences: 0, string_max: 1_000, item_max: ANY },
+    Level { ends: (100, 100), differences: 0, string_max: 60, item_max: ANY },
+    Level { ends: (1, 4), differences: 3, string_max: 60, item_max: ANY },
+    Level { ends: (1, 2), differences: 2, string_max: 40, item_max: ANY },
+    Level { ends: (1, 2), differences: 2, string_max: 24, item_max: ANY },
+    Level { ends: (0, 2), differences: 2, string_max: 24, item_max: ANY },
+    Level { ends: (0, 1), differences: 1, string_max: 24, item_max: ANY },
+    Level { ends: (1, 4), differences: 3, string_max: 24, item_max: SMALL },
+    Level { ends: (1, 2), differences: 2, string_max: 24, item_max: SMALL },
+    Level { ends: (0, 1), differences: 1, string_max: 24, item_max: SMALL },
+    Level { ends: (0, 0), differences: 1, string_max: 24, item_max: ANY },
+    Level { ends: (0, 0), differences: 0, string_max: 24, item_max: ANY },
 ];
+const ANY: usize = usize::MAX;
+const SMALL: usize = 48;
 
 /// The most brackets around anything that is shown.
 const DEPTH_MAX: usize = 20;
 
-/// `text` as one printable line. Its values take about `width` characters at most, and their names up to half as many again.
-/// `others` are the values with which a reader will compare it.
-pub(crate) fn shortened(text: &str, others: &[&str], width: usize) -> String {
-    let fits = |line: &str, width| line.chars().nth(width).is_none();
-    if fits(text, width) && requests(text).is_empty() {
+/// About the most characters of a value in a line.
+#[derive(Clone, Copy)]
+pub(crate) struct Width {
+    /// Without the names of its types and fields.
+    pub(crate) bare: usize,
+    pub(crate) named: usize,
+}
+
+impl Width {
+    /// Names may take half as much again.
+    pub(crate) const fn of(bare: usize) -> Self {
+        Self { bare, named: bare + bare / 2 }
+    }
+}
+
+/// `text` as one printable line. `others` are the values with which a reader will compare it.
+pub(crate) fn shortened(text: &str, others: &[&str], width: Width) -> String {
+    if is_short(text, width) {
         return printable(text, usize::MAX);
     }
-    let at = |level, names, text: &str, others: &[&str]| {
+    shortened_outline(
+        &Outline::of(text),
+        &Vec::from_iter(others.iter().map(|other| Outline::of(other))),
+        width,
+    )
+}
+
+/// The same for texts that have been read.
+pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Width) -> String {
+    let (text, others) = (outline.whole(), Vec::from_iter(others.iter().map(Outline::whole)));
+    if is_short(text.text, width) {
+        return printable(text.text, usize::MAX);
+    }
+    let at = |level, names, text: Part<'_>, others: &[Part<'_>]| {
         let mut line = String::new();
         Writer { level, names, depth: 0, nesting: 0 }.write(&mut line, text, others);
         line
     };
     let named = |level| {
-        let bare = Some(at(level, Names::OuterTypes, text, others)).filter(|line| fits(line, width))?;
-        let wide = width + width / 2;
-        let mut choices =
-            [(Names::All, width), (Names::WithoutWrappers, wide), (Names::OuterFields, wide)].into_iter();
-        let fitting = |(names, width)| Some(at(level, names, text, others)).filter(|line| fits(line, width));
-        Some(choices.find_map(fitting).unwrap_or(bare))
+        let fitting = |(names, width)| Some(at(level, names, text, &others)).filter(|line| fits(line, width));
+        let bare = fitting((Names::OuterTypes, width.bare))?;
+        let choices = [
+            (Names::All, width.bare),
+            (Names::WithoutWrappers, width.named),
+            (Names::OuterFields, width.named),
+        ];
+        Some(choices.into_iter().find_map(fitting).unwrap_or(bare))
     };
     // Names do not make a text longer by this factor.
-    let mut levels = LEVELS.iter().skip(if 16 * width < text.len() { 2 } else { 0 });
+    let mut levels = LEVELS.iter().skip(if 16 * width.bare < text.text.len() { 2 } else { 0 });
     let line = levels.find_map(named).unwrap_or_else(|| {
-        let least = |text: &str| at(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
-        let others: Vec<String> = others.iter().map(|other| least(other)).collect();
-        cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width)
+        let least = |text: Part<'_>| at(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
+        let others: Vec<String> = others.iter().map(|other| least(*other)).collect();
+        cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width.bare)
     });
     printable(&line, usize::MAX)
+}
+
+fn is_short(text: &str, width: Width) -> bool {
+    fits(text, width.bare) && requests(text).is_empty()
+}
+
+fn fits(line: &str, width: usize) -> bool {
+    line.chars().nth(width).is_none()
 }
 
 /// Writes one part of a value.
@@ -71,29 +116,29 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    fn write(self, line: &mut String, mut text: &str, others: &[&str]) {
+    fn write(self, line: &mut String, mut text: Part<'_>, others: &[Part<'_>]) {
         let mut others = others.to_vec();
-        while let Some(group) = Group::first(text) {
-            let similar: Vec<Group<'_>> = others.iter().filter_map(|other| Group::first(other)).collect();
+        while let Some(group) = text.first_group() {
+            let similar: Vec<Group<'_>> = others.iter().filter_map(|other| other.first_group()).collect();
             others = similar.iter().map(|other| other.after).collect();
             match group.request() {
                 Some((before, id, operation)) => {
                     *line += &format!("{}{} ", self.plain(before), request_text(id));
                     let inner = Self { names: Names::All, depth: self.depth + 1, ..self };
-                    inner.write(line, &without_field_names(operation), &[]);
+                    inner.write(line, Outline::of(&without_field_names(operation)).whole(), &[]);
                 }
                 None => self.write_group(line, &group, &similar),
             }
             text = group.after;
         }
-        let text = self.plain(text);
+        let text = self.plain(text.text);
         // Without quotes, a text with spaces is a row of values.
         if self.depth == 0
             || !text.contains('"') && text.split(' ').all(|word| word.len() <= self.level.string_max)
         {
             *line += &text;
         } else {
-            let others = Vec::from_iter(others.iter().map(|other| self.plain(other)));
+            let others = Vec::from_iter(others.iter().map(|other| self.plain(other.text)));
             *line += &cut(&text, &Vec::from_iter(others.iter().map(String::as_str)), self.level.string_max);
         }
     }
@@ -107,11 +152,11 @@ impl Writer<'_> {
         let around = if self.nesting == 1 && is_body(group.before) { 0 } else { self.nesting };
         let nesting = around + usize::from(group.open != '(');
         let inner = Self { depth: self.depth + 1, nesting, ..self };
-        let own = items(group.inside);
-        let others: Vec<Vec<&str>> = similar
+        let own = group.inside.items();
+        let others: Vec<Vec<Part<'_>>> = similar
             .iter()
             .filter(|other| other.open == group.open)
-            .map(|other| items(other.inside))
+            .map(|other| other.inside.items())
             .collect();
         let mut parts = Vec::new();
         if DEPTH_MAX <= self.depth && !own.is_empty() {
@@ -120,7 +165,7 @@ impl Writer<'_> {
             let mut next = 0;
             for position in self.level.kept(group, &own, &others) {
                 parts.extend((next < position).then(|| format!("… {} more", position - next)));
-                let at_position: Vec<&str> =
+                let at_position: Vec<Part<'_>> =
                     others.iter().filter_map(|other| other.get(position).copied()).collect();
                 let mut part = String::new();
                 inner.write(&mut part, own[position], &at_position);
@@ -135,7 +180,7 @@ impl Writer<'_> {
         if let ([only], '(', true) = (&parts[..], group.open, drops_type) {
             *line += only;
         } else {
-            let space = if group.inside.starts_with(' ') && !drops_type { " " } else { "" };
+            let space = if group.inside.text.starts_with(' ') && !drops_type { " " } else { "" };
             *line += &format!("{}{space}{}{space}", group.open, parts.join(", "));
             line.extend(group.close);
         }
@@ -144,27 +189,40 @@ impl Writer<'_> {
 
 impl Level {
     /// The positions of the items that stay, in order.
-    fn kept(&self, group: &Group<'_>, own: &[&str], others: &[Vec<&str>]) -> Vec<usize> {
+    fn kept(&self, group: &Group<'_>, own: &[Part<'_>], others: &[Vec<Part<'_>>]) -> Vec<usize> {
+        if !group.is_collection() || are_fields(own) {
+            return (0..own.len()).collect();
+        }
+        let mut kept = self.ends_and_differences(group, own, others);
+        kept.retain(|position| own[*position].size() <= self.item_max);
+        kept
+    }
+
+    fn ends_and_differences(
+        &self,
+        list: &Group<'_>,
+        own: &[Part<'_>],
+        others: &[Vec<Part<'_>>],
+    ) -> Vec<usize> {
         let (first, last) = self.ends;
-        if !group.is_collection() || own.len() <= first + last || are_fields(own) {
+        if own.len() <= first + last {
             return (0..own.len()).collect();
         }
         // The end of a value that was too long to format is unknown.
-        let last = if group.close.is_some() { last } else { 0 };
-        let differences = others
-            .iter()
-            .filter(|other| !other.is_empty())
-            .filter_map(|other| (0..own.len()).find(|at| other.get(*at) != own.get(*at)));
+        let last = if list.close.is_some() { last } else { 0 };
+        let differences = others.iter().filter(|other| !other.is_empty()).filter_map(|other| {
+            (0..own.len()).find(|at| other.get(*at).is_none_or(|it| it.text != own[*at].text))
+        });
         let mut kept: Vec<usize> = differences.collect();
         // Among equal items, such as zeros, the one that stands out.
-        if own.len() > 2 && own[0] == own[1] {
-            kept.extend(own.iter().position(|item| *item != own[0]));
+        if own.len() > 2 && own[0].text == own[1].text {
+            kept.extend(own.iter().position(|item| item.text != own[0].text));
         }
-        kept.sort_unstable();
+        kept.sort_shared();
         kept.dedup();
         kept.truncate(self.differences);
         kept.extend((0..first).chain(own.len() - last..own.len()));
-        kept.sort_unstable();
+        kept.sort_shared();
         kept.dedup();
         kept
     }
@@ -174,12 +232,13 @@ impl Level {
 fn without_field_names(operation: &str) -> String {
     let command =
         operation.strip_prefix("Command(").and_then(|rest| rest.strip_suffix(')')).unwrap_or(operation);
-    match Group::first(command).filter(|group| group.open == '{' && !group.is_collection()) {
+    let outline = Outline::of(command);
+    match outline.whole().first_group().filter(|group| group.open == '{' && !group.is_collection()) {
         Some(group) => {
-            let fields = items(group.inside).into_iter();
+            let fields = group.inside.items().into_iter().map(|field| field.text);
             let values: Vec<&str> =
                 fields.map(|field| field.split_once(": ").map_or(field, |it| it.1)).collect();
-            format!("{}({}){}", group.before.trim_end(), values.join(", "), group.after)
+            format!("{}({}){}", group.before.trim_end(), values.join(", "), group.after.text)
         }
         None => command.to_owned(),
     }
@@ -218,6 +277,10 @@ mod tests {
     use seaworthy_core::kv::Command;
     use seaworthy_core::state_machine::{Operation, Request};
     use seaworthy_core::types::SessionId;
+
+    fn shortened(text: &str, others: &[&str], width: usize) -> String {
+        super::shortened(text, others, Width::of(width))
+    }
 
     fn state(view: u64, length: u64, odd: u64) -> String {
         let request = |sequence| {
@@ -288,6 +351,23 @@ mod tests {
         assert_eq!(shortened(go, &[], 30), "{7 2 41 [{7 8}] 39}");
         let java = "Append[currentTerm=7, previousIndex=41, previousTerm=6, commitIndex=39]";
         assert_eq!(shortened(java, &[], 30), "Append[7, 41, 6, 39]");
+    }
+
+    #[test]
+    fn a_large_item_and_the_middle_of_strings_go_before_the_items_of_short_lists() {
+        let hash = |letter: &str| format!("Hash({:?})", letter.repeat(64));
+        let change = format!("Change {{ {} }}", "column: Range(0, 1), ".repeat(40));
+        for (changes, shown) in [("", ""), (&*change, "… 1 more")] {
+            let [a, b, c, d] = ["a", "b", "c", "d"].map(hash);
+            let text = format!(
+                "Sync {{ heads: [{a}, {b}], have: [Have {{ last: [{c}, {d}], bits: [65, 150, 101] }}], changes: [{changes}] }}"
+            );
+            let line = shortened(&text, &[], 200);
+            let changes = format!("changes: [{shown}]");
+            for part in ["aaaaaaaa", "bbbbbbbb", "cccccccc", "dddddddd", "[65, 150, 101]", &changes] {
+                assert!(line.contains(part), "{part}: {line}");
+            }
+        }
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The names of types and fields in the text of a value: in its `Debug` form, in JSON, or as Go and Java print it.
 
-use super::bracketed_text::{Group, items};
+use super::bracketed_text::{Group, Outline, Part};
 
 /// An object with more keys is a map.
 const FIELDS_MAX: usize = 32;
@@ -53,7 +53,7 @@ impl Names {
         let last_word = name[name.rfind(char::is_uppercase).unwrap_or(0)..].to_lowercase();
         let says_nothing =
             ["id", "index", "term"].contains(&&*last_word) || before.to_lowercase().contains(&last_word);
-        let holds_number = group.inside.parse::<i128>().is_ok();
+        let holds_number = group.inside.text.parse::<i128>().is_ok();
         name == "Some"
             || says_nothing && (holds_number || self == Self::OuterFields)
             || is_nested && self == Self::OuterTypes
@@ -68,8 +68,8 @@ pub(super) fn split_type(before: &str) -> (&str, &str) {
 }
 
 /// Whether these items are the fields of an object, not those of a list or a map.
-pub(super) fn are_fields(items: &[&str]) -> bool {
-    items.len() <= FIELDS_MAX && items.len() < 2 * items.iter().filter_map(|item| field(item)).count()
+pub(super) fn are_fields(items: &[Part<'_>]) -> bool {
+    items.len() <= FIELDS_MAX && items.len() < 2 * items.iter().filter_map(|item| field(item.text)).count()
 }
 
 /// Whether a text begins with the field in which an envelope holds its message.
@@ -91,18 +91,21 @@ fn is_in_name(character: char) -> bool {
 }
 
 /// `Append` for a message of the kind `Raft` in `Raft(Append { .. })` or in `Raft { from: 1, body: Append { .. } }`.
-pub(super) fn wrapped_kind<'a>(kind: &str, message: &'a str) -> Option<&'a str> {
-    let outer = Group::first(message).filter(|outer| outer.before.trim_end() == kind)?;
+pub(super) fn wrapped_kind(kind: &str, message: &str) -> Option<String> {
+    let outline = Outline::of(message);
+    let outer = outline.whole().first_group().filter(|outer| outer.before.trim_end() == kind)?;
     let is_tuple = outer.open == '(';
-    items(outer.inside).into_iter().find_map(|item| {
+    outer.inside.items().into_iter().find_map(|Part { text: item, .. }| {
         let body = if is_tuple { item } else { field(item).filter(|_| is_body(item))?.1 };
-        let group = Group::first(body);
+        let outline = Outline::of(body);
+        let group = outline.whole().first_group();
         let (before, name) = split_type(group.map_or(body, |group| group.before));
         let is_data = group.is_some_and(|group| {
             group.request().is_some() || Names::WithoutWrappers.drops_type(&group, false)
         });
         let is_kind = before.is_empty() && !["", "None", kind].contains(&name) && !is_data;
-        is_kind.then(|| wrapped_kind(name, body).filter(|_| name.ends_with("Message")).unwrap_or(name))
+        let inner = || wrapped_kind(name, body).filter(|_| name.ends_with("Message"));
+        is_kind.then(|| inner().unwrap_or_else(|| name.to_owned()))
     })
 }
 
@@ -128,7 +131,7 @@ mod tests {
             ("Raft { ballot: Ballot { number: 1 } }", None),
             ("Raft(Term(3), Some(1), None, \"Text\")", None),
         ] {
-            assert_eq!(wrapped_kind("Raft", message), kind, "{message}");
+            assert_eq!(wrapped_kind("Raft", message).as_deref(), kind, "{message}");
         }
     }
 

@@ -10,8 +10,8 @@ use crate::base::sorted_map::SortedSet;
 use crate::checking::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
 use crate::engine::trace::own_words::VALUE_WIDTH;
-use crate::engine::trace::shortened::shortened;
-use crate::engine::trace::{MessageLabel, Write, entries_text, write_content};
+use crate::engine::trace::shortened::{Width, shortened};
+use crate::engine::trace::{MessageLabel, Record, Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
@@ -28,7 +28,8 @@ const LOGGED_MAX: usize = 24;
 
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
-    let mut text = input(selection, step);
+    let message = quoted_message(selection, position);
+    let mut text = input(selection, step, message.is_some());
     text.extend(step.early_by.map(|by| format!(" ({} early)", rounded(by))));
     if let Some((count @ 3.., first)) = selection.repetitions.get(&position) {
         text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
@@ -54,14 +55,6 @@ pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> Sh
         let verb = if effects[0].starts_with(['→', '⇥']) { "sends " } else { "" };
         text += &format!(" ⇨ {verb}{}", effects.join("; "));
     }
-    let message = match step.input {
-        // The line of the trace has the content of other kinds and of opaque messages already.
-        Input::Message { content: "", .. } => None,
-        Input::Message { content, .. } if selection.quoted.contains(&position) => {
-            Some(shortened(content, &[], 2 * VALUE_WIDTH))
-        }
-        _ => None,
-    };
     ShownStep {
         at: step.at,
         number: step.number,
@@ -83,11 +76,22 @@ fn round(selection: &Selection, label: Option<MessageLabel>) -> String {
     }
 }
 
-fn input(selection: &Selection, step: &Step) -> String {
+/// The message of a step as the system prints it, if it is to be shown below the step.
+fn quoted_message(selection: &Selection, position: usize) -> Option<String> {
+    let Input::Message { message, content, .. } = selection.run.steps[position].input else { return None };
+    let width = Width::of(2 * VALUE_WIDTH);
+    // Without its names, nothing tells what the numbers of such a message mean.
+    let is_unknown = matches!(message.kind, MessageKind::Other(_));
+    let width = if is_unknown { Width { named: 4 * width.bare, ..width } } else { width };
+    (!content.is_empty() && selection.quoted.contains(&position)).then(|| shortened(content, &[], width))
+}
+
+fn input(selection: &Selection, step: &Step, is_quoted: bool) -> String {
     let node = list_nodes(step.node.into_iter());
     match step.input {
         Input::Message { message, sent, is_duplicate, label, .. } => {
-            let text = format!("{}{}", step.text, round(selection, label));
+            let text = if is_quoted { &Record::Delivered { message }.to_string() } else { step.text };
+            let text = format!("{text}{}", round(selection, label));
             let mut remarks = Vec::from_iter(is_duplicate.then(|| "a duplicate".to_owned()));
             remarks.extend((LATE <= step.at - sent).then(|| format!("sent {} ago", rounded(step.at - sent))));
             remarks.extend(step.before.into_iter().flat_map(|view| receiver_state(&message, view)));

@@ -21,6 +21,8 @@ struct Messages<'a> {
 
 impl<'a> OpaqueMessage<'a> {
     fn parse(json: &'a str) -> Option<Self> {
+        // A search is much faster than parsing a long message of another kind.
+        let json = Some(json).filter(|json| json.contains("\"payload\""))?;
         serde_json::from_str::<Self>(json).ok().filter(|message| message.payload.get().starts_with('"'))
     }
 }
