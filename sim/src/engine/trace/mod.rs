@@ -62,6 +62,8 @@ pub struct Trace {
     /// About the bytes of the recorded values that can have any size.
     pub(crate) value_bytes: usize,
     logged_lines: usize,
+    /// The first line of the last input.
+    input_line: Option<usize>,
     /// Whether the system does not show the state of a Raft, so that terms and logs mean nothing.
     has_own_words: bool,
     pub(crate) values: Values,
@@ -106,8 +108,27 @@ impl Trace {
             records.push((at, record));
         }
         if self.lines.is_some() && !record.is_fingerprint_only() {
+            if record.is_input() && self.open_input(at, step, record.node()).is_none() {
+                self.input_line = Some(self.line_count());
+            }
             self.line(TraceLine { at, step, node: record.node(), text: String::new(), record: Some(record) });
         }
+    }
+
+    /// Gives the number of a node's new step to the lines of its input. They cannot have it from the start, because a
+    /// checker may end the run before the step is counted.
+    #[cold]
+    pub(crate) fn begin_step(&mut self, at: Time, step: u64, node: NodeId) {
+        if let Some(lines) = self.open_input(at, step - 1, Some(node)) {
+            lines.iter_mut().for_each(|line| line.step = step);
+        }
+        self.input_line = None;
+    }
+
+    /// The lines since the last input, if it has just come to this node.
+    fn open_input(&mut self, at: Time, step: u64, node: Option<NodeId>) -> Option<&mut [TraceLine]> {
+        let lines = &mut self.lines.as_mut()?[self.input_line?..];
+        ((lines[0].at, lines[0].step, lines[0].node) == (at, step, node)).then_some(lines)
     }
 
     /// Adds the start or the end of a client's operation. `recorded` is the same as text, if the run is recorded.
@@ -243,7 +264,7 @@ impl Trace {
         }
         let first_detail = rest.omit_before(start, limit.pack_history);
         self.lines = Some(std::mem::take(&mut rest.trace));
-        (self.logged_lines, self.value_bytes) = (0, self.value_bytes / 2);
+        (self.logged_lines, self.value_bytes, self.input_line) = (0, self.value_bytes / 2, None);
         first_detail
     }
 

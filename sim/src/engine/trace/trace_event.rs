@@ -170,6 +170,19 @@ impl Record {
         }
     }
 
+    /// Whether it is the input of a step, which is recorded before the step is counted.
+    pub(super) fn is_input(&self) -> bool {
+        matches!(
+            self,
+            Self::Delivered { .. }
+                | Self::RequestDelivered { .. }
+                | Self::Timeout { .. }
+                | Self::Campaign { .. }
+                | Self::Instructed { .. }
+                | Self::Synced { .. }
+        )
+    }
+
     /// Whether the record goes into the fingerprint only, not into the text.
     pub fn is_fingerprint_only(&self) -> bool {
         matches!(self, Self::Stepped { .. })
@@ -363,26 +376,31 @@ pub(crate) fn write_content(f: &mut fmt::Formatter<'_>, message: &MessageFacts) 
     match (message.kind, message.promise) {
         (MessageKind::PreVote, _) => write!(f, "PreVote last {about}"),
         (MessageKind::RequestVote, _) => write!(f, "RequestVote last {about}"),
-        (MessageKind::PreVoteReply, _) => write!(f, "PreVoteReply {}", yes(message.granted)),
-        (MessageKind::VoteReply, _) => write!(f, "VoteReply {}", yes(message.granted)),
+        (MessageKind::PreVoteReply, _) => {
+            optional(f, &format!("PreVoteReply {}", yes(message.granted)), ", at")
+        }
+        (MessageKind::VoteReply, _) => optional(f, &format!("VoteReply {}", yes(message.granted)), ", at"),
         (MessageKind::AppendEntries, _) if message.entries == 0 => optional(f, "AppendEntries", " prev"),
         (MessageKind::AppendEntries, _) => {
             optional(f, "AppendEntries", " prev")?;
             write!(f, " +{}", message.entries)
         }
-        (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
-            write!(f, "AppendReply matched {matched}")
+        (MessageKind::AppendReply, Promise::Acknowledge { matched }) if about.index == matched => {
+            write!(f, "AppendReply matched {matched}")?;
+            if about.term == Term::ZERO { Ok(()) } else { write!(f, "@{}", about.term) }
         }
-        (MessageKind::AppendReply, _) if message.granted => f.write_str("AppendReply yes"),
+        (MessageKind::AppendReply, Promise::Acknowledge { matched }) => {
+            optional(f, &format!("AppendReply matched {matched}"), ", at")
+        }
+        (MessageKind::AppendReply, _) if message.granted => optional(f, "AppendReply yes", ", at"),
         (MessageKind::AppendReply, _) => optional(f, "AppendReply no", ", try"),
         (MessageKind::InstallSnapshot, _) => optional(f, "InstallSnapshot", " last"),
         (MessageKind::SnapshotReply, _) => optional(f, "SnapshotReply", " last"),
-        (MessageKind::TimeoutNow, _) => f.write_str("TimeoutNow"),
-        (MessageKind::ReadIndex, _) => f.write_str("ReadIndex"),
-        (MessageKind::ReadIndexReply, _) if about.index == LogIndex::ZERO => f.write_str("ReadIndexReply"),
-        (MessageKind::ReadIndexReply, _) => write!(f, "ReadIndexReply {}", about.index),
-        (MessageKind::Stale, _) => f.write_str("Stale"),
-        (MessageKind::Blank, _) => f.write_str("Blank"),
+        (MessageKind::TimeoutNow, _) => optional(f, "TimeoutNow", ", at"),
+        (MessageKind::ReadIndex, _) => optional(f, "ReadIndex", ", at"),
+        (MessageKind::ReadIndexReply, _) => optional(f, "ReadIndexReply", ""),
+        (MessageKind::Stale, _) => optional(f, "Stale", ", at"),
+        (MessageKind::Blank, _) => optional(f, "Blank", ", at"),
         (MessageKind::Other(name), _) => f.write_str(name.as_str()),
     }
 }
@@ -394,6 +412,24 @@ fn yes(granted: bool) -> &'static str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_message_of_a_raft_shows_the_entry_that_it_is_about() {
+        use MessageKind::*;
+        let named = MessageFacts::named(NodeId::new(1), NodeId::new(2), "Ping");
+        let calls = [PreVote, RequestVote, AppendEntries, InstallSnapshot, TimeoutNow, ReadIndex, Blank];
+        let replies = [PreVoteReply, VoteReply, AppendReply, SnapshotReply, ReadIndexReply, Stale];
+        let matched = |index| Promise::Acknowledge { matched: LogIndex(index) };
+        for kind in calls.into_iter().chain(replies) {
+            for promise in [Promise::Nothing, matched(5), matched(7)] {
+                for granted in [false, true] {
+                    let message = MessageFacts { kind, promise, granted, about: EntryId::new(3, 7), ..named };
+                    let text = Record::Delivered { message }.to_string();
+                    assert!(text.ends_with(" 7@3"), "{text}");
+                }
+            }
+        }
+    }
 
     #[test]
     fn a_message_shows_only_the_numbers_that_it_carries() {

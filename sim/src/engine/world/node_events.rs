@@ -164,7 +164,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow.
     pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
-        self.observers.steps += 1;
+        self.observers.begin_step(self.hosts[node].id);
         self.begin_effects(node);
         let host = &mut self.hosts[node];
         let local = host.clock.read(self.observers.now);

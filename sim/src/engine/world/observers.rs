@@ -69,6 +69,15 @@ impl<R: Replica> Observers<R> {
         self.judge.observe(Observation::Fact(fact))
     }
 
+    /// Counts the step in which a node handles its input.
+    #[inline(always)]
+    pub(super) fn begin_step(&mut self, node: NodeId) {
+        self.steps += 1;
+        if self.history.is_some() {
+            self.trace.begin_step(self.now, self.steps, node);
+        }
+    }
+
     /// See [`Judge::touch`].
     pub(super) fn touch(&mut self, node: NodeId) {
         self.judge.touch(only(node), self.now);

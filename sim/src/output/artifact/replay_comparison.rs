@@ -117,7 +117,9 @@ fn first_difference<E>(
     let mut now = now.iter().map(TraceRecord::from);
     for event in 1.. {
         let (before, now) = (before.next().transpose()?, now.next());
-        if before != now {
+        // Older traces give an input the number of the step before it.
+        let unnumbered = |record: &TraceRecord| TraceRecord { step: 0, ..record.clone() };
+        if before.as_ref().map(unnumbered) != now.as_ref().map(unnumbered) {
             return Ok(Some(Difference { event, before, now }));
         }
         if now.is_none() {
@@ -161,6 +163,7 @@ mod tests {
         let one =
             [line(1, None, "boot"), line(2, Some(1), "n1@1 ⇨ candidate"), line(3, Some(1), "n1@1 ⇨ leader")];
         assert_eq!(compare_traces(&one, &one), None);
+        assert_eq!(compare_traces(&one, &one.clone().map(|it| TraceLine { step: it.step + 1, ..it })), None);
         let shorter = compare_traces(&one, &one[..2]).unwrap();
         assert_eq!((shorter.event, shorter.now), (3, None));
         let longer = compare_traces(&one[..2], &one).unwrap();

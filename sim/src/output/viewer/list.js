@@ -28,7 +28,7 @@ function traceRows() {
 function explanationRows() {
   return run.why.steps.flatMap((step, index) => {
     if (!showsStep(step)) return [];
-    const text = element("span", "", element("time", "", seconds(step.at)), step.text);
+    const text = element("span", "", element("time", "", `${seconds(step.at)} · step ${step.number}`), step.text);
     if (step.message !== null) text.append(element("small", "", step.message));
     return option(step.line, step.is_fact ? "step fact" : "step", element("b", "", index + 1), text);
   });

@@ -15,6 +15,7 @@ pub(super) struct Why {
 #[derive(Debug, Serialize)]
 struct WhyStep {
     at: u64,
+    number: u64,
     node: Option<u64>,
     is_fact: bool,
     text: String,
@@ -34,8 +35,9 @@ pub(super) struct Order {
 
 impl From<Explanation> for Why {
     fn from(Explanation { statement, notes, steps, .. }: Explanation) -> Self {
-        let step = |ShownStep { at, node, is_fact, text, message, line, lines, .. }| WhyStep {
+        let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| WhyStep {
             at: at.0,
+            number,
             node: node.map(|node| node.get()),
             is_fact,
             text,

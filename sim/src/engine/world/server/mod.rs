@@ -138,7 +138,7 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         let events = std::mem::take(&mut self.machine(node).process.inbox);
-        self.observers.steps += 1;
+        self.observers.begin_step(id);
         self.begin_effects(node);
         let host = &mut self.hosts[node];
         let replica = host.replica.as_mut().expect("the inbox ends with the process");
