@@ -4,10 +4,10 @@ use super::World;
 use super::observers::Observers;
 use crate::base::catch_panic::catch_panic;
 use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::debug_up_to;
+use crate::base::short_text::{debug_up_to, printable};
 use crate::engine::host::{Host, position};
 use crate::engine::trace::bracketed_text::{RequestId, requests};
-use crate::engine::trace::own_words::{Place, Values, guarded};
+use crate::engine::trace::own_words::{Place, VALUE_WIDTH, Values, guarded};
 use crate::engine::trace::{Description, Detail, UNKNOWN_WRITE};
 use crate::interface::replica::{MessageKind, Replica};
 use seaworthy_core::kv::Store;
@@ -19,6 +19,9 @@ const DISK_BYTES_MAX: usize = 8 << 20;
 
 /// About the bytes that are formatted for the last changes of the disks, and again for a sample of the earlier ones.
 const HISTORY_BYTES: usize = 8 << 20;
+
+/// The most lines in the appendix of a state, and the most characters in each.
+const APPENDIX_MAX: (usize, usize) = (24, 1_000);
 
 /// What the descriptions of a run need to remember.
 pub(super) struct Descriptions<R: Replica> {
@@ -110,7 +113,8 @@ impl<R: Replica> World<'_, R> {
         let text = opaque.unwrap_or_else(|| trace.values.format(message));
         if is_in_line {
             trace.add_message_text(&text);
-        } else {
+        }
+        if !is_in_line || VALUE_WIDTH < text.len() && !trace.values.are_whole {
             self.observers.note_detail(|| Detail::Content(text));
         }
     }
@@ -144,7 +148,9 @@ impl<R: Replica> World<'_, R> {
             observers.note_detail(|| Detail::WriteText { node: id, text, requests: requests(&whole) });
         }
         let state = guarded(&|| host.replica.as_ref()?.state_text());
-        if let Some(whole) = state.as_ref().filter(|_| state != descriptions.states[node]) {
+        let [now, before] =
+            [&state, &descriptions.states[node]].map(|text| Some(split_state(text.as_ref()?).0));
+        if let Some(whole) = now.filter(|_| now != before) {
             let text = observers.trace.values.shorten(Place::State(id), whole);
             observers.trace.describe(observers.now, observers.steps, id, Description::State, &text);
             observers.note_detail(|| Detail::StateText(id, text));
@@ -162,10 +168,12 @@ impl<R: Replica> World<'_, R> {
         };
         let has_own_words = self.observers.trace.has_own_words();
         let (mut parts, mut disks, mut stores) = (Vec::new(), Vec::new(), Vec::new());
-        let mut running_states = Vec::new();
-        for (host, state) in self.hosts.iter().zip(states) {
+        let (mut running_states, mut appendices) = (Vec::new(), Vec::new());
+        for (host, state) in self.hosts.iter().zip(&states) {
             let replica = host.replica.as_ref();
-            running_states.push(state.filter(|_| replica.is_some()));
+            let (state, appendix) = state.as_deref().filter(|_| replica.is_some()).map(split_state).unzip();
+            running_states.push(state.map(str::to_owned));
+            appendices.push(appendix.unwrap_or_default());
             disks.push(shows_disks.then(|| disk_text::<R>(host.disk.durable())).flatten());
             let application = || Some(replica.filter(|_| has_own_words)?.application()? as &dyn Any);
             stores.push(guarded(&|| store_text(application()?.downcast_ref()?)));
@@ -174,9 +182,12 @@ impl<R: Replica> World<'_, R> {
         for (label, texts) in [("", &running_states), ("disk ", &disks), ("store ", &stores)] {
             add_side_by_side(&self.observers.trace.values, &mut parts, label, texts);
         }
-        for (host, parts) in self.hosts.iter().zip(parts).filter(|(_, parts)| !parts.is_empty()) {
-            let (observers, text) = (&mut self.observers, parts.join("; "));
-            observers.trace.describe(observers.now, observers.steps, host.id, Description::End, &text);
+        for ((host, parts), appendix) in self.hosts.iter().zip(parts).zip(appendices) {
+            let (observers, first) = (&mut self.observers, (!parts.is_empty()).then(|| parts.join("; ")));
+            let further = appendix.lines().take(APPENDIX_MAX.0).map(|line| printable(line, APPENDIX_MAX.1));
+            for text in first.into_iter().chain(further) {
+                observers.trace.describe(observers.now, observers.steps, host.id, Description::End, &text);
+            }
         }
         if let Some(size) = disks.iter().flatten().map(String::len).max() {
             // `persist` has panicked in the run, too, and is reported there.
@@ -213,6 +224,11 @@ impl<R: Replica> World<'_, R> {
             }
         }
     }
+}
+
+/// A state, and its appendix: the lines after an empty one, which are shown only at the end of the run.
+fn split_state(text: &str) -> (&str, &str) {
+    text.split_once("\n\n").unwrap_or((text, ""))
 }
 
 fn disk_text<R: Replica>(durable: &R::DurableState) -> Option<String> {

@@ -143,6 +143,7 @@ pub trait Replica: Sized + 'static {
 
     /// The state of the node in a line, such as `view 3, primary, 7 entries`. Traces and reports show its changes, and
     /// the viewer shows it at the cursor. It is called after each step of a recorded run, and in no other run.
+    /// Further lines after an empty one, such as stacks, are shown only at the end of the run.
     fn state_text(&self) -> Option<String> {
         None
     }

@@ -5,6 +5,7 @@ use super::selection::Selection;
 use super::steps::{Effect, Step, Steps};
 use crate::checking::Disagreement;
 use crate::engine::trace::TraceLine;
+use seaworthy_core::role::Role;
 
 impl Steps<'_> {
     /// Puts the two statements into their steps, in place of all other facts of these steps, which could be thousands.
@@ -22,13 +23,17 @@ impl Steps<'_> {
 }
 
 impl Selection<'_> {
-    /// Adds both steps, what led to each, and the faults that may have made its node forget something.
+    /// Adds both steps, what led to each, the election of its node, and the faults that may have made its node forget something.
     pub(super) fn disagreement(&mut self) {
         let states = |step: &Step| step.effects.iter().any(|effect| matches!(effect, Effect::Stated(_)));
         for position in self.last(Fact, 2, states) {
             let node = self.run.steps[position].node;
             self.add_causes(position, &[Cause, Cause, Context]);
             self.last_in(0..position, Cause, 2, |step| step.node == node && step.is_disturbance());
+            let is_elected = |step: &Step| step.node == node && step.becomes(Role::Leader).is_some();
+            for elected in self.last_in(0..position, Cause, 1, is_elected) {
+                self.add_causes(elected, &[Cause]);
+            }
             self.last_in(0..position, Context, 2, |step| step.node == node && step.changes_state());
         }
     }

@@ -54,7 +54,7 @@ impl<'a> Steps<'a> {
             let description = traced.description().filter(|_| !grouping.run.nodes.is_empty());
             match (description, traced.node) {
                 (Some((Description::End, text)), Some(node)) => {
-                    grouping.node(node).end_text = text;
+                    grouping.node(node).end_texts.push(text);
                     continue;
                 }
                 (Some((Description::Write | Description::State, _)), _) => {

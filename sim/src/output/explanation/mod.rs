@@ -68,7 +68,7 @@ pub struct Explanation {
     pub steps: Vec<ShownStep>,
     /// The number of steps that were not selected.
     pub left_out: usize,
-    /// The state of each node at the end, one per line.
+    /// The state of each node at the end, one per line. Indented lines belong to the node before them.
     pub states: Vec<String>,
     /// The operations whose answers contradict each other. The first one is wrong.
     pub operations: Vec<OperationId>,
@@ -79,7 +79,7 @@ pub struct Explanation {
 pub struct ShownStep {
     /// The virtual time.
     pub at: Time,
-    /// The number of checked steps up to and including this one.
+    /// Its number in the trace, which `--break` takes.
     pub number: u64,
     /// `None` for events of clients and of the whole network.
     pub node: Option<NodeId>,
@@ -122,9 +122,11 @@ impl Explanation {
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let mut selection = evidence::select(report, &run, &subjects);
         notes.extend(summary::notes(&run, &subjects));
-        if let Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce) =
-            report.violated()
-        {
+        let is_wrong_answer = matches!(
+            report.violated(),
+            Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce)
+        );
+        if is_wrong_answer {
             for write in failed_writes::failed_writes(&run, &recording.history, &subjects) {
                 selection.add(Rank::Fact, write.steps);
                 notes.push(write.note);
@@ -138,7 +140,7 @@ impl Explanation {
         for (rank, position) in selection.best_first() {
             let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
             if selection.violating == Some(position) {
-                // A step that panics leaves only its input, which has the number of the step before.
+                // A step that panics leaves only its input. That of a sync or of background work is no line.
                 step.number = report.steps;
             }
             lines += step.text_lines().len();
@@ -147,9 +149,11 @@ impl Explanation {
             }
             shown.insert(position, step);
         }
-        let required = if recording.is_shrunk { small_runs::required_steps(&run) } else { Vec::new() };
-        for position in required {
-            shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+        if recording.is_shrunk {
+            let ranked = Vec::from_iter(shown.keys().copied());
+            for position in small_runs::required_steps(&run, &ranked, is_wrong_answer) {
+                shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+            }
         }
         if run.has_own_words {
             notes.extend(summary::notation(&run, shown.keys().copied()));

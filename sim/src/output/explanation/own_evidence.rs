@@ -3,7 +3,7 @@
 //! Such a system still shows where the requests of clients are: in which writes, and on which disks. And a write is a
 //! decision, so steps that write say more than those that do not.
 
-use super::selection::Rank::{Background, Cause, Context, Fact};
+use super::selection::Rank::{Background, Cause, Context, Fact, Origin};
 use super::selection::Selection;
 use super::steps::{Effect, Input, Step, TextWrite};
 use super::summary::LATE;
@@ -13,7 +13,7 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::interface::replica::{MessageKind, MessageName};
 use seaworthy_core::types::NodeId;
 
-/// The most requests that are followed through the run.
+/// The most requests, and the most values, that are followed through the run.
 const FOLLOWED_MAX: usize = 3;
 
 /// The most other senders of a kind of message that are shown.
@@ -36,6 +36,7 @@ impl Selection<'_> {
                 write.removed.contains(&request) || write.is_lost && write.requests.contains(&request)
             });
         }
+        self.subjects.values.iter().take(FOLLOWED_MAX).for_each(|value| self.follow_value(value));
         self.losses(1, &|write| !write.removed.is_empty());
         self.losses(2, &|write| write.is_lost);
         let is_late_change = |step: &Step| {
@@ -91,7 +92,9 @@ impl Selection<'_> {
                 step.is_at(node) && step.received().is_some() && step.cause.is_some_and(is_wanted)
             };
             let count = if from_holder { 3 } else { 1 };
-            for arrival in self.last_in((reply..run.steps.len()).rev(), Cause, count, arrives) {
+            let arrivals = self.last_in((reply..run.steps.len()).rev(), Cause, count, arrives);
+            self.quoted.extend(arrivals.last().filter(|_| from_holder));
+            for arrival in arrivals {
                 self.add_causes(arrival, &[Cause]);
                 self.first(Context, |step| step.cause == Some(arrival) && step.received().is_some());
             }
@@ -123,6 +126,27 @@ impl Selection<'_> {
             }
         }
         found
+    }
+
+    /// The first step that writes or logs a value. For each node, the last write that names it, and the next write, which may
+    /// have dropped it.
+    fn follow_value(&mut self, value: &str) {
+        let is_in = |text: &str| {
+            text.match_indices(value).any(|(start, _)| {
+                !text[..start].ends_with(char::is_alphanumeric)
+                    && !text[start + value.len()..].starts_with(char::is_alphanumeric)
+            })
+        };
+        let writes_it = |step: &Step| step.writes_text(|write| is_in(write.text));
+        let logs_it = |effect: &Effect| matches!(effect, Effect::Other(text) if is_in(text));
+        self.first(Origin, |step| writes_it(step) || step.effects.iter().any(logs_it));
+        for &node in self.run.nodes.keys() {
+            self.first(Cause, |step| step.is_at(node) && writes_it(step));
+            for last in self.last(Origin, 1, |step| step.is_at(node) && writes_it(step)) {
+                let later = (last + 1..self.run.steps.len()).rev();
+                self.last_in(later, Cause, 1, |step| step.is_at(node) && step.writes_text(|_| true));
+            }
+        }
     }
 
     /// The last `count` steps with such a write, and what led to them.

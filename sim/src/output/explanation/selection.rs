@@ -18,6 +18,8 @@ const SHORT_RUN: usize = 150;
 pub(super) enum Rank {
     /// One of the facts that contradict each other.
     Fact,
+    /// A step in which a value that the violation names begins, or leaves a node.
+    Origin,
     /// A step that a fact rests on, such as a vote for a leader that should not be one.
     Cause,
     /// A step that bears on a fact or a cause.

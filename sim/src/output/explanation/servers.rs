@@ -7,6 +7,7 @@ use super::action_text::action_text;
 use super::subjects::Subjects;
 use super::{Explanation, ShownStep};
 use crate::base::history::HistoryEvent;
+use crate::base::shared_sort::SharedSort;
 use crate::engine::trace::{Description, Detail, Record, Recording, TraceLine};
 use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
@@ -17,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const OPERATIONS_MAX: usize = 6;
 const FAULTS_MAX: usize = 24;
 const NOTES_MAX: usize = 10;
+const YIELDS_MAX: usize = 3;
 const LEADERS_MAX: usize = 3;
 const PRINTS_PER_NODE: usize = 6;
 
@@ -42,6 +44,9 @@ pub(super) fn explain(explanation: Explanation, recording: &Recording, subjects:
     story.add_disagreement(recording);
     story.last(trace.len(), FAULTS_MAX, &is_fault);
     story.add_notes();
+    if recording.is_shrunk {
+        story.add_yields();
+    }
     story.last(trace.len(), LEADERS_MAX, &|line| {
         matches!(line.record, Some(Record::Became { role: Role::Leader, .. }))
     });
@@ -49,7 +54,7 @@ pub(super) fn explain(explanation: Explanation, recording: &Recording, subjects:
     story.add_logs();
     let mut steps = Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact)));
     steps.extend(actions(recording));
-    steps.sort_by_key(|step| (step.line, !step.lines.is_empty()));
+    steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
     let ends = trace.iter().filter(|line| matches!(line.description(), Some((Description::End, _))));
     Explanation {
         left_out: trace.len() - story.chosen.len(),
@@ -108,14 +113,23 @@ impl Story<'_> {
     /// The last notes, such as stalls, and those before the last crash of a node that the failure is about: a stall does its harm
     /// if the node never goes on from there.
     fn add_notes(&mut self) {
-        self.last(self.trace.len(), NOTES_MAX / 2, &TraceLine::is_logged);
+        self.last(self.trace.len(), NOTES_MAX / 2, &is_note);
         for node in self.nodes.clone() {
             let crash = self.trace.iter().rposition(
                 |line| matches!(line.record, Some(Record::Crashed { node: at, .. }) if at == node),
             );
             self.last(crash.unwrap_or(self.trace.len()), NOTES_MAX, &|line| {
-                line.node == Some(node) && line.is_logged()
+                line.node == Some(node) && is_note(line)
             });
+        }
+    }
+
+    /// The yields that shrinking has left: the first of each step, for the last steps that have any.
+    fn add_yields(&mut self) {
+        let mut yields = Vec::from_iter((0..self.trace.len()).filter(|line| is_yield(&self.trace[*line])));
+        yields.dedup_by_key(|line| self.trace[*line].step);
+        for line in yields.into_iter().rev().take(YIELDS_MAX) {
+            self.chosen.entry(line).or_default();
         }
     }
 
@@ -167,6 +181,15 @@ impl Story<'_> {
 
 fn is_of_kind(line: &TraceLine, wanted: Description) -> bool {
     line.description().is_some_and(|(kind, _)| kind == wanted)
+}
+
+/// Whether a line is the note of the Go runtime that it has changed the order of goroutines. Most steps can have several.
+fn is_yield(line: &TraceLine) -> bool {
+    matches!(line.description(), Some((Description::Note, text)) if text.starts_with("a goroutine lets others go first"))
+}
+
+fn is_note(line: &TraceLine) -> bool {
+    line.is_logged() && !is_yield(line)
 }
 
 /// Whether a line tells of a fault of a host, or of its repair.

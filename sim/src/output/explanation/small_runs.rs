@@ -3,16 +3,24 @@
 use super::steps::{Effect, Fate, Input, Step, Steps};
 use crate::engine::network::LossCause;
 
-/// The most operations that are all shown. With more, shrinking has ended long before its goal.
-const OPERATIONS_MAX: usize = 200;
+/// The most operations that are all shown. More would hide the steps of the nodes.
+const OPERATIONS_MAX: usize = 8;
+
+/// The same if the failure is a wrong answer. With more, shrinking has ended long before its goal.
+const CONTRADICTING_OPERATIONS_MAX: usize = 200;
 
 /// The most steps of any other kind that are all shown.
 const OTHERS_MAX: usize = 20;
 
-/// The positions of the steps that the explanation of a shrunk run shows in any case.
-pub(super) fn required_steps(run: &Steps) -> Vec<usize> {
-    let mut required = Vec::new();
-    if run.operations.len() <= OPERATIONS_MAX {
+/// The positions of the steps that the explanation of a shrunk run shows besides those that are `shown`.
+pub(super) fn required_steps(run: &Steps, shown: &[usize], is_wrong_answer: bool) -> Vec<usize> {
+    // Only the line of the client has the command of a request.
+    let command = |step: &usize| {
+        let Input::Request(Some((caller, _))) = run.steps[*step].input else { return None };
+        Some(run.operations.get(&caller.operation?)?.began)
+    };
+    let mut required = Vec::from_iter(shown.iter().filter_map(command));
+    if run.operations.len() <= if is_wrong_answer { CONTRADICTING_OPERATIONS_MAX } else { OPERATIONS_MAX } {
         for steps in run.operations.values() {
             required.push(steps.began);
             required.extend(steps.served.map(|(_, replied)| replied).into_iter().chain(steps.ended));

@@ -50,8 +50,8 @@ pub(super) struct Node<'a> {
     pub(super) omitted_texts: usize,
     /// Its last state in the words of its system; empty if it has not described it.
     pub(super) state_text: &'a str,
-    /// The same for the node and its disk at the end of the run.
-    pub(super) end_text: &'a str,
+    /// The same for the node and its disk at the end of the run, and then the lines of its appendix.
+    pub(super) end_texts: Vec<&'a str>,
 }
 
 /// The steps of a client's operation.

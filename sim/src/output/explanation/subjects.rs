@@ -1,4 +1,4 @@
-//! The nodes, entries, requests and operations that a failure is about.
+//! The nodes, entries, requests, operations and values that a failure is about.
 //!
 //! They are read from its text, which uses the notation of the trace. So a custom property or the message of a panic
 //! is explained like a built-in property if it uses the notation too.
@@ -27,6 +27,8 @@ pub(super) struct Subjects {
     pub(super) request: Option<(u64, u64)>,
     /// `operation 5`. The one with the wrong answer comes first.
     pub(super) operations: Vec<OperationId>,
+    /// `"a=5#7"` and `'a=5#7'`, without the quotes. Each has a digit, since a mere word is rarely unique in a run.
+    pub(super) values: Vec<String>,
 }
 
 impl Subjects {
@@ -74,6 +76,11 @@ impl Subjects {
                     found.request = found.request.or(number(sequence).map(|sequence| (session, sequence)));
                 }
                 _ => {}
+            }
+        }
+        for quoted in ['"', '\''].into_iter().flat_map(|quote| text.split(quote).skip(1).step_by(2)) {
+            if 2 < quoted.len() && quoted.contains(|c: char| c.is_ascii_digit()) && !quoted.contains(' ') {
+                add(&mut found.values, quoted.to_owned());
             }
         }
         found

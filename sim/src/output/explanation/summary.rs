@@ -138,12 +138,8 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
             None if run.shows_writes => Some(format!("{id} down{since}; log {}", node.durable_log)),
             None => Some(format!("{id} down{since}")),
         });
-        if !node.end_text.is_empty() {
-            parts.push(if parts.is_empty() {
-                format!("{id} {}", node.end_text)
-            } else {
-                node.end_text.to_owned()
-            });
+        if let Some(&text) = node.end_texts.first().filter(|text| !text.is_empty()) {
+            parts.push(if parts.is_empty() { format!("{id} {text}") } else { text.to_owned() });
         }
         if !parts.is_empty() {
             parts.extend((node.is_paused && run.has_own_words).then(|| "paused".to_owned()));
@@ -151,11 +147,21 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
             parts.extend((0 < pending).then(|| format!("{} not yet durable", count(pending, "write"))));
             lines.push(parts.join("; "));
         }
+        lines.extend(appendix(run, *id, node));
     }
     if let Some(cut) = run.cuts.last().filter(|cut| cut.until == run.end.0) {
         lines.push(format!("cut since {}: {}", clock(Time(cut.from)), cut.text));
     }
     lines
+}
+
+/// The further lines of a node's state. Those that another node has too are shown once.
+fn appendix(run: &Steps, id: NodeId, node: &Node) -> Vec<String> {
+    let Some(lines @ [_, ..]) = node.end_texts.get(1..) else { return Vec::new() };
+    match run.nodes.iter().find(|(_, other)| other.end_texts.get(1..) == Some(lines)) {
+        Some((first, _)) if *first != id => vec![format!("  as {first}: {} …", lines[0])],
+        _ => lines.iter().map(|line| format!("  {line}")).collect(),
+    }
 }
 
 /// `n1@3 leader; commit 6; log 1..7@2; match n2 6, n3 0`. Parts that are as usual are left out.

@@ -124,6 +124,39 @@ fn steps_agree_with_the_run() {
     }
 }
 
+/// Only the messages that have waited for the disk leave in a later step.
+#[test]
+fn a_step_has_the_same_number_in_the_trace() {
+    for seed in 0..4 {
+        let (report, recording) = run_recorded(&crate::in_tests::generate(seed), seed);
+        let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
+        assert!(recording.trace.is_sorted_by_key(|line| line.step), "seed {seed}");
+        let mut previous = 0;
+        for step in run.steps.iter().filter(|step| step.after.is_some()) {
+            let input = step.lines.first().map(|line| &recording.trace[*line]);
+            assert!(input.is_none_or(|input| input.step == step.number), "{}: {input:?}", step.number);
+            assert!(std::mem::replace(&mut previous, step.number) < step.number, "{input:?}");
+        }
+    }
+}
+
+#[test]
+fn the_story_of_a_server_has_yields_only_after_shrinking() {
+    let (report, mut recording) = recorded("injected/stale-vote-counted.json");
+    let last = recording.trace.last().unwrap().clone();
+    let note =
+        |text| TraceLine { text: format!("n1 logs: a goroutine {text}"), record: None, ..last.clone() };
+    recording.trace.push(note("stalls for 1s at a.go:1"));
+    recording.trace.extend(vec![note("lets others go first at a.go:2"); 20]);
+    recording.is_of_server = true;
+    for is_shrunk in [false, true] {
+        recording.is_shrunk = is_shrunk;
+        let text = explain(&report, &recording).join("\n");
+        let counts = ["stalls", "lets others"].map(|words| text.matches(words).count());
+        assert_eq!(counts, [1, usize::from(is_shrunk)], "{text}");
+    }
+}
+
 #[test]
 fn without_states_and_writes_the_answering_step_and_the_messages_are_shown() {
     let (report, mut recording) = recorded("injected/stale-read.json");
@@ -176,7 +209,8 @@ fn every_property_has_a_definition_with_a_source() {
 
 #[test]
 fn subjects_are_read_from_the_notation() {
-    let text = "n1@3 ran request 4 of session 2 at 17@2, but n12 at index 5, not an3 or 0@0; see operation 9";
+    let text = "n1@3 ran request 4 of session 2 at 17@2, but n12 at index 5, not an3 or 0@0; see operation 9 \
+        with \"a=5#7\", 'b?#8', \"word\" and \"n1\"";
     let expected = Subjects {
         nodes: vec![NodeId::new(12), NodeId::new(1)],
         terms: vec![(NodeId::new(1), Term(3))],
@@ -184,6 +218,7 @@ fn subjects_are_read_from_the_notation() {
         indexes: vec![LogIndex(17), LogIndex(5)],
         request: Some((2, 4)),
         operations: vec![OperationId(9)],
+        values: vec!["a=5#7".into(), "b?#8".into()],
     };
     assert_eq!(Subjects::new(Some(NodeId::new(12)), text), expected);
 }

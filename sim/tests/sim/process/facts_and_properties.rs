@@ -2,7 +2,7 @@
 
 use super::{PYTHON, Seaworthy, broken};
 
-fn detector(hello: &str, statement: &str) -> String {
+pub(super) fn detector(hello: &str, statement: &str) -> String {
     let folder = env!("CARGO_MANIFEST_DIR");
     format!("'{}' -S '{folder}/tests/sim/process/detector.py' '{{{hello}}}' \"{statement}\"", *PYTHON)
 }

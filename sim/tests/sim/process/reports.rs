@@ -1,6 +1,7 @@
 //! A report leads to the cause of a failure in a system that Seaworthy knows nothing about.
 
 use super::Seaworthy;
+use super::facts_and_properties::detector;
 use super::other_systems::server;
 use serde_json::Value;
 
@@ -72,4 +73,70 @@ fn a_failure_that_needs_no_injected_bug_is_shrunk_without_it() {
     let shrink = "shrink calm.json#inject=harmless --seed 0 --candidates 10 -o small.json";
     seaworthy.expect(&system, shrink, 0, &["in the same way without the injected bugs"]);
     assert!(!seaworthy.read("small.json").contains("harmless"));
+}
+
+/// Returns the report of a run of three seconds, in one line. In each step, `statement` can use the node's `id` and its
+/// number of `ticks` so far, which is 0 unless the step is one.
+fn report_of(statement: &str, options: &str) -> Option<String> {
+    let seaworthy = Seaworthy::with_python()?;
+    let scenario = r#"{"name": "a", "claim": "It holds.", "duration": "3s", "liveness": {"check": false}}"#;
+    std::fs::write(seaworthy.0.path().join("a.json"), scenario).unwrap();
+    let ticks = "id = event['node']; ticks = event['now'] // 10_000 * (event['type'] == 'timeout'); \
+        output = {'deadline': (event['now'] // 10_000 + 1) * 10_000}";
+    let system = detector(r#""properties": []"#, &format!("{ticks}; {statement}"));
+    let report = seaworthy.expect(&system, &format!("run a.json{options}"), 1, &[]);
+    Some(Vec::from_iter(report.split_whitespace()).join(" "))
+}
+
+#[track_caller]
+fn assert_contains(report: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(report.contains(part), "no {part:?} in: {report}"));
+}
+
+#[test]
+fn the_values_of_two_facts_are_followed_to_where_they_began_and_were_dropped() {
+    let statement = "log = ['v:x7'] * (id == 2 and 20 <= ticks < 40) + ['v:x70']; \
+        output['writes'] = [{'key': 'log', 'value': log}] * (ticks > 0); \
+        output['notes'] = ['accepts v:y8'] * (id == 3 and ticks == 60); \
+        output['facts'] = [{'key': 'k', 'value': 'v:x7' if id == 1 else 'v:y8'}] * (ticks == 100 * id)";
+    let Some(report) = report_of(statement, "") else { return };
+    for (at, step) in [("0.200000s", "n2"), ("0.390000s", "n2"), ("0.400000s", "n2"), ("0.600000s", "n3")] {
+        let (_, rest) = report.split_once(at).unwrap_or_else(|| panic!("no step at {at}: {report}"));
+        assert_eq!(rest.split(' ').nth(2), Some(step), "{at}: {report}");
+    }
+}
+
+#[test]
+fn the_last_message_keeps_its_names_and_its_step_has_one_number() {
+    let statement = "digest = [{'heartbeat': n, 'last_version': 70 + n, 'max_version': 90 + n} for n in range(12)]; \
+        output['sends'] = [{'to': 2, 'type': 'Gossip', 'digest': digest}] * (id == 1 and ticks == 1); \
+        output = {'error': 'no'} if event['type'] == 'message' else output";
+    let Some((report, trace)) = report_of(statement, "").zip(report_of(statement, " --trace")) else {
+        return;
+    };
+    assert_contains(&report, &["{heartbeat: 5, last_version: 75, max_version: 95}", "(step 7)", "--break 7"]);
+    for text in [report, trace] {
+        assert_contains(&text, &["s 7 n2 ← n1 Gossip"]);
+    }
+}
+
+#[test]
+fn the_lines_after_an_empty_one_in_a_state_are_shown_at_the_end() {
+    let statement = "output['state_text'] = 'up\\n\\nstacks:\\nsleeps at line %d' % (ticks + id // 3); \
+        output = {'error': 'no'} if ticks == 5 else output";
+    let Some(report) = report_of(statement, "") else { return };
+    let end = "At the end: n1 up; disk {} stacks: sleeps at line 4 n2 up; disk {} as n1: stacks: … n3 up; disk {} stacks:";
+    assert_contains(&report, &[end]);
+    assert_eq!(report.split("Replay:").next().unwrap().matches("sleeps at").count(), 2, "{report}");
+}
+
+#[test]
+fn a_shrunk_panic_is_not_hidden_by_many_operations() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let scenario = r#"{"name": "a", "claim": "Violated. Result: no", "duration": "3s", "workload": {"clients": 1},
+        "liveness": {"check": false}, "expect": [{"that": {"violated": "no_panic"}}]}"#;
+    std::fs::write(seaworthy.0.path().join("a.json"), scenario).unwrap();
+    let system = server("", "output = {'error': 'no'} if event.get('sequence') == 40 else output");
+    let report = seaworthy.expect(&system, "replay a.json --seed 0", 0, &["#39 asks"]);
+    assert!(report.matches(" asks ").count() < 20, "{report}");
 }
