@@ -99,6 +99,7 @@ func (i *interleaver) atPoint(h *host, pc uintptr) {
 		i.stall(h, pc, s.choice.random.Uint64())
 	} else if s.yields && h.group.Ready() > 0 && s.choice.isHere() {
 		if len(i.step.notes) < yieldNotesMax {
+			// The simulator knows these words, and leaves such notes out of the report of a server.
 			i.note("a goroutine lets others go first at " + placeOf(pc))
 		}
 		runtime.Gosched()

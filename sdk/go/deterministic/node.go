@@ -3,6 +3,7 @@ package deterministic
 import (
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"seaworthy/go/internal/server"
@@ -102,6 +103,15 @@ func (n *node) Observe() {
 	n.bubble.now = max(n.bubble.now, now)
 	n.watchForDeadlock()
 	n.setDeadline(now)
+	if sleeper, ok := n.handler.(server.Sleeper); ok {
+		sleeper.OnAsleep(n.Deadline(), n.stacks)
+	}
+}
+
+var inOneLineEach = strings.NewReplacer("]\n  ", "] ", "\n  ", ", ")
+
+func (n *node) stacks() string {
+	return strings.TrimSpace(inOneLineEach.Replace(n.bubble.describeGoroutines(n.bubble.goroutines())))
 }
 
 // deliverEvents is no method value, which each step would allocate.

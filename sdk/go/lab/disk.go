@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -48,7 +49,7 @@ func readRecord(record seaworthy.Value, numbers ...*int) (text string) {
 	return codec.Unescape(text)
 }
 
-func (d *disk) save(state, snapshot []byte) {
+func (d *disk) save(state, snapshot []byte, lastApplied string) {
 	if string(state) == d.state && string(snapshot) == d.snapshot {
 		return
 	}
@@ -56,9 +57,13 @@ func (d *disk) save(state, snapshot []byte) {
 	if d.snapshot != "" && len(snapshot) == 0 {
 		remark = " without the snapshot"
 	}
+	before, isNewSnapshot := d.state, string(snapshot) != d.snapshot
 	d.snapshot = string(snapshot)
 	content := string(codec.AppendEscaped(nil, d.snapshot, '|')) + "|" + string(state)
 	d.state = content[len(content)-len(state):]
+	if removed := removedCommands(before, d.state); len(removed) > 0 && !(isNewSnapshot && removed[len(removed)-1] == lastApplied) {
+		remark += describeRemoval(removed)
+	}
 	if len(content) > shortBytes {
 		if start, end := commonEnds(d.whole, content); len(content)-start-end < shortBytes {
 			d.write(changeKey, remark, content[start:len(content)-end], d.wholeCount, start, end)
@@ -76,6 +81,35 @@ func (d *disk) write(key, remark, text string, numbers ...int) {
 		record = append(strconv.AppendInt(record, int64(number), 10), '|')
 	}
 	d.node.Write(key, string(codec.AppendEscaped(record, text, '%')), seaworthy.WithText("persist"+d.describe()+remark))
+}
+
+// removedCommands returns the commands that a save cuts from the end of the log. The text of a save shows only the
+// last entry, so this is how a report finds the step that has lost one.
+func removedCommands(before, after string) (removed []string) {
+	for {
+		token := strings.LastIndexByte(before, '#')
+		start := strings.LastIndexByte(before[:max(token, 0)], '\'')
+		if start < 0 {
+			break
+		}
+		end := token + strings.IndexByte(before[token:], '\'')
+		if end < token || strings.LastIndex(after, before[start:end+1]) >= 0 {
+			break
+		}
+		removed, before = append(removed, before[start+1:end]), before[:start]
+	}
+	slices.Reverse(removed)
+	return removed
+}
+
+const removedShown = 5
+
+func describeRemoval(removed []string) string {
+	text := ", which drops '" + strings.Join(removed[:min(len(removed), removedShown)], "' '") + "'"
+	if len(removed) > removedShown {
+		text += " and " + strconv.Itoa(len(removed)-removedShown) + " more"
+	}
+	return text
 }
 
 func commonEnds(a, b string) (start, end int) {

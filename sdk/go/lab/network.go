@@ -89,7 +89,7 @@ func (s *server) send(to uint64, kind string, h header, body, answered string) {
 	text := string(s.buffer)
 	s.buffer = append(h.appendTo(s.buffer[:0]), body...)
 	s.node.SendPayload(to, kind, s.buffer, text, nil)
-	s.mayHaveChanged = true
+	s.mayHaveChanged, s.lastSent = true, s.node.Now()
 }
 
 // OnMessage implements seaworthy.Handler.

@@ -36,6 +36,7 @@ type server struct {
 	shownApplied   int
 	leader         knownLeader
 	service
+	standstill
 }
 
 // knownLeader is what the calls of another peer have told.
@@ -53,12 +54,12 @@ func newServer(node *seaworthy.Node, start seaworthy.Start, solution Solution, s
 	s := &server{node: node, settings: settings, ids: start.Nodes, made: make(chan struct{}), mayHaveChanged: true, shownApplied: -1}
 	// A reply to a call before the crash must match no new one.
 	s.calls, s.lastCall = map[uint64]chan string{}, uint64(node.Now().Microseconds())<<10
-	s.newestCall = map[uint64]time.Duration{}
+	s.newestCall, s.lastSent = map[uint64]time.Duration{}, node.Now()
 	disk, me := openDisk(node, start.Disk), slices.Index(start.Nodes, node.ID)
 	node.Note(fmt.Sprintf("Make(me=%d)%s", me, disk.describeAtStart()))
 	s.startService(disk.snapshot)
 	persister := solution.NewPersister(bytesOrNil(disk.state), bytesOrNil(disk.snapshot), func(state, snapshot []byte) {
-		disk.save(state, snapshot)
+		disk.save(state, snapshot, s.lastCommand)
 		s.mayHaveChanged = true
 	})
 	reader := applier{apply: s.onApplyMsg}
@@ -80,11 +81,13 @@ func (s *server) Observe() {
 	}
 	now, timeout := s.node.Now(), s.settings.ElectionMax
 	hearsLeader := s.leader.id != 0 && s.term <= s.leader.term && now < s.leader.heardAt+timeout
+	s.isBehind = false
 	switch {
 	case s.node.Leads:
 	case !hearsLeader:
 		s.node.Unmet(followersApply, "no leader calls it")
 	case s.applied < s.leader.applied && (!s.leader.wasReached || s.leader.appliedSince+timeout < now):
+		s.isBehind = s.leader.appliedSince+timeout < now
 		s.node.Unmet(followersApply, fmt.Sprintf("applyCh is at index %d, but the leader n%d of term %d has applied index %d",
 			s.applied, s.leader.id, s.leader.term, s.leader.applied))
 	}
@@ -100,7 +103,11 @@ func (s *server) showState(term int, leads bool) {
 		s.appliedAsLeader = 0
 	}
 	s.term, s.node.Leads, s.shownApplied = term, leads, s.applied
-	s.node.ShowState("term " + strconv.Itoa(term) + ", applied " + strconv.Itoa(s.applied))
+	s.showStateText()
+}
+
+func (s *server) showStateText() {
+	s.node.ShowState("term " + strconv.Itoa(s.term) + ", applied " + strconv.Itoa(s.applied) + s.appendix)
 }
 
 func (s *server) heardLeader(id uint64, h header) {

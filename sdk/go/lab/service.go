@@ -18,6 +18,7 @@ const snapshotInstalled = "snapshot installed"
 type service struct {
 	applied         int
 	appliedAsLeader int
+	lastCommand     string            // Of those that it has applied.
 	registers       map[string]string // The values are JSON.
 	started         map[string]*startedCommand
 	snapshotEvery   int
@@ -106,6 +107,7 @@ func (s *server) apply(index int, value any) {
 		s.node.Unmet(appliesInOrder, fmt.Sprintf("applyCh has CommandIndex %d, but the next is %d", index, s.applied+1))
 	}
 	if s.applied = index; isOurs {
+		s.lastCommand = command
 		s.execute(command)
 	}
 	if s.snapshotEvery > 0 && (index+1)%s.snapshotEvery == 0 {

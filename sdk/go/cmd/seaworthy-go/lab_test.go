@@ -233,6 +233,51 @@ func TestLabRefusesWhatTheTesterDoes(t *testing.T) {
 	tool(t, folder, "lab", ".", "run", "calm.json").expect(1, "panic: [a-c][=?]")
 }
 
+// It is no Raft. Each peer takes three commands, cuts the last two from its log, and then waits for ever.
+const stuckProbe = `package raft
+
+import (
+	"bytes"
+	"labgob"
+	"labrpc"
+)
+
+type ApplyMsg struct {
+	CommandValid bool
+	CommandIndex int
+	Command      any
+}
+
+type Raft struct{}
+
+func (*Raft) GetState() (int, bool)      { return 0, false }
+func (*Raft) Start(any) (int, int, bool) { return 0, 0, false }
+
+func campaign(wake chan bool) { <-wake }
+
+func Make(_ []*labrpc.ClientEnd, _ int, persister *Persister, _ chan ApplyMsg) *Raft {
+	for _, log := range [][]string{{"a?#1"}, {"a?#1", "b=5#2", "a?#11"}, {"a?#1"}} {
+		var state bytes.Buffer
+		labgob.NewEncoder(&state).Encode(log)
+		persister.SaveRaftState(state.Bytes())
+	}
+	go campaign(make(chan bool))
+	return &Raft{}
+}
+`
+
+func TestLabShowsCutLogsAndTheStacksOfSilentPeers(t *testing.T) {
+	folder := folderWith(t, map[string]string{
+		"raft/raft.go": stuckProbe,
+		"calm.json":    `{"name": "calm", "claim": "It runs.", "duration": "1s", "workload": {"clients": 1}}`,
+	})
+	tool(t, folder, "lab", ".", "run", "calm.json", "--trace").expect(1,
+		`n1 writes persist\(\['a\?#1'\]\)\n`, `n1 writes persist\(\['a\?#1'\]\), which drops 'b=5#2' 'a\?#11'\n`)
+	tool(t, folder, "lab", ".", "run", "calm.json").expect(1,
+		`At the end:.*it sends nothing by itself; its goroutines:\s+a goroutine \[chan receive\] at raft.go:20 in raft.campaign, started at raft.go:28`,
+		`as n1: it sends nothing`)
+}
+
 func TestLabExplainsWrongInput(t *testing.T) {
 	const solution = "package raft\nimport \"labrpc\"\nfunc Make(p []*labrpc.ClientEnd, s *Persister, c chan ApplyMsg) {}"
 	folder := folderWith(t, map[string]string{"a/raft.go": solution, "b/raft.go": solution, "c/notes.txt": ""})
