@@ -16,7 +16,7 @@ use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::{self, Scenario};
 use seaworthy_sim::{bug_catalogue, shrink, swarm, viewer, world};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use std::error::Error;
 use std::num::NonZeroUsize;
 
@@ -133,10 +133,10 @@ impl Run {
 fn catalogue() -> Value {
     // No checker finds the others within one run.
     let bugs = bug_catalogue::all().filter(|bug| !bug.caught_by.is_empty());
-    json!({
-        "schema": scenario::schema(),
-        "bugs": bugs.map(|bug| (bug.name, bug.wrong)).collect::<Value>(),
-    })
+    // `collect` would add a copy of the sorting algorithm to the download.
+    let mut descriptions = Map::new();
+    descriptions.extend(bugs.map(|bug| (bug.name.into(), bug.wrong.into())));
+    json!({ "schema": scenario::schema(), "bugs": descriptions })
 }
 
 fn check(text: &str) -> Value {

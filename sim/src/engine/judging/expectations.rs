@@ -2,6 +2,7 @@
 
 use super::time_limits::Waits;
 use super::{Judge, Situation, Stop};
+use crate::base::shared_sort::tree_of;
 use crate::engine::host::position;
 use crate::interface::replica::Replica;
 use crate::scenarios::evaluate_expectations::{RunState, holds};
@@ -64,7 +65,7 @@ impl<R: Replica> Judge<R> {
             log_terms: &|node| run.hosts[position(node)].log().iter().map(|entry| entry.id.term).collect(),
             elections: run.counts.elections,
             answered: run.counts.operations.ok,
-            last_completions: &as_text.collect(),
+            last_completions: &tree_of(as_text),
             violated: None,
         };
         holds(that, &state)

@@ -2,6 +2,7 @@
 
 use super::World;
 use crate::base::randomness::Stream;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::Reached;
 use crate::interface::custom_property::ActiveFault;
@@ -78,11 +79,10 @@ impl<R: Replica> World<'_, R> {
         Reached {
             unused,
             nothing_checked,
-            fault_points_asked: points
-                .clone()
-                .map(|point| (point.name.clone(), point.asked.iter().sum()))
-                .collect(),
-            fault_points_fired: points.map(|point| (point.name.clone(), point.fired)).collect(),
+            fault_points_asked: tree_of(
+                points.clone().map(|point| (point.name.clone(), point.asked.iter().sum())),
+            ),
+            fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks: std::mem::take(&mut self.effects.marks).into_counts(),
             ..Reached::default()
         }

@@ -3,6 +3,7 @@
 use super::{Stop, World};
 use crate::base::interruption::RunDeadline;
 use crate::base::property::Property;
+use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::judging::until_panic;
 use crate::engine::report::{Cutoff, FoundViolation, Reached, RunReport};
@@ -81,8 +82,8 @@ impl<R: Replica> World<'_, R> {
             messages: self.counts.messages,
             operations: self.counts.operations,
             elections: self.counts.elections,
-            faults: self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count)).collect(),
-            enabled_faults: enabled.iter().filter_map(|kind| kind.frozen()).collect(),
+            faults: tree_of(self.counts.faults.iter().map(|(kind, count)| (kind.name(), *count))),
+            enabled_faults: tree_of(enabled.iter().filter_map(|kind| kind.frozen())),
             reached: Reached {
                 cutoff_detail: cutoff
                     .filter(|_| unsupported.is_none())
