@@ -39,9 +39,18 @@ pageTest("the wrong answer is red and readable, other keys are faded, and the or
 pageTest("Why leaves the steps that the report lists", async (page) => {
   const report = await open(page, STALE_READ);
   await page.click("#show-why");
-  const times = [...report.matchAll(/^[* ] +(\d+\.\d{6})s +\d+ /gm)].map((match) => match[1]);
+  const times = [...report.matchAll(/^[* ] +(\d+\.\d{6})s +(\d+) /gm)].map(([, at, n]) => `${at} · step ${n}`);
   assert.ok(times.length > 3);
   assert.deepEqual(await page.locator(".step time").allTextContents(), times);
+});
+
+pageTest("the footer has the step of the headline, also for a line that is only an input", async (page) => {
+  const [, last] = /\(step (\d+)\)/.exec(await open(page, STALE_READ));
+  await shows(page, "#detail", `step ${last} `);
+  await page.click("#show-why");
+  const row = page.locator(".step", { hasText: /read ⇨ answers/ }).last();
+  await row.click();
+  await shows(page, "#detail", `${/step \d+/.exec(await row.locator("time").textContent())[0]} `);
 });
 
 pageTest("the logs follow the moment in the address", async (page) => {
