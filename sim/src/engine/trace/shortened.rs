@@ -134,6 +134,7 @@ impl Writer<'_> {
         let text = self.plain(text.text);
         // Without quotes, a text with spaces is a row of values.
         if self.depth == 0
+            || text.len() <= self.level.string_max
             || !text.contains('"') && text.split(' ').all(|word| word.len() <= self.level.string_max)
         {
             *line += &text;
