@@ -7,6 +7,7 @@
 pub mod fingerprint_hasher;
 mod trace_event;
 mod line;
+mod reply_notation;
 mod marks_and_firings;
 mod recorded_run;
 mod omission;
@@ -26,6 +27,7 @@ pub use line::TraceLine;
 pub(crate) use omission::RecordingLimit;
 pub use recorded_run::Recording;
 pub(crate) use recorded_run::{AppliedAction, Omitted, frozen};
+pub(crate) use reply_notation::ReplyNotation;
 pub(crate) use trace_event::write_content;
 pub use trace_event::{InstructionName, Record};
 pub(crate) use written_log::{Write, WrittenLog, entries_text};
@@ -289,9 +291,11 @@ fn beginning_of(message: &dyn Debug) -> String {
 
 /// Puts the text of each record before the remarks in its line.
 fn with_texts(mut lines: Vec<TraceLine>, has_own_words: bool) -> Vec<TraceLine> {
+    let replies = ReplyNotation::of(&lines);
     for TraceLine { text, record, .. } in &mut lines {
         if let Some(record) = record {
             let own = if has_own_words { own_words::record_text(record) } else { record.to_string() };
+            let own = replies.complete_record(record, own);
             // The cause of a loss stays at the end.
             let end = own.rfind(" (").filter(|_| matches!(record, Record::Lost { .. })).unwrap_or(own.len());
             *text = if text.is_empty() { own } else { [&own[..end], text, &own[end..]].concat() };

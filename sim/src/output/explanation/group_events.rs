@@ -11,7 +11,8 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{
-    AppliedAction, Description, Detail, MessageLabel, NodeSoFar, Record, Recording, Write, WrittenLog,
+    AppliedAction, Description, Detail, MessageLabel, NodeSoFar, Record, Recording, ReplyNotation, Write,
+    WrittenLog,
 };
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
@@ -29,6 +30,7 @@ impl<'a> Steps<'a> {
                 operations: SortedMap::new(),
                 cuts: cut_periods(trace, end),
                 end,
+                replies: ReplyNotation::of(trace),
                 has_own_words: recording.has_own_words,
                 lacks_sessions: recording.lacks_sessions,
                 shows_raft_state: false,

@@ -90,7 +90,8 @@ fn input(selection: &Selection, step: &Step, is_quoted: bool) -> String {
     let node = list_nodes(step.node.into_iter());
     match step.input {
         Input::Message { message, sent, is_duplicate, label, .. } => {
-            let text = if is_quoted { &Record::Delivered { message }.to_string() } else { step.text };
+            let is_in_line = is_quoted && matches!(message.kind, MessageKind::Other(_));
+            let text = if is_in_line { &Record::Delivered { message }.to_string() } else { step.text };
             let text = format!("{text}{}", round(selection, label));
             let mut remarks = Vec::from_iter(is_duplicate.then(|| "a duplicate".to_owned()));
             remarks.extend((LATE <= step.at - sent).then(|| format!("sent {} ago", rounded(step.at - sent))));
@@ -332,7 +333,7 @@ fn messages(selection: &Selection, step: &Step) -> Vec<String> {
                 Some(MessageLabel::Wraps(inner)) => format!("{}({inner:?})", message.kind),
                 _ => format!("{}{}", fmt::from_fn(|f| write_content(f, message)), round(selection, *label)),
             };
-            Some(((content, *waited), (*fate, message.to)))
+            Some(((selection.run.replies.complete(message, content), *waited), (*fate, message.to)))
         }
         _ => None,
     });

@@ -8,7 +8,7 @@ use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::CutPeriod;
-use crate::engine::trace::{MessageLabel, TraceLine, Write, WrittenLog};
+use crate::engine::trace::{MessageLabel, ReplyNotation, TraceLine, Write, WrittenLog};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
@@ -24,6 +24,7 @@ pub(super) struct Steps<'a> {
     pub(super) operations: SortedMap<OperationId, OperationSteps>,
     pub(super) cuts: Vec<CutPeriod>,
     pub(super) end: Time,
+    pub(super) replies: ReplyNotation,
     /// Whether the system is no Raft.
     pub(super) has_own_words: bool,
     pub(super) lacks_sessions: bool,
