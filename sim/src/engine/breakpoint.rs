@@ -38,6 +38,24 @@ pub(crate) fn was_reached() -> bool {
     WAS_REACHED.get()
 }
 
+/// What a thread passes to another one that makes a run for it, and gets back afterwards.
+#[derive(Clone, Copy)]
+pub(crate) struct Handover {
+    requested: Option<Breakpoint>,
+    was_reached: bool,
+}
+
+impl Handover {
+    pub(crate) fn take() -> Self {
+        Self { requested: REQUESTED.take(), was_reached: WAS_REACHED.get() }
+    }
+
+    pub(crate) fn put(self) {
+        REQUESTED.set(self.requested);
+        WAS_REACHED.set(self.was_reached);
+    }
+}
+
 /// Returns the step from which on the new run must call [`before_step`].
 pub(crate) fn begin_run() -> u64 {
     DUE.set(None);

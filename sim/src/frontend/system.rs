@@ -1,12 +1,15 @@
 //! A system under test, with the properties, commands and model of its user.
 
+use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
 use crate::base::property::{Property, PropertyRule};
+use crate::engine::breakpoint::Handover;
 use crate::engine::run::{Simulator, run_world};
 use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::Replica;
 use crate::scenarios::SystemDescription;
+use crate::search::sweep::spawn_for_runs;
 use crate::systems::builtin::{self, raft_replica::RaftReplica};
 use arbitrary::Unstructured;
 use seaworthy_core::injected_bug::InjectedBugs;
@@ -203,11 +206,11 @@ impl<S: Simulated> System<S> {
     pub fn simulator(self) -> Simulator {
         Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
-            if scenario.injected.is_empty() {
-                run_world::<S::Replica>(&(), specification, scenario, random, settings)
-            } else {
-                run_world::<S::ReplicaWithBugs>(&(), specification, scenario, random, settings)
-            }
+            let mut run = || match scenario.injected.is_empty() {
+                true => run_world::<S::Replica>(&(), specification, scenario, random, settings),
+                false => run_world::<S::ReplicaWithBugs>(&(), specification, scenario, random, settings),
+            };
+            if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
         })
     }
 
@@ -241,6 +244,20 @@ impl<S: Simulated> System<S> {
         self.specification.properties.push(custom);
         self
     }
+}
+
+/// Makes a run on a new thread, which takes over the breakpoint of this one.
+fn on_new_thread<T: Send>(run: &mut (dyn FnMut() -> T + Send)) -> T {
+    let (mut breakpoint, mut result) = (Handover::take(), None);
+    std::thread::scope(|scope| {
+        spawn_for_runs(scope, || {
+            breakpoint.put();
+            result = Some(catch_panic(run));
+            breakpoint = Handover::take();
+        });
+    });
+    breakpoint.put();
+    result.expect("the thread has ended").unwrap_or_else(|panic| panic!("{panic}"))
 }
 
 /// The name of a type without module paths, which differ between a program and its tests.

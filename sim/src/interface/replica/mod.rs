@@ -98,6 +98,8 @@ pub trait Replica: Sized + 'static {
     const FAULT_POINTS: &'static [&'static str] = &[];
     /// [`DebugForms::ALL`] makes traces and reports show the writes and the durable state, which need `Debug` for it.
     const DEBUG_FORMS: DebugForms<Self> = DebugForms::NONE;
+    /// Whether each run needs a new thread, because its nodes keep state in thread-local variables.
+    const NEEDS_NEW_THREAD: bool = false;
 
     /// The state that it replicates. [`Store`](seaworthy_core::kv::Store) has a ready workload and model.
     /// [`NoClients`] declares a system without requests.
