@@ -100,6 +100,15 @@ impl<A: Application> Specification<A> {
             properties: Vec::new(),
         }
     }
+
+    /// Checks the answers against a model with its own types. `key` names the part of the state that a command uses.
+    #[must_use]
+    pub fn with_model<M>(self, model: M, key: fn(&A::Command) -> String) -> Self
+    where
+        M: Model<Command: From<A::Command>, Answer: From<A::Answer>> + Clone + Send + Sync + 'static,
+    {
+        Self { key, linearizability: checker_of(model), mistakes: None, ..self }
+    }
 }
 
 impl<A: Application> Specification<A> {
