@@ -34,7 +34,7 @@ fn relative(path: &Path) -> String {
 #[test]
 fn files_are_short() {
     const MOST_LINES: usize = 500;
-    let long: Vec<String> = sources(&["core/src", "history/src", "sim/src", "server/src"])
+    let long: Vec<String> = sources(&["core/src", "history/src", "sim/src", "server/src", "tokio/src"])
         .iter()
         // Code that only tests use counts as tests.
         .filter(|(path, _)| !relative(path).contains("/tests/"))
@@ -58,7 +58,7 @@ fn the_command_line_prints_only_where_text_is_made_safe() {
 fn functions_fit_on_a_screen() {
     const MOST_LINES: usize = 80;
     let mut long = Vec::new();
-    for (path, text) in sources(&["core/src", "history/src", "sim/src", "server/src"]) {
+    for (path, text) in sources(&["core/src", "history/src", "sim/src", "server/src", "tokio/src"]) {
         let mut start = None;
         for (number, line) in code(&text).lines().enumerate() {
             let indent = line.len() - line.trim_start().len();
@@ -127,7 +127,7 @@ fn checkers_see_only_observations() {
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    for name in ["core", "history", "sim", "server", "executor"] {
+    for name in ["core", "history", "sim", "server", "executor", "tokio"] {
         let imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));
@@ -151,7 +151,8 @@ fn no_unfinished_code_and_no_ignored_tests() {
     let marks =
         [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimpl", "emented!"), concat!("#[ig", "nore")];
     let mut found = Vec::new();
-    for (path, text) in sources(&["core", "history", "sim", "server", "tests", "fuzz/fuzz_targets"]) {
+    for (path, text) in sources(&["core", "history", "sim", "server", "tokio", "tests", "fuzz/fuzz_targets"])
+    {
         for mark in marks {
             if text.contains(mark) {
                 found.push(format!("{}: {mark}", relative(&path)));

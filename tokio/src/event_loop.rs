@@ -1,0 +1,110 @@
+//! The runtime of one start of a host, which runs only during a step.
+
+use crate::environment::{self, Environment, seed};
+use crate::kernel::SharedKernel;
+use std::cell::{Cell, RefCell};
+use std::future::poll_fn;
+use std::rc::Rc;
+use std::task::{Poll, Waker};
+use std::time::Duration;
+use tokio::runtime::{LocalOptions, LocalRuntime};
+
+/// The resolution of tokio's timers.
+const TICK: Duration = Duration::from_millis(1);
+
+/// After so many rounds of tokio's scheduler, a step ends, and the tasks go on at the next tick. Otherwise a task that
+/// yields until a time has come would stop the clock.
+const ROUNDS_MAX: u32 = 200;
+
+pub(crate) struct EventLoop {
+    /// `None` only while it is dropped.
+    runtime: Option<LocalRuntime>,
+    environment: Environment,
+    kernel: SharedKernel,
+    progress: Rc<Progress>,
+    /// The time from which tokio counts its ticks.
+    start: Duration,
+}
+
+/// How far the current step has come.
+#[derive(Default)]
+struct Progress {
+    rounds: Cell<u32>,
+    /// Set when the step is over: the time until the next timer, from the last tick. `Some(None)` if there is none.
+    sleep: Cell<Option<Option<Duration>>>,
+    /// Makes `block_on` return.
+    waker: RefCell<Option<Waker>>,
+}
+
+impl EventLoop {
+    /// The error says what cannot be simulated.
+    pub(crate) fn new(kernel: SharedKernel, seed: u64, now: Duration) -> Result<Self, String> {
+        environment::prepare()?;
+        let progress = Rc::new(Progress::default());
+        let environment = Environment::new(seed, {
+            let (progress, kernel) = (Rc::clone(&progress), kernel.clone());
+            move |sleep| progress.end_round(&kernel, sleep)
+        });
+        environment.now.set(now);
+        let mut builder = seed::builder(&environment)?;
+        // With its driver for I/O, tokio sleeps in `epoll_wait`, whose argument tells its next timer.
+        let runtime = environment.enter(|| builder.enable_all().build_local(LocalOptions::default()));
+        let runtime = runtime.map_err(|error| format!("one more runtime of tokio: {error}"))?;
+        Ok(Self { runtime: Some(runtime), environment, kernel, progress, start: now })
+    }
+
+    /// Calls `begin`, and runs the tasks until all of them wait. Returns the time of the next timer.
+    pub(crate) fn step(&self, now: Duration, begin: impl FnOnce()) -> Option<Duration> {
+        self.environment.now.set(now);
+        self.progress.rounds.set(0);
+        let mut begin = Some(begin);
+        let until_idle = poll_fn(|context| {
+            if let Some(begin) = begin.take() {
+                self.progress.waker.borrow_mut().get_or_insert_with(|| context.waker().clone());
+                begin();
+            }
+            self.progress.sleep.take().map_or(Poll::Pending, Poll::Ready)
+        });
+        let sleep = self.in_host(|| self.runtime().block_on(until_idle))?;
+        Some(self.start + Duration::from_millis((now - self.start).as_millis() as u64) + sleep)
+    }
+
+    /// Calls code of the host between its steps.
+    pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
+        let _context = self.runtime().enter();
+        self.in_host(work)
+    }
+
+    /// The first refusal and the first panic since the last call, each with its place.
+    pub(crate) fn take_failures(&self) -> (Option<String>, Option<String>) {
+        (self.environment.refusal.take(), self.environment.panic.take())
+    }
+
+    fn runtime(&self) -> &LocalRuntime {
+        self.runtime.as_ref().expect("it is not being dropped")
+    }
+
+    fn in_host<T>(&self, work: impl FnOnce() -> T) -> T {
+        self.environment.enter(|| self.kernel.enter(work))
+    }
+}
+
+impl Drop for EventLoop {
+    /// The destructors of the tasks run, but nothing reads their calls: the process has ended.
+    fn drop(&mut self) {
+        let runtime = self.runtime.take();
+        self.in_host(|| drop(runtime));
+    }
+}
+
+impl Progress {
+    /// Takes the place of `epoll_wait`. So sockets become ready together with the timers that are due, as on Linux.
+    fn end_round(&self, kernel: &SharedKernel, sleep: Option<Duration>) {
+        let is_idle = !kernel.wake_tasks() && sleep != Some(Duration::ZERO);
+        self.rounds.set(self.rounds.get() + 1);
+        if is_idle || ROUNDS_MAX <= self.rounds.get() {
+            self.sleep.set(Some(if is_idle { sleep } else { Some(TICK) }));
+            self.waker.borrow().iter().for_each(Waker::wake_by_ref);
+        }
+    }
+}

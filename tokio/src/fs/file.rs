@@ -1,0 +1,266 @@
+//! An open file.
+
+use super::in_background;
+use super::metadata::Metadata;
+use crate::kernel::{Event, SharedKernel, fail};
+use std::io::{self, ErrorKind, SeekFrom};
+use std::path::Path;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::task::{Context, Poll, ready};
+use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
+
+/// The most bytes that tokio reads or writes at once.
+const PIECE_MAX: usize = 2 << 20;
+
+/// As in tokio, a write returns before its result is known. The next write or `flush` reports its error, and a sync does not.
+#[derive(Debug)]
+pub struct File {
+    description: Arc<Description>,
+    /// Whether tokio's thread would still work on the last operation, so that the task must wait once.
+    is_busy: bool,
+    write_error: Option<io::Error>,
+    /// The result of a seek, until it has been asked for.
+    sought: Option<io::Result<u64>>,
+    /// What the last read has returned, until its task takes it.
+    read: Option<io::Result<Vec<u8>>>,
+}
+
+/// What the clones of a file share.
+#[derive(Debug)]
+struct Description {
+    kernel: SharedKernel,
+    file: u64,
+    options: OpenOptions,
+    offset: AtomicU64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct OpenOptions {
+    read: bool,
+    write: bool,
+    append: bool,
+    truncate: bool,
+    create: bool,
+    create_new: bool,
+}
+
+macro_rules! setters {
+    ($($name:ident),*) => {$(
+        pub fn $name(&mut self, $name: bool) -> &mut Self {
+            self.$name = $name;
+            self
+        }
+    )*};
+}
+
+impl OpenOptions {
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    setters!(read, write, append, truncate, create, create_new);
+
+    /// The process is root, for which permissions have no effect.
+    pub fn mode(&mut self, _: u32) -> &mut Self {
+        self
+    }
+
+    pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
+        let (flags, kernel) = (self.flags()?, SharedKernel::current()?);
+        let open = |locked: &mut crate::kernel::Kernel| {
+            let file = locked.open(path.as_ref(), flags)?;
+            Ok(Description { kernel, file, options: self.clone(), offset: AtomicU64::new(0) })
+        };
+        in_background(open).await.map(|description| File::new(Arc::new(description)))
+    }
+
+    fn writes(&self) -> bool {
+        self.write || self.append
+    }
+
+    fn flags(&self) -> io::Result<i32> {
+        let Self { read, append, truncate, create, create_new, .. } = *self;
+        let is_valid = match self.writes() {
+            true => !(append && truncate) || create_new,
+            false => read && !(truncate || create || create_new),
+        };
+        if !is_valid {
+            return Err(io::Error::new(ErrorKind::InvalidInput, "these options cannot be combined"));
+        }
+        let flags = [
+            (self.writes(), libc::O_WRONLY),
+            (truncate, libc::O_TRUNC),
+            (create || create_new, libc::O_CREAT),
+            (create_new, libc::O_EXCL),
+        ];
+        Ok(flags.iter().filter(|(is_set, _)| *is_set).map(|(_, flag)| flag).sum())
+    }
+}
+
+impl File {
+    fn new(description: Arc<Description>) -> Self {
+        Self { description, is_busy: false, write_error: None, sought: None, read: None }
+    }
+
+    pub fn options() -> OpenOptions {
+        OpenOptions::new()
+    }
+
+    pub async fn open(path: impl AsRef<Path>) -> io::Result<Self> {
+        Self::options().read(true).open(path).await
+    }
+
+    pub async fn create(path: impl AsRef<Path>) -> io::Result<Self> {
+        Self::options().write(true).create(true).truncate(true).open(path).await
+    }
+
+    pub async fn create_new<P: AsRef<Path>>(path: P) -> io::Result<Self> {
+        Self::options().read(true).write(true).create_new(true).open(path).await
+    }
+
+    pub async fn try_clone(&self) -> io::Result<Self> {
+        Ok(Self::new(Arc::clone(&self.description)))
+    }
+
+    pub async fn sync_all(&self) -> io::Result<()> {
+        let Description { kernel, file, .. } = &*self.description;
+        let id = kernel.lock().begin_sync(*file);
+        kernel.wait(Event::Synced(id), |kernel| kernel.take_sync_result(id)).await
+    }
+
+    pub async fn sync_data(&self) -> io::Result<()> {
+        self.sync_all().await
+    }
+
+    pub async fn set_len(&self, size: u64) -> io::Result<()> {
+        let Description { file, options, .. } = &*self.description;
+        let is_valid = options.writes() && i64::try_from(size).is_ok();
+        in_background(|kernel| if is_valid { kernel.resize_file(*file, size) } else { fail(libc::EINVAL) })
+            .await
+    }
+
+    pub async fn metadata(&self) -> io::Result<Metadata> {
+        in_background(|kernel| Ok(Metadata(kernel.status(self.description.file)))).await
+    }
+
+    fn poll_idle(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if std::mem::take(&mut self.is_busy) {
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        Poll::Ready(())
+    }
+
+    /// Gives back what was read for a task that has not taken it.
+    fn undo_read(&mut self) {
+        if let Some(Ok(data)) = self.read.take() {
+            self.description.offset.fetch_sub(data.len() as u64, Relaxed);
+        }
+    }
+}
+
+impl Description {
+    fn read(&self, limit: usize) -> io::Result<Vec<u8>> {
+        if !self.options.read {
+            return fail(libc::EBADF);
+        }
+        let mut data = vec![0; limit.min(PIECE_MAX)];
+        let count = self.kernel.lock().read_file(self.file, self.offset.load(Relaxed), &mut data)?;
+        self.offset.fetch_add(count as u64, Relaxed);
+        data.truncate(count);
+        Ok(data)
+    }
+
+    fn write(&self, data: &[u8]) -> io::Result<()> {
+        if data.is_empty() {
+            return Ok(());
+        } else if !self.options.writes() {
+            return fail(libc::EBADF);
+        }
+        let mut kernel = self.kernel.lock();
+        let mut offset =
+            if self.options.append { kernel.status(self.file).size } else { self.offset.load(Relaxed) };
+        let result = kernel.write_file(self.file, &mut offset, data);
+        self.offset.store(offset, Relaxed);
+        result
+    }
+
+    fn seek(&self, position: SeekFrom) -> io::Result<u64> {
+        let offset = match position {
+            SeekFrom::Start(offset) => Some(offset),
+            SeekFrom::Current(change) => self.offset.load(Relaxed).checked_add_signed(change),
+            SeekFrom::End(change) => self.kernel.lock().status(self.file).size.checked_add_signed(change),
+        };
+        let Some(offset) = offset.filter(|offset| i64::try_from(*offset).is_ok()) else {
+            return fail(libc::EINVAL);
+        };
+        self.offset.store(offset, Relaxed);
+        Ok(offset)
+    }
+}
+
+impl Drop for Description {
+    fn drop(&mut self) {
+        self.kernel.lock().release(self.file);
+    }
+}
+
+impl AsyncRead for File {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        if self.read.is_none() {
+            self.read = Some(self.description.read(buffer.remaining()));
+            self.is_busy = true;
+        }
+        ready!(self.poll_idle(context));
+        let mut data = self.read.take().expect("it has begun")?;
+        let rest = data.split_off(data.len().min(buffer.remaining()));
+        self.read = (!rest.is_empty()).then_some(Ok(rest));
+        buffer.put_slice(&data);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for File {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        data: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        ready!(self.as_mut().poll_flush(context))?;
+        self.undo_read();
+        let data = &data[..data.len().min(PIECE_MAX)];
+        (self.write_error, self.is_busy) = (self.description.write(data).err(), true);
+        Poll::Ready(Ok(data.len()))
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.poll_idle(context));
+        Poll::Ready(self.write_error.take().map_or(Ok(()), Err))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.poll_flush(context)
+    }
+}
+
+impl AsyncSeek for File {
+    fn start_seek(mut self: Pin<&mut Self>, position: SeekFrom) -> io::Result<()> {
+        if self.is_busy {
+            return Err(io::Error::other("another operation is pending: call poll_complete first"));
+        }
+        self.undo_read();
+        (self.sought, self.is_busy) = (Some(self.description.seek(position)), true);
+        Ok(())
+    }
+
+    fn poll_complete(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<u64>> {
+        ready!(self.poll_idle(context));
+        Poll::Ready(self.sought.take().unwrap_or_else(|| Ok(self.description.offset.load(Relaxed))))
+    }
+}

@@ -1,0 +1,117 @@
+//! Files on the simulated disk, with the names and methods of `tokio::fs`, which documents them.
+//!
+//! A blank disk has `/data` and `/tmp`. Only a sync takes time. There are no symbolic links, permissions or times of files.
+#![allow(missing_docs)]
+
+mod file;
+mod metadata;
+
+pub use file::{File, OpenOptions};
+pub use metadata::{DirEntry, FileType, Metadata, ReadDir};
+
+use crate::kernel::{Kernel, SharedKernel};
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
+    let mut data = Vec::new();
+    File::open(path).await?.read_to_end(&mut data).await?;
+    Ok(data)
+}
+
+pub async fn read_to_string(path: impl AsRef<Path>) -> io::Result<String> {
+    String::from_utf8(read(path).await?).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
+}
+
+pub async fn write(path: impl AsRef<Path>, data: impl AsRef<[u8]>) -> io::Result<()> {
+    let data = data.as_ref().to_vec();
+    let mut file = File::create(path).await?;
+    file.write_all(&data).await?;
+    file.flush().await
+}
+
+pub async fn copy(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<u64> {
+    if metadata(from.as_ref()).await?.is_dir() {
+        return Err(io::Error::new(ErrorKind::InvalidInput, "the source is not a regular file"));
+    }
+    tokio::io::copy(&mut File::open(from).await?, &mut File::create(to).await?).await
+}
+
+pub async fn metadata(path: impl AsRef<Path>) -> io::Result<Metadata> {
+    in_background(|kernel| kernel.status_at(path.as_ref())).await.map(Metadata)
+}
+
+pub async fn try_exists(path: impl AsRef<Path>) -> io::Result<bool> {
+    match metadata(path).await {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        result => result.map(|_| true),
+    }
+}
+
+pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| kernel.rename(from.as_ref(), to.as_ref())).await
+}
+
+pub async fn hard_link(original: impl AsRef<Path>, link: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| kernel.link(original.as_ref(), link.as_ref())).await
+}
+
+pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| kernel.remove(path.as_ref(), false)).await
+}
+
+pub async fn create_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| kernel.make_directory(path.as_ref())).await
+}
+
+pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| create_all(kernel, path.as_ref())).await
+}
+
+pub async fn remove_dir(path: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| kernel.remove(path.as_ref(), true)).await
+}
+
+pub async fn remove_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
+    in_background(|kernel| remove_all(kernel, path.as_ref())).await
+}
+
+/// The entries come in the order of their names. Linux promises no order.
+pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
+    let path = path.as_ref();
+    in_background(|kernel| kernel.list(path)).await.map(|entries| ReadDir::new(path, entries))
+}
+
+fn create_all(kernel: &mut Kernel, path: &Path) -> io::Result<()> {
+    match (kernel.make_directory(path), path.parent()) {
+        _ if path.as_os_str().is_empty() => Ok(()),
+        (Err(error), Some(parent)) if error.kind() == ErrorKind::NotFound => {
+            create_all(kernel, parent)?;
+            kernel.make_directory(path).or_else(|error| unless_directory(kernel, path, error))
+        }
+        (result, _) => result.or_else(|error| unless_directory(kernel, path, error)),
+    }
+}
+
+fn unless_directory(kernel: &mut Kernel, path: &Path, error: io::Error) -> io::Result<()> {
+    if kernel.status_at(path).is_ok_and(|status| status.is_directory) { Ok(()) } else { Err(error) }
+}
+
+fn remove_all(kernel: &mut Kernel, path: &Path) -> io::Result<()> {
+    for (name, is_directory) in kernel.list(path)? {
+        match is_directory {
+            true => remove_all(kernel, &path.join(name))?,
+            false => kernel.remove(&path.join(name), false)?,
+        }
+    }
+    kernel.remove(path, true)
+}
+
+/// tokio leaves an operation to another thread. So other tasks run meanwhile, and it takes effect even if this one is
+/// cancelled.
+async fn in_background<T>(operation: impl FnOnce(&mut Kernel) -> io::Result<T>) -> io::Result<T> {
+    let result = operation(&mut SharedKernel::current()?.lock());
+    tokio::task::yield_now().await;
+    result
+}

@@ -1,0 +1,70 @@
+//! The bytes of a file, which may have holes.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+pub(super) const BLOCK: usize = 4096;
+
+/// Invariant: the bytes of its blocks beyond `size` are zeros.
+#[derive(Default)]
+pub(super) struct Content {
+    pub(super) size: u64,
+    blocks: BTreeMap<u64, Box<[u8; BLOCK]>>,
+}
+
+impl Content {
+    pub(super) fn used_blocks(&self) -> u64 {
+        self.blocks.len() as u64
+    }
+
+    /// Returns the number of bytes, which is less than that of the buffer only at the end of the file.
+    pub(super) fn read(&self, offset: u64, buffer: &mut [u8]) -> usize {
+        let count = self.size.saturating_sub(offset).min(buffer.len() as u64) as usize;
+        let mut done = 0;
+        while done < count {
+            let (number, start, length) = piece(offset + done as u64, count - done);
+            let target = &mut buffer[done..done + length];
+            match self.blocks.get(&number) {
+                Some(block) => target.copy_from_slice(&block[start..start + length]),
+                None => target.fill(0),
+            }
+            done += length;
+        }
+        count
+    }
+
+    /// Writes as much as `free_blocks` allow, and returns that length.
+    pub(super) fn write(&mut self, offset: u64, data: &[u8], mut free_blocks: u64) -> usize {
+        let mut done = 0;
+        while done < data.len() {
+            let (number, start, length) = piece(offset + done as u64, data.len() - done);
+            let block = match self.blocks.entry(number) {
+                Entry::Occupied(entry) => entry.into_mut(),
+                Entry::Vacant(_) if free_blocks == 0 => break,
+                Entry::Vacant(entry) => {
+                    free_blocks -= 1;
+                    entry.insert(Box::new([0; BLOCK]))
+                }
+            };
+            block[start..start + length].copy_from_slice(&data[done..done + length]);
+            done += length;
+            self.size = self.size.max(offset + done as u64);
+        }
+        done
+    }
+
+    pub(super) fn resize(&mut self, size: u64) {
+        self.size = size;
+        self.blocks.split_off(&size.div_ceil(BLOCK as u64));
+        let (last, start, _) = piece(size, 0);
+        if let Some(block) = self.blocks.get_mut(&last) {
+            block[start..].fill(0);
+        }
+    }
+}
+
+/// The block that has `offset`, the position there, and how much of `length` lies in it.
+fn piece(offset: u64, length: usize) -> (u64, usize, usize) {
+    let start = (offset % BLOCK as u64) as usize;
+    (offset / BLOCK as u64, start, length.min(BLOCK - start))
+}

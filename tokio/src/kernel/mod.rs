@@ -1,0 +1,191 @@
+//! The sockets and files of one start of a host. It answers reads and loopback itself, and passes the rest to the simulator.
+//!
+//! As with non-blocking system calls, an operation that must wait fails with `EAGAIN`.
+
+pub(crate) mod addresses;
+pub(crate) mod streams;
+mod listeners;
+mod datagrams;
+pub(crate) mod disk;
+mod names;
+mod content;
+
+use datagrams::Mailbox;
+use disk::Disk;
+use listeners::Listener;
+use seaworthy_sim::host::{Call, HostEvent, HostId, HostStart};
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker, ready};
+use std::{fmt, io};
+use streams::Stream;
+
+thread_local! {
+    static CURRENT: RefCell<Option<SharedKernel>> = const { RefCell::new(None) };
+}
+
+pub(crate) struct Kernel {
+    pub(crate) id: HostId,
+    pub(crate) nodes: Vec<HostId>,
+    /// For the simulator, in order.
+    pub(crate) calls: Vec<Call>,
+    waiting: BTreeMap<Event, Vec<Waker>>,
+    /// The tasks whose events have happened since tokio has last looked.
+    woken: Vec<Waker>,
+    /// Odd, because the simulator numbers accepted streams with even ones.
+    last_number: u64,
+    last_port: u16,
+    streams: BTreeMap<u64, Stream>,
+    listeners: BTreeMap<u64, Listener>,
+    mailboxes: BTreeMap<u64, Mailbox>,
+    disk: Disk,
+}
+
+/// What a task can wait for, by the number of a socket or of a sync.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Event {
+    Readable(u64),
+    Writable(u64),
+    Synced(u64),
+}
+
+/// Only one thread uses it, but tokio's sockets and files are `Send` and `Sync`.
+#[derive(Clone)]
+pub(crate) struct SharedKernel(Arc<Mutex<Kernel>>);
+
+impl SharedKernel {
+    pub(crate) fn new(start: &HostStart, nodes: Vec<HostId>) -> Self {
+        let mut kernel = Kernel {
+            id: start.id,
+            nodes,
+            calls: Vec::new(),
+            waiting: BTreeMap::new(),
+            woken: Vec::new(),
+            last_number: 1,
+            last_port: 0,
+            streams: BTreeMap::new(),
+            listeners: BTreeMap::new(),
+            mailboxes: BTreeMap::new(),
+            disk: Disk::new(start),
+        };
+        if start.is_blank {
+            kernel.install_directories();
+        }
+        Self(Arc::new(Mutex::new(kernel)))
+    }
+
+    /// That of the host whose code runs.
+    pub(crate) fn current() -> io::Result<Self> {
+        CURRENT.with_borrow(Clone::clone).ok_or_else(|| {
+            io::Error::other("the sockets and files of seaworthy_tokio work only in a simulated host")
+        })
+    }
+
+    pub(crate) fn enter<T>(&self, work: impl FnOnce() -> T) -> T {
+        struct Leave;
+        impl Drop for Leave {
+            fn drop(&mut self) {
+                CURRENT.set(None);
+            }
+        }
+        CURRENT.set(Some(self.clone()));
+        let _leave = Leave;
+        work()
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Kernel> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Tries an operation, and wakes the task at `event` if it must wait.
+    pub(crate) fn poll<T>(
+        &self,
+        context: &mut Context<'_>,
+        event: Event,
+        operation: impl FnOnce(&mut Kernel) -> io::Result<T>,
+    ) -> Poll<io::Result<T>> {
+        // As with tokio's sockets, a task that never has to wait still lets the others run.
+        let budget = ready!(tokio::task::coop::poll_proceed(context));
+        let mut kernel = self.lock();
+        match operation(&mut kernel) {
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                let wakers = kernel.waiting.entry(event).or_default();
+                if !wakers.iter().any(|waker| waker.will_wake(context.waker())) {
+                    wakers.push(context.waker().clone());
+                }
+                Poll::Pending
+            }
+            result => {
+                budget.made_progress();
+                Poll::Ready(result)
+            }
+        }
+    }
+
+    /// Repeats an operation at each `event` until it need not wait.
+    pub(crate) async fn wait<T>(
+        &self,
+        event: Event,
+        mut operation: impl FnMut(&mut Kernel) -> io::Result<T>,
+    ) -> io::Result<T> {
+        std::future::poll_fn(|context| self.poll(context, event, &mut operation)).await
+    }
+
+    /// Wakes the tasks whose events have happened, and returns whether there were any.
+    pub(crate) fn wake_tasks(&self) -> bool {
+        let woken = std::mem::take(&mut self.lock().woken);
+        let are_any = !woken.is_empty();
+        woken.into_iter().for_each(Waker::wake);
+        are_any
+    }
+}
+
+impl fmt::Debug for SharedKernel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.lock().id)
+    }
+}
+
+impl Kernel {
+    /// Handles an event of a socket or of the disk.
+    pub(crate) fn handle(&mut self, event: HostEvent) {
+        match event {
+            HostEvent::Accepted { stream, port, from, from_port } => {
+                self.on_accepted(stream, port, addresses::address(from, from_port));
+            }
+            HostEvent::Connected { stream } => self.on_connected(stream),
+            HostEvent::Received { stream, data } => self.on_received(stream, data),
+            HostEvent::Ended { stream } => self.on_ended(stream),
+            HostEvent::Failed { stream, error } => self.on_failed(stream, error),
+            HostEvent::Writable { stream, bytes } => self.on_writable(stream, bytes as usize),
+            HostEvent::Datagram { port, from, from_port, data } => {
+                self.deliver(addresses::address(from, from_port), addresses::address(self.id, port), data);
+            }
+            HostEvent::Synced { id, failed } => self.on_synced(id, failed),
+            HostEvent::Disk { is_full } => self.disk.is_full = is_full,
+            _ => {}
+        }
+    }
+
+    fn new_number(&mut self) -> u64 {
+        self.last_number += 2;
+        self.last_number
+    }
+
+    fn signal(&mut self, event: Event) {
+        if let Some(wakers) = self.waiting.get_mut(&event) {
+            self.woken.append(wakers);
+        }
+    }
+
+    fn forget_waiting_tasks(&mut self, socket: u64) {
+        self.waiting.remove(&Event::Readable(socket));
+        self.waiting.remove(&Event::Writable(socket));
+    }
+}
+
+/// The result of a system call that fails with this `errno`.
+pub(crate) fn fail<T>(code: i32) -> io::Result<T> {
+    Err(io::Error::from_raw_os_error(code))
+}

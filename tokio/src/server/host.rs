@@ -1,0 +1,138 @@
+//! What the glue knows of its machine, and can tell the simulator.
+
+use crate::kernel::SharedKernel;
+use crate::kernel::addresses::address;
+use seaworthy_sim::host::{Call, HostId};
+use std::fmt::{self, Debug, Display};
+use std::io;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::sync::SetOnce;
+
+/// Where a server runs. It is displayed as its name, such as `n2`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Node(pub(super) HostId);
+
+impl Node {
+    /// Its number, from 1. A client has its own number, and the operator 0.
+    pub fn id(self) -> u64 {
+        self.0.node().map_or(self.0.client().unwrap_or_default().into(), |node| node.get())
+    }
+
+    /// Its IP address with a port, as in 10.0.0.2:80.
+    pub fn address(self, port: u16) -> SocketAddr {
+        address(self.0, port)
+    }
+}
+
+impl Display for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        Display::fmt(&self.0, f)
+    }
+}
+
+/// The machine of a node from a start until its process ends, or that of a client. Any task may keep a clone.
+#[derive(Clone)]
+pub struct Host(pub(super) Arc<Shared>);
+
+pub(super) struct Shared {
+    pub(super) kernel: SharedKernel,
+    pub(super) node: Node,
+    pub(super) nodes: Vec<Node>,
+    pub(super) bugs: Vec<String>,
+    pub(super) handles_signal: AtomicBool,
+    pub(super) signal: SetOnce<()>,
+    pub(super) statements: Mutex<Statements>,
+}
+
+/// Those of the current step.
+#[derive(Default)]
+pub(super) struct Statements {
+    pub(super) marks: Vec<&'static str>,
+    pub(super) facts: Vec<(String, String)>,
+}
+
+impl Host {
+    /// This host.
+    pub fn node(&self) -> Node {
+        self.0.node
+    }
+
+    /// All nodes, ascending.
+    pub fn nodes(&self) -> &[Node] {
+        &self.0.nodes
+    }
+
+    /// All other nodes, ascending.
+    pub fn peers(&self) -> impl Iterator<Item = Node> {
+        self.nodes().iter().copied().filter(|node| *node != self.node())
+    }
+
+    /// Whether the scenario injects this one of [`Server::BUGS`](super::Server::BUGS).
+    pub fn has_bug(&self, name: &str) -> bool {
+        self.0.bugs.iter().any(|bug| bug == name)
+    }
+
+    /// Counts that something has happened.
+    pub fn mark(&self, name: &'static str) {
+        self.statements().marks.push(name);
+    }
+
+    /// States a value on which all hosts must agree, for the whole run.
+    pub fn fact(&self, key: impl Display, value: impl Debug) {
+        let fact = (key.to_string(), format!("{value:?}"));
+        self.statements().facts.push(fact);
+    }
+
+    /// Adds a line to the trace and to the log in a report.
+    pub fn note(&self, line: impl Display) {
+        self.call(Call::Print { line: line.to_string() });
+    }
+
+    /// Ends the process, as `std::process::exit` would. The step goes on, but has no further effect.
+    pub fn exit(&self, cause: impl Display) {
+        self.call(Call::Exit { text: cause.to_string() });
+    }
+
+    /// Waits for SIGTERM. Until this has been called, the signal ends the process at once.
+    pub fn terminated(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.0.handles_signal.store(true, Relaxed);
+        let host = self.clone();
+        async move { *host.0.signal.wait().await }
+    }
+
+    pub(super) fn statements(&self) -> MutexGuard<'_, Statements> {
+        self.0.statements.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn call(&self, call: Call) {
+        self.0.kernel.lock().calls.push(call);
+    }
+}
+
+impl Debug for Host {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Host({})", self.node())
+    }
+}
+
+/// Writes to the log of the host that is running, as in `tracing_subscriber::fmt().with_writer(Log::default)`.
+///
+/// Each write ends a line. Outside of a host, the text goes to standard error.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Log;
+
+impl io::Write for Log {
+    fn write(&mut self, text: &[u8]) -> io::Result<usize> {
+        let Ok(kernel) = SharedKernel::current() else { return io::stderr().write(text) };
+        let lines = String::from_utf8_lossy(text);
+        kernel.lock().calls.extend(lines.lines().map(|line| Call::Print { line: line.to_owned() }));
+        Ok(text.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

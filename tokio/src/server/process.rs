@@ -1,0 +1,197 @@
+//! One start of a host as a [`Replica`]: passes inputs to its tasks, and turns what they do into effects.
+
+use super::host::{Host, Node, Shared, Statements};
+use super::{Failure, Server, with_causes};
+use crate::event_loop::EventLoop;
+use crate::kernel::SharedKernel;
+use seaworthy_sim::host::{Call, HostEvent, HostId};
+use seaworthy_sim::prelude::*;
+use seaworthy_sim::replica::ReplyOf;
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+use tokio::task::spawn_local;
+
+/// The system under test that runs the server `S`, as in `System::<Process<S>>::new()`.
+pub struct Process<S: Server> {
+    /// `None` if it could not start, which ends the run.
+    running: Option<Running<S>>,
+    host: Host,
+    replies: Rc<RefCell<Replies<S>>>,
+    deadline: Instant,
+    leads: bool,
+    state_text: Option<String>,
+}
+
+type Replies<S> = Vec<(Token, ReplyOf<Process<S>>)>;
+
+struct Running<S> {
+    event_loop: EventLoop,
+    server: Rc<S>,
+}
+
+impl<S: Server> Process<S> {
+    /// Looks at the server between its steps. `look` must change nothing, and make no `HashMap`: the fuzzer looks more
+    /// often than a replay, and each new map changes the order of all later ones.
+    pub fn inspect<T>(&self, look: impl FnOnce(&S) -> T) -> T {
+        let Running { event_loop, server } = self.running.as_ref().expect("the run has not ended");
+        event_loop.enter(|| look(server))
+    }
+
+    /// Takes a step, which `begin` opens.
+    fn run(&mut self, now: Instant, effects: &mut Effects<Self>, begin: impl FnOnce(&Rc<S>, &Host)) {
+        let Some(Running { event_loop, server }) = &self.running else { return };
+        let next_timer = event_loop.step(Duration::from_nanos(now.0), || begin(server, &self.host));
+        let next_timer = next_timer.and_then(|time| u64::try_from(time.as_nanos()).ok());
+        self.deadline = next_timer.map_or(Instant::NEVER, Instant);
+        if self.host.node().0.node().is_some() {
+            // Also if the run is not recorded, so that it makes the same hash maps.
+            (self.leads, self.state_text) = event_loop.enter(|| (server.leads(), server.state_text()));
+        }
+        let Statements { marks, facts } = std::mem::take(&mut *self.host.statements());
+        marks.into_iter().for_each(|name| effects.mark(name));
+        facts.into_iter().for_each(|(key, value)| effects.fact(key, format_args!("{value}")));
+        effects.replies.append(&mut self.replies.borrow_mut());
+        let (refusal, panic) = event_loop.take_failures();
+        // What follows from a refusal, such as an exit or a panic, is not the fault of the server.
+        refusal.into_iter().for_each(|text| effects.call(Call::Unsupported { text }));
+        self.host.0.kernel.lock().calls.drain(..).for_each(|call| effects.call(call));
+        panic.into_iter().for_each(|text| effects.call(Call::Exit { text }));
+    }
+}
+
+impl<S: Server> Replica for Process<S> {
+    const SYSTEM: &'static str = S::NAME;
+    const CAPABILITIES: Capabilities = S::CAPABILITIES;
+    const BUGS: &'static [&'static str] = S::BUGS;
+    const MARKS: &'static [&'static str] = S::MARKS;
+    // The standard library and `rand` draw their seeds once per thread.
+    const NEEDS_NEW_THREAD: bool = true;
+
+    type Application = S::Application;
+    type Message = ();
+    type Write = ();
+    type DurableState = ();
+
+    fn design() -> Design {
+        S::design().server(S::server_design())
+    }
+
+    fn guarantees() -> Guarantees<Self> {
+        S::guarantees()
+    }
+
+    fn boot(boot: &Boot<'_>, now: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
+        let start = boot.host().expect("it is a server");
+        let nodes = Vec::from_iter(boot.founders.nodes().map(HostId::from));
+        let kernel = SharedKernel::new(start, nodes.clone());
+        let host = Host(Arc::new(Shared {
+            kernel: kernel.clone(),
+            node: Node(start.id),
+            nodes: nodes.into_iter().map(Node).collect(),
+            bugs: boot.injected.to_vec(),
+            handles_signal: false.into(),
+            signal: Default::default(),
+            statements: Default::default(),
+        }));
+        let running = EventLoop::new(kernel, boot.config.seed, Duration::from_nanos(now.0))
+            .map(|event_loop| Running { server: Rc::new(event_loop.enter(S::default)), event_loop })
+            .map_err(|text| effects.call(Call::Unsupported { text }))
+            .ok();
+        let (replies, deadline) = (Rc::default(), Instant::NEVER);
+        let mut process = Self { running, host, replies, deadline, leads: false, state_text: None };
+        process.run(now, effects, |server, host| {
+            if start.id.node().is_some() {
+                spawn_local(main(Rc::clone(server), host.clone()));
+            }
+        });
+        process
+    }
+
+    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        self.run(now, effects, |server, host| {
+            for event in events {
+                match event {
+                    HostEvent::Terminate if host.0.handles_signal.load(Relaxed) => _ = host.0.signal.set(()),
+                    HostEvent::Terminate => host.exit("it does not handle the signal"),
+                    HostEvent::Operate { command, to } => {
+                        spawn_local(operate(Rc::clone(server), host.clone(), Node(to), command));
+                    }
+                    event => host.0.kernel.lock().handle(event),
+                }
+            }
+        });
+    }
+
+    fn perform(
+        &mut self,
+        now: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<<S::Application as Application>::Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        let Operation::Command(command) = request.operation else { unreachable!("a server has no sessions") };
+        let (node, replies) = (Node(node.into()), Rc::clone(&self.replies));
+        self.run(now, effects, |server, host| {
+            let (server, host) = (Rc::clone(server), host.clone());
+            spawn_local(async move {
+                let is_read = S::Application::is_read(&command);
+                let result =
+                    server.perform(&host, node, command).await.map_err(|Failure { is_refused, text }| {
+                        host.note(format_args!("its operation at {node} has failed: {text}"));
+                        match is_refused || is_read {
+                            true => Refusal::NotLeader { leader: None },
+                            false => Refusal::Unknown { leader: None },
+                        }
+                    });
+                replies.borrow_mut().push((token, result.map(Outcome::Answer)));
+            });
+        });
+    }
+
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        if let Input::Timeout = input {
+            self.run(now, effects, |_, _| ());
+        }
+    }
+
+    fn deadline(&self) -> Instant {
+        self.deadline
+    }
+
+    fn persist((): &mut (), (): ()) {}
+
+    fn view(&self, view: &mut View) {
+        view.role = if self.leads { Role::Leader } else { Role::Follower };
+    }
+
+    fn state_text(&self) -> Option<String> {
+        self.state_text.clone()
+    }
+}
+
+impl<S: Server> Drop for Process<S> {
+    /// The destructors of the server may need its runtime and its clock.
+    fn drop(&mut self) {
+        if let Some(Running { event_loop, server }) = self.running.take() {
+            event_loop.enter(|| drop(server));
+        }
+    }
+}
+
+async fn main<S: Server>(server: Rc<S>, host: Host) {
+    match server.start(&host).await {
+        Err(error) => host.exit(format_args!("`start` has failed: {}", with_causes(&error))),
+        Ok(()) if host.0.signal.initialized() => host.exit("`start` has returned"),
+        Ok(()) => {}
+    }
+}
+
+async fn operate<S: Server>(server: Rc<S>, host: Host, node: Node, command: String) {
+    if let Err(error) = server.operate(&host, node, &command).await {
+        host.note(format_args!("{command} at {node} has failed: {}", with_causes(&error)));
+    }
+}
