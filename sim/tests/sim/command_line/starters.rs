@@ -22,6 +22,17 @@ fn each_starter_has_a_short_node_with_the_name_of_its_folder() {
 }
 
 #[test]
+fn the_server_in_rust_depends_on_the_crate_for_tokio() {
+    let directory = TestDirectory::new();
+    directory.run("new --system my-store --server").expect(0, "src/store.rs has a bug");
+    let read = |path| fs::read_to_string(directory.path("my-store").join(path)).unwrap();
+    let manifest = read("Cargo.toml");
+    let folder = manifest.split_once("seaworthy-tokio = { path = \"").unwrap().1.split_once('"').unwrap().0;
+    assert!(fs::read_to_string(format!("{folder}/Cargo.toml")).unwrap().contains("\"seaworthy-tokio\""));
+    assert!(read("src/lib.rs").contains("\"my-store\""));
+}
+
+#[test]
 fn wrong_usage_writes_nothing() {
     let directory = TestDirectory::new();
     fs::create_dir(directory.path("mine")).unwrap();
@@ -35,6 +46,8 @@ fn wrong_usage_writes_nothing() {
         ("--system mine/1st --language java", "no name for a project"),
         ("--system mine/seaworthy_sim --language python", "a name of the SDK"),
         ("--system mine/serde --kind convergent", "a reserved name"),
+        ("--system mine/hyper_util --server", "a reserved name"),
+        ("--system mine/a --server --language java", "rust, python or go"),
     ] {
         directory.run(&format!("new {arguments}")).expect(2, message);
     }

@@ -25,7 +25,7 @@ pub(crate) struct NewArguments {
         conflicts_with = "random"
     )]
     pub(crate) kind: Kind,
-    /// Let it be a server with its own sockets and files; in Go or Python
+    /// Let it be a server with its own sockets and files; in Rust, Python or Go
     #[arg(long, requires = "system", conflicts_with_all = ["random", "kind"])]
     pub(crate) server: bool,
     /// Write a random scenario of this generator, such as staged; `seaworthy list scenarios` shows the names

@@ -12,8 +12,8 @@ use std::fs;
 pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
     let (folder, kind) = (&arguments.file, arguments.kind);
     let starter = SdkStarter::of(arguments.language);
-    if arguments.server && !matches!(arguments.language, Language::Go | Language::Python) {
-        return Err(Error::Input("a starter for a server needs --language go or python".into()));
+    if arguments.server && matches!(arguments.language, Language::Typescript | Language::Java) {
+        return Err(Error::Input("a starter for a server needs --language rust, python or go".into()));
     }
     let of_kind = match kind {
         _ if arguments.server => "server/",
@@ -36,7 +36,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     }
     let files = match &starter {
         Some(starter) => starter.files(name, of_kind)?,
-        None => rust_crate::files(name, kind)?,
+        None => rust_crate::files(name, kind, arguments.server)?,
     };
     // `create_dir` fails if a path such as new/../old leads to a folder that exists.
     (folder.parent().map_or(Ok(()), fs::create_dir_all))
@@ -49,8 +49,9 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it:"))?;
         output.line(format_args!("cd {shown} && {}", starter.test_command))?;
     } else {
+        let node = if arguments.server { "src/store.rs" } else { "src/lib.rs" };
         output.line(format_args!(
-            "wrote {shown}; its protocol in src/lib.rs has a bug. To find it, by a sweep or by the fuzzer:"
+            "wrote {shown}; its protocol in {node} has a bug. To find it, by a sweep or by the fuzzer:"
         ))?;
         output.line(format_args!("cd {shown} && cargo run -- sweep --max-failures 1"))?;
         output.line(format_args!("cd {shown} && cargo fuzz run --sanitizer none message_orders"))?;

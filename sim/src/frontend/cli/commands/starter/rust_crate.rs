@@ -22,9 +22,28 @@ const DERIVES: &str = r#"
 arbitrary = { version = "1", features = ["derive"] }
 serde = { version = "1", features = ["derive"] }"#;
 
+/// What the server needs, besides `seaworthy-tokio`.
+const SERVER_LIBRARIES: &str = r#"
+axum = { version = "0.8", default-features = false, features = ["http1", "tokio"] }
+hyper-util = { version = "0.1", features = ["client-legacy", "http1", "tokio"] }
+rand = "0.9"
+tokio = "1""#;
+
 /// The path and the text of each file of the crate `name`.
-pub(super) fn files(name: &str, kind: Kind) -> Result<Vec<(String, String)>, Error> {
+pub(super) fn files(name: &str, kind: Kind, is_server: bool) -> Result<Vec<(String, String)>, Error> {
+    let origin = origin();
+    // In a clone, the two crates are in neighboring folders.
+    let beside = origin.strip_suffix("sim\"").filter(|_| origin.starts_with("path"));
+    let tokio = beside.map_or(origin.to_owned(), |start| format!("{start}tokio\""));
+    let of_server =
+        format!("\nseaworthy-tokio = {{ {tokio}, features = [\"axum\", \"hyper\"] }}{SERVER_LIBRARIES}");
     let (system, protocol, test, dependencies) = match kind {
+        _ if is_server => (
+            "\"axum-store\"",
+            included!("tokio_starter/lib.rs"),
+            included!("template/server.rs"),
+            &*of_server,
+        ),
         Kind::Linearizable => {
             ("\"primary-backup\"", included!("primary_backup.rs"), included!("template/simulation.rs"), "")
         }
@@ -37,7 +56,7 @@ pub(super) fn files(name: &str, kind: Kind) -> Result<Vec<(String, String)>, Err
     };
     let module = name.replace('-', "_");
     if RESERVED.split(' ').any(|reserved| reserved == module)
-        || dependencies.contains(&format!("\n{module} ="))
+        || dependencies.replace('-', "_").contains(&format!("\n{module} ="))
     {
         return Err(Error::Input(format!(
             "{name} is a reserved name in Rust or in this crate: choose another, as in my-protocol"
@@ -56,11 +75,12 @@ pub(super) fn files(name: &str, kind: Kind) -> Result<Vec<(String, String)>, Err
     let values = [
         ("CRATE", name),
         ("MODULE", &module),
-        ("ORIGIN", origin()),
+        ("ORIGIN", origin),
         ("\nDEPENDENCIES", dependencies),
         (system, &format!("{name:?}")),
     ];
-    Ok(files.map(|(path, text)| (path.to_owned(), fill_in(text, &values))).into())
+    let store = is_server.then_some(("src/store.rs", included!("tokio_starter/store.rs")));
+    Ok(files.into_iter().chain(store).map(|(path, text)| (path.to_owned(), fill_in(text, &values))).collect())
 }
 
 /// The sources from which this program was built, which are the ones that fit its template.
@@ -72,7 +92,7 @@ fn origin() -> &'static str {
     }
     output::note(
         "This program was built elsewhere. In both files Cargo.toml, give seaworthy-sim the `path` of the folder sim \
-         in a clone of Seaworthy. Another --language needs no clone.",
+         in a clone of Seaworthy, and seaworthy-tokio, if it is there, that of the folder tokio. Another --language needs no clone.",
     );
     concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"")
 }
