@@ -9,6 +9,7 @@ import sys
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, BinaryIO, Protocol
 
+from .errors import describe
 from .lines import Hello, Json
 
 if TYPE_CHECKING:
@@ -42,7 +43,7 @@ def serve(new_node: Callable[[Any], Steps], *, name: str, **hello: Unpack[Hello]
             try:
                 output = _encode(server.debug(event) if "break" in event else server.answer(event))
             except Exception as error:
-                output = _encode({"error": _describe(error)})
+                output = _encode({"error": describe(error, _shown_path)})
             outputs.write(f"{output}\n".encode())
             if not event.get("run"):
                 sys.stderr.flush()
@@ -111,19 +112,5 @@ def _take_stdout() -> BinaryIO:
     return pipe
 
 
-def _describe(error: BaseException) -> str:
-    """The message, then the calls outside this package from the innermost on. The same follows for each cause."""
-    # Few processes need this module, which is slow to load.
-    import traceback
-
-    errors = [error]
-    while (cause := errors[-1].__cause__) and cause not in errors:
-        errors.append(cause)
-    lines: list[str] = []
-    for each in errors:
-        lines.append(f"{'caused by ' if lines else ''}{type(each).__name__}: {each}".removesuffix(": "))
-        for frame in reversed(traceback.extract_tb(each.__traceback__, limit=-30)):
-            if os.path.dirname(frame.filename) != os.path.dirname(__file__):
-                path = frame.filename.removeprefix(sys.path[0] + os.sep)
-                lines.append(f"  at {path}:{frame.lineno} in {frame.name}: {frame.line}")
-    return "\n".join(lines)
+def _shown_path(path: str) -> str | None:
+    return None if os.path.dirname(path) == os.path.dirname(__file__) else path.removeprefix(sys.path[0] + os.sep)
