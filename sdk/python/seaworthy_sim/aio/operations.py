@@ -1,0 +1,58 @@
+"""The operations of clients, and their outcomes."""
+
+import json
+from dataclasses import dataclass
+from typing import Any
+
+from ..json_copy import json_copy
+from ..lines import Json
+from .hosts import Node
+
+
+class Refused(Exception):
+    """The operation has had no effect, and never will."""
+
+
+@dataclass(frozen=True)
+class Operation:
+    """What a client wants. Values are text, as a server stores them: the number 7 is "7"."""
+
+    node: Node
+    """The node to ask. A client library may go on to others."""
+    type: str
+    """One of "read", "write" and "cas", or that of one of the declared `commands`."""
+    key: str
+    value: str
+    """What a write stores, or what a cas puts in the place of `expected`."""
+    expected: str
+    sequence: int
+    """It counts the operations of the client from 1, and stays the same if a request is repeated."""
+    command: Json
+    """The whole command, for fields of your own."""
+
+
+def operation_of(request: Json, node: Node) -> Operation:
+    command = request["command"]
+    value = command.get("to" if command["type"] == "cas" else "value")
+    key, value, expected = map(_text, [command.get("key"), value, command.get("from")])
+    return Operation(node, command["type"], key, value, expected, request["sequence"], command)
+
+
+def _text(value: object) -> str:
+    return "" if value is None else value if isinstance(value, str) else json.dumps(value)
+
+
+def reply_with(answer: Any, operation: Operation, is_linearizable: bool) -> Json:
+    if is_linearizable and operation.type == "write":
+        return {"answer": "ok"}
+    if isinstance(answer, (bytes, bytearray)):
+        answer = answer.decode(errors="backslashreplace")
+    if is_linearizable and operation.type == "read" and isinstance(answer, str):
+        # Other text stays as it is, so that the checker reports it as a value that no client has written.
+        is_number = answer.removeprefix("-").isdecimal() and str(int(answer)) == answer
+        answer = int(answer) if is_number else answer or None
+    return {"answer": json_copy(answer)}
+
+
+def reply_after(error: BaseException, operation: Operation) -> Json:
+    return {"refused": True} if isinstance(error, Refused) or operation.type == "read" else {"unknown": True}

@@ -1,0 +1,54 @@
+"""The modules `time` and `datetime`, on the host's clock."""
+
+import datetime
+import time
+from collections.abc import Callable
+from typing import Any
+
+from . import scheduler, step
+from .patching import assign_in_builtin_type, replace
+
+_EPOCH = 1_735_689_600_000_000  # 1 January 2025
+
+
+def wall_ns() -> int:
+    return (_EPOCH + step.now) * 1000
+
+
+def wall() -> float:
+    return (_EPOCH + step.now) / 1e6
+
+
+def monotonic() -> float:
+    return step.monotonic / 1e6
+
+
+def _clock_ns(clock: int) -> int:
+    if clock in (time.CLOCK_PROCESS_CPUTIME_ID, time.CLOCK_THREAD_CPUTIME_ID):
+        return 0
+    return wall_ns() if clock == time.CLOCK_REALTIME else step.monotonic * 1000
+
+
+def _now_by_default(convert: Callable[[float], object]) -> Callable[..., object]:
+    return lambda seconds=None, /: convert(wall() if seconds is None else seconds)
+
+
+def _utcnow(cls: type[datetime.datetime]) -> datetime.datetime:
+    return cls.fromtimestamp(wall(), datetime.timezone.utc).replace(tzinfo=None)
+
+
+def install() -> None:
+    asctime, strftime = time.asctime, time.strftime
+    replace(time, time=wall, time_ns=wall_ns, sleep=scheduler.sleep, monotonic=monotonic, perf_counter=monotonic)
+    replace(time, monotonic_ns=lambda: step.monotonic * 1000, perf_counter_ns=lambda: step.monotonic * 1000)
+    replace(time, process_time=lambda: 0.0, thread_time=lambda: 0.0, process_time_ns=lambda: 0)
+    replace(time, thread_time_ns=lambda: 0, clock_gettime_ns=_clock_ns, clock_gettime=lambda id: _clock_ns(id) / 1e9)
+    replace(time, **{name: _now_by_default(getattr(time, name)) for name in ["gmtime", "localtime", "ctime"]})
+    replace(time, asctime=lambda moment=None, /: asctime(moment or time.localtime()))
+    replace(time, strftime=lambda format, moment=None, /: strftime(format, moment or time.localtime()))
+
+    def now(cls: Any, tz: datetime.tzinfo | None = None) -> Any:
+        return cls.fromtimestamp(wall(), tz)
+
+    assign_in_builtin_type(datetime.datetime, now=classmethod(now), utcnow=classmethod(_utcnow))
+    assign_in_builtin_type(datetime.date, today=classmethod(lambda cls: cls.fromtimestamp(wall())))

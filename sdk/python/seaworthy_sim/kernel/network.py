@@ -1,0 +1,159 @@
+"""Names, addresses and ports, and what sockets for TCP and UDP have in common. A host has only IPv4."""
+
+import _socket
+import errno
+import os
+import stat
+from _socket import SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET
+from typing import Any
+
+from . import randomness, step
+from .descriptors import Description, failure
+from .step import ip_of, name_of
+
+Address = tuple[str, int]
+ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
+
+_EPHEMERAL_PORTS = range(32768, 61000)
+_DEFAULT_OPTIONS = {
+    (SOL_SOCKET, _socket.SO_RCVBUF): 212992,
+    (SOL_SOCKET, _socket.SO_SNDBUF): 212992,
+    (_socket.IPPROTO_TCP, _socket.TCP_KEEPIDLE): 7200,
+}
+
+# The sockets that have taken each port.
+_bound: dict[int, list["Endpoint"]] = {}
+
+
+def own_ip() -> str:
+    return ip_of(step.start.get("node", 0))
+
+
+def host_at(ip: str) -> int | None:
+    subnet, _, number = ip.rpartition(".")
+    if subnet == "10.0.1":
+        return step.OPERATOR + int(number)
+    return int(number) if subnet == "10.0.0" and int(number) in step.start["nodes"] else None
+
+
+def is_local(ip: str) -> bool:
+    return ip.startswith("127.") or ip in (ANY, own_ip())
+
+
+def resolve(name: str | bytes) -> str:
+    """The IP address for a name or for an address in text."""
+    name = name if isinstance(name, str) else name.decode()
+    try:
+        return _socket.inet_ntoa(_socket.inet_aton(name))
+    except OSError:
+        pass
+    known = {"": ANY, "<broadcast>": "255.255.255.255", "localhost": LOOPBACK, "operator": ip_of(step.OPERATOR)}
+    known |= {name_of(node): ip_of(node) for node in step.start.get("nodes", ())}
+    if name[:1] == "c" and name[1:].isdecimal() and int(name[1:]) < 256:
+        return ip_of(step.OPERATOR + int(name[1:]))
+    if name.lower() not in known:
+        raise _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
+    return known[name.lower()]
+
+
+def parse(address: Any) -> Address:
+    if not isinstance(address, tuple) or len(address) != 2 or not isinstance(address[1], int):
+        raise TypeError(f"AF_INET address must be a pair (host, port), not {address!r}")
+    if not 0 <= address[1] <= 65535:
+        raise OverflowError("port must be 0-65535.")
+    ip = resolve(address[0])
+    if int(ip.partition(".")[0]) >= 224 or ip == "10.0.255.255":
+        step.unsupported("multicast or broadcast")
+    return ip, address[1]
+
+
+class Endpoint(Description):
+    """A socket, as the kernel sees it."""
+
+    kind: int
+
+    def __init__(self, family: int) -> None:
+        self.family = family
+        self.local: Address = (ANY, 0)
+        self.remote: Address | None = None
+        self.options: dict[tuple[int, int], int] = dict(_DEFAULT_OPTIONS)
+        self.is_listening = False
+        # The code of an error that no call has reported yet.
+        self.error = 0
+
+    def connect(self, to: Address) -> None:
+        raise NotImplementedError
+
+    def send(self, data: bytes, to: Address | None) -> int:
+        raise NotImplementedError
+
+    def receive(self, size: int, peeks: bool) -> tuple[bytes, Address | None]:
+        raise NotImplementedError
+
+    def is_connected(self) -> bool:
+        return self.remote is not None
+
+    def set_option(self, level: int, name: int, value: int) -> None:
+        self.options[level, name] = value
+
+    def option(self, level: int, name: int) -> int:
+        return self.options.get((level, name), 0)
+
+    def take_error(self) -> int:
+        error, self.error = self.error, 0
+        return error
+
+    def read(self, size: int) -> bytes:
+        return self.receive(size, peeks=False)[0]
+
+    def write(self, data: bytes) -> int:
+        return self.send(data, None)
+
+    def stat(self) -> os.stat_result:
+        return os.stat_result((stat.S_IFSOCK | 0o777, 0, 0, 1, 0, 0, 0, 0, 0, 0), {"st_blksize": 4096})
+
+    def bind(self, address: Address) -> None:
+        ip, port = address
+        if self.local[1]:
+            raise failure(errno.EINVAL)
+        if not is_local(ip):
+            raise failure(errno.EADDRNOTAVAIL)
+        if port == 0:
+            if len(_bound) >= len(_EPHEMERAL_PORTS):
+                raise failure(errno.EADDRNOTAVAIL)
+            while (port := randomness.source.choice(_EPHEMERAL_PORTS)) in _bound:
+                pass
+        self.require_no_rival((ip, port))
+        self.local = ip, port
+        _bound.setdefault(port, []).append(self)
+
+    def require_no_rival(self, address: Address) -> None:
+        for other in _bound.get(address[1], ()):
+            shares_ip = other.local[0] == address[0] or ANY in (other.local[0], address[0])
+            both = [self.option(SOL_SOCKET, n) and other.option(SOL_SOCKET, n) for n in (SO_REUSEPORT, SO_REUSEADDR)]
+            may_share = both[0] or both[1] and not other.is_listening
+            if other is not self and other.kind == self.kind and shares_ip and not may_share:
+                raise failure(errno.EADDRINUSE)
+
+    def route(self, to: Address) -> tuple[Address, Address]:
+        """Binds the socket if it is not bound, and completes both addresses."""
+        if not self.local[1]:
+            self.bind((ANY, 0))
+        ip, to_ip = self.local[0], LOOPBACK if to[0] == ANY else to[0]
+        if ip == ANY:
+            ip = LOOPBACK if to_ip.startswith("127.") else own_ip()
+        elif ip.startswith("127.") and not is_local(to_ip):
+            raise failure(errno.EINVAL)
+        return (ip, self.local[1]), (to_ip, to[1])
+
+    def close(self) -> None:
+        port = self.local[1]
+        if self in _bound.get(port, ()):
+            _bound[port].remove(self)
+            if not _bound[port]:
+                del _bound[port]
+
+
+def endpoints_at(address: Address) -> list[Endpoint]:
+    """The sockets for what arrives at an address, the most specific first."""
+    return [each for ip in (address[0], ANY) for each in _bound.get(address[1], ()) if each.local[0] == ip]

@@ -1,0 +1,19 @@
+"""The server in the simulator. A failure shows its report, and the commands that replay, shrink and keep it."""
+
+from pathlib import Path
+
+import pytest
+from seaworthy_sim.testing import sweep
+
+HERE = Path(__file__).parent
+
+
+def test_survives_power_losses():
+    """A random run with all faults takes seconds. For those: seaworthy --system 'python3 node.py' sweep --for 10min"""
+    sweep(HERE / "node.py", HERE / "scenarios/power-losses.json", seeds=10)
+
+
+def test_kept_failures_are_fixed():
+    if not (HERE / "scenarios/regressions").is_dir():
+        pytest.skip("`seaworthy keep` has not written a scenario yet")
+    sweep(HERE / "node.py", HERE / "scenarios/regressions")
