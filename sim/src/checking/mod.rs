@@ -38,7 +38,7 @@ mod tests;
 pub(crate) use general::application_checker::ApplicationChecker;
 pub(crate) use general::application_mistakes::ApplicationMistakes;
 pub use general::bounded_resources::Limits;
-pub(crate) use general::facts_agree::{Disagreement, FactsAgree, Statement};
+pub(crate) use general::facts_agree::{Disagreement, FactsAgree, Statement, kind_of_fact};
 pub(crate) use general::linearizable::LinearizableStore;
 pub(crate) use general::linearizable_by_search::LinearizableBySearch;
 pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;

@@ -96,3 +96,40 @@ impl Disagreement {
         violation(Property::FACTS_AGREE, later.node, detail)
     }
 }
+
+/// What the keys of one kind have in common, from the text of a [violation](Disagreement::violation): `the leader of term #`.
+/// Numbers, quoted words and single letters tell the facts of a kind apart.
+pub(crate) fn kind_of_fact(detail: &str) -> String {
+    let statement = detail.split_once(" stated that ").map_or("", |(_, statement)| statement);
+    let key = statement.split(" is ").next().unwrap_or_default();
+    let is_fixed =
+        |word: &str| 1 < word.len() && !word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c));
+    let mut words = Vec::from_iter(key.split(' ').map(|word| if is_fixed(word) { word } else { "#" }));
+    words.dedup();
+    words.join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_kind_of_a_fact_is_its_key_without_what_varies() {
+        for (key, kind) in [
+            ("the leader of term 7", "the leader of term #"),
+            ("applyCh index 12", "applyCh index #"),
+            (r#"the owner of "my lock" in epoch 3"#, "the owner of # in epoch #"),
+            ("version 4 of b", "version # of #"),
+            ("the founder", "the founder"),
+        ] {
+            let said = |value: &str| Statement {
+                node: NodeId::new(1),
+                at: Time::ZERO,
+                step: 0,
+                value: value.into(),
+            };
+            let violation = Disagreement::new(key.into(), [said("this is 1"), said("this is 2")]).violation();
+            assert_eq!(kind_of_fact(&violation.detail), kind);
+        }
+    }
+}

@@ -12,6 +12,7 @@ use crate::base::fault::frozen::FaultKind;
 use crate::base::property::reported::{Violation, rule_in};
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::{Span, Time};
+use crate::checking::kind_of_fact;
 use crate::engine::panic_place::{cause_of_panic, place_of_panic};
 pub(crate) use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};
@@ -161,11 +162,12 @@ impl FoundViolation {
         (self.property == Property::NoPanic).then(|| place_of_panic(&self.detail))?
     }
 
-    /// What violations with the same cause have in common: the rule, and the place of a panic. One bug often breaks a rule in
-    /// many different words, so these do not count.
+    /// What violations with the same cause have in common: the rule or the property, the place of a panic, and the kind of a
+    /// fact. One bug often breaks a rule in many different words, so these do not count.
     pub(crate) fn cause(&self) -> String {
         match self.property {
             Property::NoPanic => format!("{}: {}", self.property, cause_of_panic(&self.detail)),
+            Property::FACTS_AGREE => format!("{}: {}", self.property, kind_of_fact(&self.detail)),
             _ => self.broken_rule().map_or_else(|| self.property.to_string(), |rule| rule.name.to_owned()),
         }
     }

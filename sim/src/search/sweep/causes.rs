@@ -9,7 +9,7 @@ use serde::Serialize;
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct CauseGroup {
-    /// [`Failure::cause_name`], but for a rule the name of its property, and for the error of a process its message.
+    /// [`Failure::cause_name`], but for a rule or a fact the name of its property, and for the error of a process its message.
     pub(crate) name: String,
     /// The broken rule, if its property has named ones.
     pub(crate) rule: Option<&'static str>,
@@ -40,8 +40,8 @@ impl Failure {
         (self.argument.clone(), self.seed)
     }
 
-    /// What failures with the same cause have in common: the broken rule, the place of a panic, or the missed
-    /// expectation with its scenario.
+    /// What failures with the same cause have in common: what shrinking keeps of a violation, the place of a panic, or the
+    /// missed expectation with its scenario.
     pub(crate) fn cause_name(&self) -> String {
         let (name, detail) = (self.short_name(), self.cause.detail());
         match &self.cause {
@@ -80,15 +80,16 @@ impl Summary {
             let smallest = &self.failures[runs[0].2];
             let rule = smallest.cause.violation().and_then(|found| Some(found.broken_rule()?.name));
             let (place, detail) = (smallest.place(), smallest.cause.detail());
+            let property = smallest.cause.violation().map(|found| found.property);
             CauseGroup {
                 name: match &place {
-                    _ if rule.is_some() => smallest.short_name(),
+                    _ if rule.is_some() || property == Some(Property::FACTS_AGREE) => smallest.short_name(),
                     Some(place) if !place.contains(".rs:") => {
                         format!("{}: {}", smallest.short_name(), message_pattern(detail))
                     }
                     _ => runs[0].0.clone(),
                 },
-                property: smallest.cause.violation().map(|found| found.property),
+                property,
                 place,
                 detail: detail.to_owned(),
                 explanation: self.explanations.get(&smallest.run_key()).cloned(),
@@ -147,9 +148,12 @@ mod tests {
             violation(Property::Monotonicity, 63, "n1 [monotonicity.vote]"),
             violation(Property::Monotonicity, 64, "n1 [monotonicity.term]"),
             violation(Property::Monotonicity, 65, "n2 [monotonicity.vote]"),
+            violation(Property::FACTS_AGREE, 66, "n1 stated that entry 1 is a, but"),
+            violation(Property::FACTS_AGREE, 67, "n1 stated that the leader of term 1 is n1, but"),
+            violation(Property::FACTS_AGREE, 68, "n2 stated that entry 20 is b, but"),
         ];
         let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
-        let mut summary = Summary::of(&[Batch { source, seeds: (0..20).into() }]);
+        let mut summary = Summary::of(&[Batch { source, seeds: (0..30).into() }]);
         for (seed, outcome) in (0..).zip(&outcomes) {
             let failure = summary.count(0, seed, outcome);
             summary.failures.extend(failure);
@@ -167,6 +171,8 @@ mod tests {
             no_panic: error: AssertionError at a.py:2 Some(62) [14]
             monotonicity.vote Some(63) [15, 17]
             monotonicity.term Some(64) [16]
+            facts_agree Some(66) [18, 20]
+            facts_agree Some(67) [19]
             x.json: expected n2 to lead Some(80) [5]
             panic: a.rs:1:2 None [0]
         ");
