@@ -147,7 +147,16 @@ pub(super) mod shrink {
         fn current(&self) -> current::ShrunkScenario {
             let Self { scenario, seed, any_seed, failure, size, candidates, stopped } = self.clone();
             let scenario = scenario.current();
-            current::ShrunkScenario { scenario, seed, any_seed, failure, size, candidates, stopped }
+            current::ShrunkScenario {
+                scenario,
+                seed,
+                any_seed,
+                failure,
+                size,
+                candidates,
+                stopped,
+                has_given_up: false,
+            }
         }
     }
 
@@ -166,7 +175,7 @@ pub(super) mod shrink {
         seed: u64,
         options: &Options<'_>,
     ) -> Result<ShrunkScenario, ShrinkError> {
-        let current::ShrunkScenario { scenario, seed, any_seed, failure, size, candidates, stopped } =
+        let current::ShrunkScenario { scenario, seed, any_seed, failure, size, candidates, stopped, .. } =
             current::shrink(&scenario.current(), seed, options)?;
         Ok(ShrunkScenario { scenario: scenario.frozen(), seed, any_seed, failure, size, candidates, stopped })
     }

@@ -63,7 +63,7 @@ impl Scenario {
         json_format::format_json(&json_format::without_defaults(&self.flat_json(), &defaults.flat_json()))
     }
 
-    fn flat_json(&self) -> String {
+    pub(crate) fn flat_json(&self) -> String {
         serde_json::to_string(self).expect("a scenario is plain data with text keys")
     }
 }

@@ -1,15 +1,89 @@
-//! Runs a candidate, and the variants of it that the search compares.
+//! Runs a candidate, and the variants of it that the search compares. No run is made twice.
 
+use super::effort::STEPS_PER_START;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
-use crate::engine::report::RunReport;
+use crate::engine::report::{Cutoff, RunReport};
 use crate::engine::run::Simulator;
 use crate::engine::world::Options as WorldOptions;
 use crate::scenarios::model::Scenario;
+use std::collections::BTreeMap;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// If this many seeds give the same run, the scenario is assumed not to depend on randomness.
 const ALIKE: usize = 3;
+
+/// The reports of all runs so far, by a hash of scenario and seed.
+#[derive(Default)]
+pub(super) struct KnownRuns(BTreeMap<u64, Box<RunReport>>);
+
+/// The runs that one candidate has needed, and that were not known.
+#[derive(Default)]
+pub(super) struct NewRuns(Vec<(u64, Box<RunReport>)>);
+
+/// Makes the runs of one candidate.
+pub(super) struct CandidateRuns<'a> {
+    pub(super) simulator: &'a Simulator,
+    pub(super) known: &'a KnownRuns,
+    pub(super) new: NewRuns,
+}
+
+impl KnownRuns {
+    pub(super) fn add(&mut self, new: NewRuns) {
+        for (key, report) in new.0 {
+            self.0.insert(key, report);
+        }
+    }
+}
+
+impl NewRuns {
+    /// Their cost, in steps.
+    pub(super) fn steps(&self) -> u64 {
+        self.0.iter().map(|(_, report)| report.steps + STEPS_PER_START).sum()
+    }
+}
+
+impl CandidateRuns<'_> {
+    /// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
+    /// skipped: the scenario does not depend on randomness.
+    pub(super) fn at_all(
+        &mut self,
+        scenario: &Scenario,
+        seeds: &[u64],
+        max_steps: u64,
+        judge: &mut dyn FnMut(&RunReport) -> bool,
+    ) -> bool {
+        let scenario = ending_at_first_violation(scenario);
+        let hash = xxh3_64(scenario.flat_json().as_bytes());
+        let mut fingerprints = Vec::new();
+        for seed in seeds {
+            if fingerprints.len() == ALIKE && fingerprints.iter().all(|other| *other == fingerprints[0]) {
+                break;
+            }
+            let key = xxh3_64_with_seed(&seed.to_le_bytes(), hash);
+            let report = self.report(key, &scenario, *seed, max_steps);
+            fingerprints.push(report.fingerprint);
+            if max_steps < report.steps || !judge(report) {
+                return false;
+            }
+        }
+        true
+    }
+
+    fn report(&mut self, key: u64, scenario: &Scenario, seed: u64, max_steps: u64) -> &RunReport {
+        let is_long_enough =
+            |report: &RunReport| report.cutoff != Some(Cutoff::Steps) || max_steps <= report.steps;
+        if let Some(report) = self.known.0.get(&key).filter(|report| is_long_enough(report)) {
+            return report;
+        }
+        // A run may fail in its last step.
+        let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
+        let (report, _) = self.simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options);
+        self.new.0.push((key, Box::new(report)));
+        &self.new.0.last().expect("it was just added").1
+    }
+}
 
 /// The scenario without one of its injected bugs.
 pub(super) fn without_bug(scenario: &Scenario, bug: &str) -> Scenario {
@@ -28,35 +102,6 @@ pub(super) fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Sce
     shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
     shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
     if simulator.system().validate_scenario(&shorter).is_ok() { shorter } else { scenario }
-}
-
-/// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
-/// skipped: the scenario does not depend on randomness.
-pub(super) fn at_all(
-    simulator: &Simulator,
-    scenario: &Scenario,
-    seeds: &[u64],
-    max_steps: u64,
-    mut judge: impl FnMut(RunReport) -> bool,
-) -> bool {
-    let mut fingerprints = Vec::new();
-    for seed in seeds {
-        if fingerprints.len() == ALIKE && fingerprints.iter().all(|other| *other == fingerprints[0]) {
-            break;
-        }
-        let report = simulate(simulator, scenario, *seed, max_steps);
-        fingerprints.push(report.fingerprint);
-        if !judge(report) {
-            return false;
-        }
-    }
-    true
-}
-
-/// Runs a scenario without recording it.
-fn simulate(simulator: &Simulator, scenario: &Scenario, seed: u64, max_steps: u64) -> RunReport {
-    let options = WorldOptions { max_steps, ..WorldOptions::default() };
-    simulator.simulate_with(&ending_at_first_violation(scenario), Randomness::seeded(seed), seed, options).0
 }
 
 /// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the

@@ -97,10 +97,14 @@ fn write(search: &mut Search<'_>) {
     let healed = search.best.liveness.check
         && report.violated().is_some_and(|property| property != Property::Liveness);
     let ends: &[bool] = if healed { &[true, false] } else { &[false] };
+    // If election timeouts never elapse, a cluster may make no progress without any bug. And a scenario cannot change
+    // those that a system has built in.
+    let system = search.system();
+    let keeps_timeouts = !search.can_judge_liveness()
+        || system.declaration.design.timeouts.is_some() && !system.shows_raft_state();
     for (end, clients) in ends.iter().flat_map(|end| [(*end, true), (*end, false)]) {
         for campaigns in [Campaigns::Plain, Campaigns::Written, Campaigns::ByTimeout] {
-            // If election timeouts never elapse, a cluster may make no progress without any bug.
-            if campaigns != Campaigns::ByTimeout && !search.can_judge_liveness() {
+            if campaigns != Campaigns::ByTimeout && keeps_timeouts {
                 continue;
             }
             let alike = (0..DELAYS.len()).map(Messages::Alike);

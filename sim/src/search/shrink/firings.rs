@@ -43,13 +43,13 @@ pub(super) fn name_firings(search: &mut Search<'_>) {
         return;
     }
     search.enter("naming the firings of fault points");
-    let Some(firings) = search.recorded().map(|(_, recording)| recording.firings) else { return };
+    let Some((_, recording)) = search.recorded() else { return };
     let rule = |Firing { name, node, nth, .. }: &Firing| FaultPointRule {
         node: Some(node.get()),
         nth: Some(*nth),
         ..FaultPointRule::named(name)
     };
-    let rules: Vec<FaultPointRule> = firings.iter().map(rule).collect();
+    let rules: Vec<FaultPointRule> = recording.firings.iter().map(rule).collect();
     search.take(1, &|scenario, _| {
         let is_new = rules.len() <= MAX_FIRINGS && rules != scenario.fault_points;
         is_new.then(|| Scenario { fault_points: rules.clone(), ..scenario.clone() })
@@ -66,7 +66,7 @@ pub(super) fn name_firings(search: &mut Search<'_>) {
     }
 }
 
-fn drop_firings(search: &mut Search<'_>) {
+pub(super) fn drop_firings(search: &mut Search<'_>) {
     search.minimize(&|scenario| scenario.fault_points.len(), &|scenario, range| {
         let mut fewer = scenario.clone();
         fewer.fault_points.drain(range);

@@ -2,9 +2,8 @@
 //! possible, all of them at fixed times on the timeline.
 //!
 //! A scenario of the swarm describes many runs, and one of them fails. The shrinker replaces random events by those
-//! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it
-//! breaks the same rule, or panics at the same place. So that the cause stays the same, its `environment` is no worse, and it
-//! passes without each injected bug that the original needs.
+//! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it has
+//! the `same_failure`. So that the cause stays the same, its `environment` is no worse.
 //!
 //! The steps, in the order in which to read them:
 //!
@@ -15,6 +14,8 @@
 //!    keep the count of a rule right. `firings` names the single firings of fault points that matter.
 //! 4. `simplify_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
 //!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
+//!
+//! The first attempt stays with the given seed. Further attempts try other seeds, as long as `effort` allows.
 //!
 //! As soon as a candidate fails at every seed, all further candidates must do so too: then the failure does not depend
 //! on randomness, and [`ShrunkScenario::any_seed`] is true. Bugs that depend on a random outcome of a disk may never
@@ -35,13 +36,21 @@ mod timing;
 mod ignored_campaigns;
 mod simplify_rules;
 mod simplify_values;
+mod wait;
 mod search;
+mod checkpoint;
+mod trials;
+mod same_failure;
 mod candidate_runs;
+mod effort;
 mod environment;
 mod drop_events;
 mod missed_expectation;
 mod size;
 mod simplify_scenario;
+
+#[cfg(test)]
+mod tests;
 
 use crate::base::property::Property;
 use crate::engine::report::property_name;
@@ -49,7 +58,8 @@ use crate::engine::run::Simulator;
 use crate::scenarios::model::{Expectation, Liveness, Predicate};
 use crate::scenarios::{Scenario, json_text};
 use crate::search::sweep::Panic;
-use search::{Checkpoint, Search};
+use checkpoint::Checkpoint;
+use search::Search;
 pub use size::Size;
 use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
@@ -70,7 +80,7 @@ pub struct Options<'a> {
     pub simulator: &'a Simulator,
     /// The number of threads. It does not change the result.
     pub jobs: NonZeroUsize,
-    /// The most candidates to try.
+    /// The most candidates to try. With a multiple of [`CANDIDATES`], the search is that much more patient.
     pub candidates: u64,
     /// Called often. Returns whether to stop with the best scenario so far.
     pub stop: &'a (dyn Fn() -> bool + Sync),
@@ -112,14 +122,19 @@ impl Failure {
         !matches!(self, Self::Misses(expectation) if expectation.at.is_none() && !expectation.is_time_limit())
     }
 
-    /// The scenario with no other expectations, and without the liveness phase unless it `heals`.
-    fn alone_in(&self, scenario: &Scenario, heals: bool) -> Scenario {
+    /// The scenario with no other expectations.
+    fn alone_in(&self, scenario: &Scenario) -> Scenario {
         let expectation = match self {
             Self::Violates(property) => Expectation { at: None, that: Predicate::Violated(*property) },
             Self::Misses(expectation) => expectation.clone(),
         };
-        let mut scenario = Scenario { expect: vec![expectation], ..scenario.clone() };
-        if !heals && self.ends_run() {
+        Scenario { expect: vec![expectation], ..scenario.clone() }
+    }
+
+    /// The scenario without the liveness phase, unless the failure is at its end.
+    fn without_liveness_phase(&self, scenario: &Scenario) -> Scenario {
+        let mut scenario = scenario.clone();
+        if self.ends_run() {
             scenario.liveness = Liveness { check: false, ..Liveness::default() };
         }
         scenario
@@ -153,6 +168,9 @@ pub(crate) struct ShrunkScenario {
     pub(crate) candidates: u64,
     /// Whether [`Options::stop`] ended the search early.
     pub(crate) stopped: bool,
+    /// Whether candidates were left out, because so many before them had passed.
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
+    pub(crate) has_given_up: bool,
 }
 
 /// The reason why a run cannot be shrunk.
@@ -161,8 +179,8 @@ pub enum ShrinkError {
     /// The scenario is not valid.
     #[error("the scenario is not valid: {0}")]
     Invalid(String),
-    /// [`Options::stop`] ended the search before the first run had failed.
-    #[error("the time was over before shrinking began: it needs a larger budget")]
+    /// The search was stopped before it had a failing run.
+    #[error("shrinking was stopped before it had a failing run")]
     Stopped,
     /// The run panics.
     #[error("the run at seed {seed} panics, and only violations can be shrunk: {panic}")]
@@ -201,42 +219,59 @@ pub(crate) fn shrink(
         .validate_scenario(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
     let mut search = Search::begin(scenario, seed, options)?;
-    simplify_scenario::drop_features(&mut search);
-    if let Failure::Misses(_) = search.failure {
+    if let Failure::Misses(_) = search.failure() {
+        search.effort.set_optional(true);
+        simplify_scenario::drop_features(&mut search);
         // With other times or names, the expectation would say something else.
         explicit_timeline::write_out(&mut search);
         simplify_rules::drop_counted_events(&mut search);
-        return Ok(search.finish());
+    } else {
+        wait::with_short_wait(&mut search, reduce);
     }
-    let reduced = search.checkpoint();
-    let mut best = reduced.clone();
-    for attempt in 0..ATTEMPTS {
-        search.restore(reduced.clone());
-        search.limit_candidates(CANDIDATES_PER_ATTEMPT);
-        if attempt > 0 && !search.take_another(attempt) {
-            break;
-        }
-        explicit_timeline::write_out(&mut search);
-        simplify_values::simplify(&mut search, Timing::Rare);
-        let checkpoint = search.checkpoint();
-        if checkpoint.cost() < best.cost() {
-            best = checkpoint;
-        }
-        if best.is_short() {
-            break;
-        }
-    }
+    Ok(search.finish())
+}
+
+/// Makes all attempts to shrink a violation.
+fn reduce(search: &mut Search<'_>) {
+    let given = search.checkpoint();
+    search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
+    simplify_scenario::take_large_steps(search);
+    explicit_timeline::write_out(search);
+    simplify_values::simplify(search, Timing::Rare);
+    let first = search.checkpoint();
+    let is_enough = first.is_short() && !search.system().declaration.design.has_cheap_steps;
+    let best = if is_enough { first } else { try_other_seeds(search, given, first) };
     search.restore(best);
-    search.limit_candidates(u64::MAX);
-    explicit_timeline::write_out(&mut search);
+    search.take_smallest();
+    search.effort.limit_candidates(u64::MAX);
+    explicit_timeline::write_out(search);
     let written = search.checkpoint();
     // Default timeouts are easier to read; rare heartbeats make a shorter explanation.
     let simplified = [Timing::Rare, Timing::Usual].map(|timing| {
         search.restore(written.clone());
-        simplify_values::simplify(&mut search, timing);
+        simplify_values::simplify(search, timing);
         search.checkpoint()
     });
-    let least = simplified.into_iter().min_by_key(Checkpoint::cost).expect("there are two");
-    search.restore(least);
-    Ok(search.finish())
+    search.restore(simplified.into_iter().min_by_key(Checkpoint::cost).expect("there are two"));
+}
+
+/// Starts again from the `given` run, and lets candidates fail at any seed. Returns `best`, or a better result.
+fn try_other_seeds(search: &mut Search<'_>, given: Checkpoint, mut best: Checkpoint) -> Checkpoint {
+    search.restore(given);
+    search.effort.set_optional(true);
+    search.effort.limit_candidates(u64::MAX);
+    simplify_scenario::drop_features(search);
+    let reduced = search.checkpoint();
+    for attempt in 0..ATTEMPTS {
+        search.restore(reduced.clone());
+        search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
+        if attempt > 0 && (best.is_short() || !search.take_another(attempt)) {
+            break;
+        }
+        explicit_timeline::write_out(search);
+        simplify_values::simplify(search, Timing::Rare);
+        best = std::cmp::min_by_key(best, search.checkpoint(), Checkpoint::cost);
+    }
+    search.effort.set_optional(false);
+    best
 }

@@ -116,44 +116,47 @@ const REQUEST_LATENCY: Span = Span::millis(1);
 pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEvent> {
     let mut asked: SortedMap<ClientId, Vec<(Time, NodeId)>> = SortedMap::new();
     for line in &recording.trace {
-        if let Some(Record::RequestDelivered { client, node }) = line.record {
-            asked.get_or_default(client).push((line.at, node));
+        match line.record {
+            Some(Record::RequestDelivered { client, node }) => {
+                asked.get_or_default(client).push((line.at, node))
+            }
+            // A server gets packets instead of requests.
+            Some(Record::ReplyDelivered { client, node }) if recording.is_of_server => {
+                asked.get_or_default(client).push((line.at, node));
+            }
+            _ => {}
         }
     }
-    let ended = |operation, client| {
-        recording
-            .history
-            .iter()
-            .find_map(|event| match event {
-                HistoryEvent::Completed { operation: other, at, .. } if *other == operation => Some(*at),
-                HistoryEvent::Invoked { .. } | HistoryEvent::Completed { .. } => None,
-            })
-            .unwrap_or_else(|| {
-                asked.get(&client).and_then(|asked| asked.last()).map_or(Time::ZERO, |last| last.0)
-            })
+    let ended = |operation| {
+        recording.history.iter().find_map(|event| match event {
+            HistoryEvent::Completed { operation: other, at, .. } if *other == operation => Some(*at),
+            HistoryEvent::Invoked { .. } | HistoryEvent::Completed { .. } => None,
+        })
     };
-    let to_timeline = |event: &RecordedEvent| match event {
-        HistoryEvent::Invoked { operation, client, command, mode, at } if client.0 <= clients => {
-            let until = ended(*operation, *client);
-            let asked = asked.get(client)?.iter().rev().filter(|(when, _)| at <= when && *when <= until);
-            let mut last = asked.peekable();
-            let (_, node) = **last.peek()?;
+    let to_timeline = |event: &RecordedEvent| {
+        let HistoryEvent::Invoked { operation, client, command, mode, at } = event else { return None };
+        let until = ended(*operation).unwrap_or(Time(u64::MAX));
+        let asked = asked.get(client).into_iter().flatten().rev();
+        let mut last = asked.filter(|(when, _)| at <= when && *when <= until).peekable();
+        let node = last.peek().map(|(_, node)| *node);
+        let at = if recording.is_of_server {
+            *at - Time::ZERO
+        } else {
             // The time from which the client asked only that node.
-            let (first, _) = last.take_while(|(_, other)| *other == node).last()?;
-            let travelled = (*first - *at).min(REQUEST_LATENCY);
-            let at = Span((*first - Time::ZERO).0 - travelled.0);
-            Some(TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
-        }
-        _ => None,
+            let (first, _) = last.take_while(|(_, other)| Some(*other) == node).last()?;
+            Span((*first - Time::ZERO).0 - (*first - *at).min(REQUEST_LATENCY).0)
+        };
+        (client.0 <= clients)
+            .then(|| TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
     };
     recording.history.iter().filter_map(to_timeline).collect()
 }
 
-fn invoke(client: ClientId, command: &str, mode: ReadMode, node: NodeId) -> Action {
+fn invoke(client: ClientId, command: &str, mode: ReadMode, node: Option<NodeId>) -> Action {
     Action::Invoke {
         client: client.0,
         command: command.to_owned(),
-        node: Some(node.into()),
+        node: node.map(Target::from),
         stay: false,
         read: ReadModeName::non_default(mode),
     }
@@ -307,7 +310,7 @@ mod tests {
     fn the_cut_of_a_client_goes_with_the_client() {
         let mut scenario = Scenario::named("x", "It holds.");
         scenario.workload = Some(Workload { clients: 1, ..Workload::default() });
-        let asks = invoke(ClientId(3), "GET k", ReadMode::Leader, NodeId::new(1));
+        let asks = invoke(ClientId(3), "GET k", ReadMode::Leader, None);
         scenario.timeline.extend(
             [cut(1), cut(2), cut(3), asks.clone()].map(|action| TimelineEvent { at: Span::ZERO, action }),
         );

@@ -34,6 +34,7 @@ impl ShrunkScenario {
                 size: Size::of_run(scenario, &report, &recording),
                 candidates: 0,
                 stopped: false,
+                has_given_up: false,
             },
         )
     }

@@ -1,7 +1,7 @@
 //! Removes faults, settings, clients and nodes that a failure does not need, while faults still happen at random.
 
 use super::environment::{make_constant, median};
-use super::firings::drop_points;
+use super::firings::{drop_firings, drop_points};
 use super::recording_to_scenario::without_cuts_of_absent_clients;
 use super::search::Search;
 use crate::base::property::Property;
@@ -97,6 +97,16 @@ pub(super) const CLIENT_LATENCY: Span = Span::millis(1);
 /// The duration of a sync where it does not matter.
 const SYNC: Span = Span::millis(1);
 
+/// Removes the parts that make a run long, so that all later candidates are cheap.
+pub(super) fn take_large_steps(search: &mut Search<'_>) {
+    search.enter("removing faults, clients and nodes");
+    shorten_run(search);
+    drop_nemeses(search);
+    drop_firings(search);
+    drop_clients(search);
+    drop_nodes(search);
+}
+
 /// Removes everything that the failure does not need.
 pub(super) fn drop_features(search: &mut Search<'_>) {
     search.enter("dropping features");
@@ -112,9 +122,13 @@ pub(super) fn drop_features(search: &mut Search<'_>) {
     }
 }
 
-/// Shortens the run and the liveness phase if the property is liveness: a cluster that makes no progress often stops
-/// early.
-pub(super) fn shorten_run(search: &mut Search<'_>) {
+/// Removes the liveness phase, which a violation in it may not need. If the property is liveness, shortens the run and that
+/// phase: a cluster that makes no progress often stops early.
+fn shorten_run(search: &mut Search<'_>) {
+    let without_phase = search.failure().without_liveness_phase(&search.best);
+    if without_phase != search.best && !search.is_about(Property::Liveness) {
+        search.take(1, &|_, _| Some(without_phase.clone()));
+    }
     if !search.is_about(Property::Liveness) || !search.can_judge_liveness() {
         return;
     }

@@ -5,7 +5,7 @@ use seaworthy_sim::report::Verdict;
 use seaworthy_sim::run::{Simulator, run};
 use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
 use seaworthy_sim::scenario::{Scenario, parse, validate};
-use seaworthy_sim::shrink::{Failure, Options, ShrinkError, ShrunkScenario, Size, shrink};
+use seaworthy_sim::shrink::{Failure, Options, ShrunkScenario, Size, shrink};
 use seaworthy_sim::{Property, bug_catalogue, swarm};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -84,7 +84,7 @@ fn the_result_does_not_depend_on_the_number_of_threads() {
 fn a_stopped_search_returns_the_best_scenario_so_far() {
     let scenario = injected("no_up_to_date_check", 0);
     let property = broken(&scenario, 0).unwrap();
-    for enough in short_or_full([1, 4, 12], [1, 20, 120]) {
+    for enough in short_or_full([0, 4, 12], [0, 20, 120]) {
         let asked = AtomicU64::new(0);
         let stop = || enough < asked.fetch_add(1, Ordering::Relaxed);
         let options = Options {
@@ -98,6 +98,7 @@ fn a_stopped_search_returns_the_best_scenario_so_far() {
         assert!(shrunk.stopped, "{} candidates", shrunk.candidates);
         assert!(shrunk.candidates <= enough, "{} candidates", shrunk.candidates);
         assert_eq!(validate(&shrunk.scenario), Ok(()));
+        assert!(shrunk.size.steps <= run(&scenario, 0).steps, "{}", shrunk.scenario);
         assert_eq!(broken(&shrunk.scenario, shrunk.seed), Some(property));
     }
 }
@@ -117,9 +118,6 @@ fn a_run_without_a_violation_cannot_be_shrunk() {
     let mut wrong = quiet.clone();
     wrong.cluster.nodes = 0;
     assert!(error(&wrong).starts_with("the scenario is not valid: "), "{}", error(&wrong));
-    let stopped = Options { simulator: &Simulator::default(), stop: &|| true, ..options };
-    let scenario = injected("votes_twice", 14);
-    assert!(matches!(shrink(&scenario, 14, &stopped), Err(ShrinkError::Stopped)));
 }
 
 /// A cluster that never elects a leader violates liveness also without clients.

@@ -66,6 +66,7 @@ proptest! {
         let (simulator, jobs) = (&Simulator::default(), NonZeroUsize::MIN);
         let options = Options { simulator, jobs, candidates: 800, stop: &|| false, progress: &|_| {} };
         let ShrunkScenario { scenario, seed: new_seed, .. } = shrink(&original, seed, &options).unwrap();
+        prop_assert!(run(&scenario, new_seed).steps <= run(&original, seed).steps, "{scenario}");
         let (new, old) = (measures(&scenario), measures(&original));
         prop_assert!(new.iter().zip(&old).all(|(new, old)| new <= old), "{new:?} {old:?}\n{scenario}");
         for bug in &original.injected {

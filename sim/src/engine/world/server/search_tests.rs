@@ -7,7 +7,7 @@ use crate::engine::run::Simulator;
 use crate::frontend::system::System;
 use crate::scenarios::Scenario;
 use crate::search::generators::SERVERS;
-use crate::search::shrink::{Options, shrink};
+use crate::search::shrink::{Options, ShrunkScenario, shrink};
 use std::num::NonZeroUsize;
 
 /// Two operator commands of the toy end it, and it has only one copy of its log.
@@ -52,7 +52,8 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
         stop: &|| false,
         progress: &|_| {},
     };
-    let shrunk = shrink(&scenario, seed, &options).unwrap().scenario;
+    let ShrunkScenario { scenario: shrunk, size, .. } = shrink(&scenario, seed, &options).unwrap();
+    assert!(shrunk.workload.is_none() && size.operations <= 3, "{size}\n{shrunk}");
     assert_eq!(simulator.system().validate_scenario(&shrunk), Ok(()));
     assert!(!shrunk.enabled_faults().iter().any(|kind| kind.needs_server()), "{shrunk}");
 }

@@ -73,7 +73,7 @@ pub(crate) struct ShrinkLimits {
     /// Time limit for shrinking
     #[arg(long, value_name = "T", default_value = "60s")]
     pub(crate) budget: Span,
-    /// Maximum number of smaller scenarios to try
+    /// Maximum number of smaller scenarios to try; a multiple of the default also gives up later
     #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
     pub(crate) candidates: NonZeroU64,
     /// Number of threads; the results do not depend on it [default: one per core]

@@ -12,7 +12,7 @@ use crate::frontend::cli::formats::failure::print_explanation;
 use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
 use crate::frontend::cli::formats::json_output::{self, RunObject, ShrinkObject};
 use crate::frontend::cli::formats::progress::Spinner;
-use crate::frontend::cli::formats::shrink_output::summary;
+use crate::frontend::cli::formats::shrink_output::{reason_for_size, summary};
 use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::interrupt;
@@ -138,6 +138,9 @@ fn write(
     let explained = Explanation::new(&report, &recording);
     let stderr = &mut Output::stderr();
     stderr.line(summary(shrunk))?;
+    if let Some(reason) = reason_for_size(shrunk, &report, &recording) {
+        stderr.line(format_args!("{UNSURE}note:{UNSURE:#} {reason}"))?;
+    }
     if is_json {
         let has_failed = report.violation.is_some() || report.missed.is_some();
         let run = RunObject::new(&failed, has_failed.then(|| explained.text_lines().join("\n")), None);

@@ -1,11 +1,18 @@
 //! The size that `seaworthy shrink` has reached.
 
-use super::human_output::counted;
+use super::human_output::{counted, grouped};
+use crate::base::time::Time;
+use crate::engine::report::RunReport;
+use crate::engine::trace::{Record, Recording};
 use crate::frontend::cli::terminal::output::{GOOD, is_raft};
 use crate::scenarios::model::Action;
+use crate::search::injected_bug_search::shrunk_sizes::FEW;
 use crate::search::shrink::{ShrunkScenario, Size};
 use serde::Serialize;
 use std::fmt;
+
+/// A reader wonders why a shrunk run has so many steps.
+const MANY_STEPS: u64 = 200;
 
 /// A [`Size`] whose faults are without the campaigns, which only choose who begins an election.
 #[derive(Clone, Copy, Serialize)]
@@ -41,4 +48,25 @@ pub(crate) fn summary(shrunk: &ShrunkScenario) -> String {
     let end = if *stopped { ", stopped early" } else { "" };
     let candidates = counted(*candidates, "candidate");
     format!("{GOOD}shrunk{GOOD:#} to {size}; {failure} {which_seeds} ({candidates} tried{end})")
+}
+
+/// Why the run of the result has many steps or actions, if it has.
+pub(crate) fn reason_for_size(
+    shrunk: &ShrunkScenario,
+    report: &RunReport,
+    recording: &Recording,
+) -> Option<String> {
+    let ShrunkScenario { scenario, size, .. } = shrunk;
+    if shrunk.has_given_up && FEW < size.faults + size.operations {
+        return Some(
+            "most changes lose this failure; --candidates 200000 --budget 10min searches ten times as long"
+                .into(),
+        );
+    }
+    let repair = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)))?;
+    let (wait, steps) = (scenario.liveness.within, report.steps.saturating_sub(repair.step));
+    (repair.at + wait <= Time::ZERO + report.virtual_time && MANY_STEPS <= steps).then(|| {
+        let [steps, all] = [steps, report.steps].map(grouped);
+        format!("{steps} of the {all} steps are the wait of {wait}; with a shorter one, a correct system might fail too")
+    })
 }

@@ -1,0 +1,59 @@
+//! A failing run that the search has found, and the order of preference among these.
+
+use super::Size;
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::scenarios::model::Scenario;
+use std::sync::Arc;
+
+/// The most faults and operations of a small scenario.
+const FEW_ACTIONS: u64 = 5;
+
+/// The most events of a short explanation.
+const FEW_EVENTS: u64 = 16;
+
+/// A state of the search to return to.
+#[derive(Clone, Debug)]
+pub(super) struct Checkpoint {
+    pub(super) scenario: Scenario,
+    /// Whether it fails at every seed.
+    pub(super) any_seed: bool,
+    pub(super) run: RecordedRun,
+}
+
+/// The run of a scenario at a seed at which it fails.
+#[derive(Clone, Debug)]
+pub(super) struct RecordedRun {
+    pub(super) report: RunReport,
+    pub(super) recording: Arc<Recording>,
+    pub(super) size: Size,
+}
+
+impl Checkpoint {
+    /// The number of faults and operations.
+    fn actions(&self) -> u64 {
+        self.run.size.faults + self.run.size.operations
+    }
+
+    /// Whether the failure does not depend on randomness, and needs few faults and operations.
+    pub(super) fn is_small(&self) -> bool {
+        self.any_seed && self.actions() <= FEW_ACTIONS
+    }
+
+    /// Whether, in addition, the explanation is short.
+    pub(super) fn is_short(&self) -> bool {
+        self.is_small() && self.run.size.events <= FEW_EVENTS
+    }
+
+    /// The order of preference, lowest first: scenarios that fail at every seed, then those with less to read. Halving
+    /// the number of events is worth one more fault or operation.
+    pub(super) fn cost(&self) -> (bool, u64, u64, u64) {
+        let Size { nodes, events, .. } = self.run.size;
+        (!self.any_seed, self.actions() + u64::from(events.max(1).ilog2()), events, nodes)
+    }
+
+    /// Whether it is to be preferred even if the other has rounder values and more defaults.
+    pub(super) fn is_clearly_smaller(&self, other: &Self) -> bool {
+        (!self.any_seed, self.actions()) < (!other.any_seed, other.actions()) && self.cost() < other.cost()
+    }
+}

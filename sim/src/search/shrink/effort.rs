@@ -1,0 +1,106 @@
+//! How much work the search does. It counts candidates and steps, never time, so that each machine gets the same result.
+
+use super::{CANDIDATES, Options};
+
+/// The steps without a smaller result after which the search gives up: a few seconds' worth, for a system whose steps are
+/// cheap and for any other.
+const PATIENCE_WITH_CHEAP_STEPS: u64 = 2_000_000;
+const PATIENCE: u64 = 25_000;
+
+/// However long the runs are, so many get a chance.
+const PATIENCE_RUNS: u64 = 40;
+
+/// The start of a run costs about as much as this many steps.
+pub(super) const STEPS_PER_START: u64 = 20;
+
+/// The most other seeds at which one candidate is tried, and the most steps for all of them.
+const MOST_SEEDS: u64 = 24;
+const MOST_STEPS_FOR_SEEDS: u64 = 8_000;
+
+pub(super) struct Effort {
+    /// The number of candidates tried so far.
+    pub(super) candidates: u64,
+    /// The number at which the current attempt ends, and that at which the search does.
+    candidate_limit: u64,
+    candidates_max: u64,
+    patience: u64,
+    /// The steps since the search has gained something, or a required stage has begun.
+    fruitless_steps: u64,
+    /// The stages since the last gain that have used up their patience. Each halves that of the next.
+    setbacks: u32,
+    /// Whether the search has a result, and hopes for a better one at other seeds.
+    is_optional: bool,
+}
+
+impl Effort {
+    pub(super) fn new(options: &Options<'_>) -> Self {
+        let has_cheap_steps = options.simulator.system().declaration.design.has_cheap_steps;
+        let patience = if has_cheap_steps { PATIENCE_WITH_CHEAP_STEPS } else { PATIENCE };
+        Self {
+            candidates: 0,
+            candidate_limit: options.candidates,
+            candidates_max: options.candidates,
+            patience: patience.saturating_mul((options.candidates / CANDIDATES).max(1)),
+            fruitless_steps: 0,
+            setbacks: 0,
+            is_optional: false,
+        }
+    }
+
+    /// Limits the search to this many further candidates.
+    pub(super) fn limit_candidates(&mut self, candidates: u64) {
+        self.candidate_limit = self.candidates.saturating_add(candidates).min(self.candidates_max);
+    }
+
+    /// Optional stages try other seeds, and share their patience. Each required stage has its own.
+    pub(super) fn set_optional(&mut self, is_optional: bool) {
+        self.is_optional = is_optional;
+        if is_optional {
+            self.fruitless_steps = 0;
+        }
+    }
+
+    /// The runs have about `run_steps` steps.
+    pub(super) fn on_stage(&mut self, run_steps: u64) {
+        if !self.is_optional {
+            self.setbacks += u32::from(self.steps_left(run_steps) == 0);
+            self.fruitless_steps = 0;
+        }
+    }
+
+    /// Whether a stage has ended for lack of patience, and nothing was gained afterwards.
+    pub(super) fn has_given_up(&self) -> bool {
+        0 < self.setbacks
+    }
+
+    pub(super) fn on_candidate(&mut self, steps: u64) {
+        self.candidates += 1;
+        self.fruitless_steps += steps;
+    }
+
+    pub(super) fn on_gain(&mut self) {
+        (self.fruitless_steps, self.setbacks) = (0, 0);
+    }
+
+    pub(super) fn candidates_left(&self) -> u64 {
+        self.candidate_limit.saturating_sub(self.candidates)
+    }
+
+    /// The steps that may be spent without a gain, on runs of about this length.
+    pub(super) fn steps_left(&self, run_steps: u64) -> u64 {
+        let halvings = if self.is_optional { 0 } else { self.setbacks.min(u64::BITS - 1) };
+        (self.patience.max(PATIENCE_RUNS * run_steps) >> halvings).saturating_sub(self.fruitless_steps)
+    }
+
+    /// The number of other seeds for a candidate. Each change makes a run take another course, in which a rare failure may be
+    /// common. Short runs get more seeds.
+    pub(super) fn other_seeds(&self, run_steps: u64) -> u64 {
+        let steps = MOST_STEPS_FOR_SEEDS.min(self.patience / 100);
+        if self.is_optional { (steps / (run_steps + 1)).clamp(1, MOST_SEEDS) } else { 0 }
+    }
+
+    /// The most steps of a candidate that is made from a run of this length.
+    pub(super) fn max_steps(&self, run_steps: u64) -> u64 {
+        run_steps + run_steps / 4 + self.patience / 100
+    }
+}

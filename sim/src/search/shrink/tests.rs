@@ -1,0 +1,111 @@
+//! What the shrinker asks of a system. These tests watch the runs of our Raft, and change some of them.
+
+use super::{Options, ShrunkScenario, shrink};
+use crate::base::property::Property;
+use crate::base::randomness::Stream;
+use crate::base::time::Span;
+use crate::engine::report::RunReport;
+use crate::engine::run::Simulator;
+use crate::scenarios::{Scenario, parse};
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::sync::{Arc, Mutex};
+
+/// Only node 2 can be elected, and with the bug it never is.
+const NO_LEADER: &str = r#""cluster": {"nodes": 2, "election_timeout_max": "450ms", "check_quorum": false, "initial": [
+    {"node": 1, "term": 5, "log": [1, 2]}, {"node": 2, "term": 4, "log": [1, 2, 2, 2, 3, 3, 3]}]},
+    "duration": "290ms", "workload": {"clients": 2}, "liveness": {"within": "20s"}"#;
+
+const CRASHES: &str = r#""duration": "2s", "workload": {"clients": 2}, "network": {"loss": 0.05},
+    "nemesis": {"fault": "crash_leader", "every": "200ms", "for": "50ms"}"#;
+
+/// The scenario of a run that was not recorded, a number that tells its seed, and its report.
+type Runs = Vec<(Scenario, u64, RunReport)>;
+
+/// Shrinks a run of a system with unknown speed, whose scenarios do not show which `bug` it has in them.
+fn shrunk(
+    fields: &str,
+    bug: fn(&Scenario) -> Option<&'static str>,
+    change: fn(&Scenario, &mut RunReport),
+) -> (ShrunkScenario, Runs) {
+    let (raft, runs) = (Simulator::default(), Arc::new(Mutex::new(Runs::new())));
+    let (mut system, noted) = (raft.system().clone(), Arc::clone(&runs));
+    system.declaration.design.has_cheap_steps = false;
+    let simulator = Simulator::new(system, move |scenario, random, settings| {
+        let with_bug =
+            Scenario { injected: Vec::from_iter(bug(scenario).map(Into::into)), ..scenario.clone() };
+        let (mut report, recording) = raft.simulate_with(&with_bug, random.clone(), 0, settings.options);
+        change(scenario, &mut report);
+        if !settings.options.record {
+            noted.lock().unwrap().push((scenario.clone(), random.word(Stream::Swarm), report.clone()));
+        }
+        (report, recording)
+    });
+    let scenario = parse("a.json", &format!(r#"{{"name": "a", "claim": "It holds.", {fields}}}"#)).unwrap();
+    let (simulator, jobs) = (&simulator, NonZeroUsize::MIN);
+    let seed = (0..50).find(|seed| simulator.simulate(&scenario, *seed).violation.is_some()).unwrap();
+    runs.lock().unwrap().clear();
+    let options = Options { simulator, jobs, candidates: 20_000, stop: &|| false, progress: &|_| {} };
+    let shrunk = shrink(&scenario, seed, &options).unwrap();
+    let runs = runs.lock().unwrap().clone();
+    (shrunk, runs)
+}
+
+#[test]
+fn no_run_is_made_twice() {
+    let (shrunk, runs) = shrunk(CRASHES, |_| Some("no_up_to_date_check"), |_, _| {});
+    let ended = Vec::from_iter(runs.iter().filter(|(.., report)| report.cutoff.is_none()));
+    let distinct = BTreeSet::from_iter(ended.iter().map(|(scenario, seed, _)| (scenario.flat_json(), seed)));
+    assert!(50 < ended.len() && shrunk.size.faults + shrunk.size.operations <= 10, "{}", shrunk.scenario);
+    assert_eq!(distinct.len(), ended.len());
+}
+
+#[test]
+fn a_failure_that_every_change_loses_is_given_up_soon_and_kept() {
+    let bug = |scenario: &Scenario| {
+        let is_given =
+            scenario.nemesis.len() == 1 && scenario.cluster.nodes == 3 && scenario.workload.is_some();
+        is_given.then_some("no_up_to_date_check")
+    };
+    let (shrunk, runs) = shrunk(CRASHES, bug, |_, _| {});
+    assert!(shrunk.has_given_up && !shrunk.stopped && shrunk.size.steps <= runs[0].2.steps);
+    assert!(runs.len() < 2_000, "{} runs", runs.len());
+}
+
+#[test]
+fn the_search_has_a_short_wait_and_the_result_the_whole() {
+    let (shrunk, runs) = shrunk(NO_LEADER, |_| Some("refused_pre_vote_tells_nothing"), |_, _| {});
+    assert_eq!((shrunk.scenario.liveness.within, shrunk.scenario.workload), (Span::seconds(20), None));
+    let with_whole_wait = runs.iter().filter(|(scenario, ..)| scenario.liveness.within == Span::seconds(20));
+    assert!(5 * with_whole_wait.count() < runs.len(), "{} runs", runs.len());
+}
+
+/// Without clients, this system is only slow.
+#[test]
+fn a_result_that_needs_the_short_wait_is_not_taken() {
+    let bug = |scenario: &Scenario| {
+        (scenario.workload.is_some() || scenario.liveness.within < Span::seconds(20))
+            .then_some("refused_pre_vote_tells_nothing")
+    };
+    let ShrunkScenario { scenario, .. } = shrunk(NO_LEADER, bug, |_, _| {}).0;
+    assert_eq!(scenario.liveness.within, Span::seconds(20));
+    assert_eq!(scenario.workload.map(|workload| workload.clients), Some(1));
+}
+
+/// With fewer nodes, this system fails by another kind of fact.
+#[test]
+fn the_kind_of_a_fact_stays() {
+    let change = |scenario: &Scenario, report: &mut RunReport| {
+        if let Some(found) = &mut report.violation {
+            let key = if scenario.cluster.nodes < 5 { "the leader of term" } else { "entry" };
+            found.detail = format!("n1 stated that {key} {} is a, but", found.step);
+            found.property = Property::FACTS_AGREE;
+        }
+    };
+    let fields = format!(r#"{CRASHES}, "cluster": {{"nodes": 5}}"#);
+    let (shrunk, runs) = shrunk(&fields, |_| Some("no_up_to_date_check"), change);
+    assert!(
+        runs.iter().any(|(scenario, _, report)| scenario.cluster.nodes < 5 && report.violation.is_some())
+    );
+    assert!(shrunk.size.nodes == 5 && shrunk.size.steps < runs[0].2.steps, "{}", shrunk.scenario);
+}

@@ -1,0 +1,38 @@
+//! A failure of progress shows only at the end of a long wait, and every candidate that fails would simulate all of it.
+
+use super::search::Search;
+use crate::base::time::Span;
+use crate::scenarios::model::{Liveness, Scenario};
+
+/// The short wait, in the longest election timeouts. Most clusters that recover at all have done so by then.
+const TIMEOUTS: u64 = 8;
+
+/// Reduces the scenario while it has a short wait. A result counts only if it fails with the whole wait too; otherwise the
+/// cluster may just have been slow, and the search starts again.
+pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_>)) {
+    let (given, whole) = (search.checkpoint(), search.best.liveness.within);
+    let own = search.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
+    let short = Span(TIMEOUTS * own.max(search.best.cluster.election_timeout_max).0);
+    let waits =
+        search.best.liveness.check && search.best.duration.0 + whole.0 <= given.run.report.virtual_time.0;
+    search.enter("shortening the wait");
+    // With injected bugs, the run without them shows which wait is enough, and the result keeps that.
+    if waits
+        && short < whole
+        && search.best.injected.is_empty()
+        && search.take(1, &|best, _| Some(waiting(best, short))).is_some()
+    {
+        reduce(search);
+        search.take_smallest();
+        search.enter("confirming with the whole wait");
+        if search.confirm(waiting(&search.best, whole), given) {
+            return;
+        }
+    }
+    reduce(search);
+}
+
+fn waiting(scenario: &Scenario, within: Span) -> Scenario {
+    let within = if scenario.liveness.check { within } else { scenario.liveness.within };
+    Scenario { liveness: Liveness { within, ..scenario.liveness.clone() }, ..scenario.clone() }
+}
