@@ -1,6 +1,7 @@
 //! Small clusters under heavy loss, with partitions and crashes that overlap for many election timeouts.
 //!
-//! No recovery has the time to finish, so that each one begins with what the one before has left half done.
+//! No recovery has the time to finish, so that each one begins with what the one before has left half done. Half of
+//! the runs have only some loss, and many clients.
 
 use super::language::draw::Odds::{Never, OneIn};
 use super::language::schedule::millis;
@@ -10,7 +11,9 @@ use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, CommandName, Distribution, Fault, Nemesis, ReadModeName, Workload};
+use crate::scenarios::model::{
+    Action, CommandName, Distribution, Fault, Link, Nemesis, ReadModeName, Workload,
+};
 use crate::scenarios::scalar::{Ppm, Target};
 
 const TIMEOUT: Span = Span::millis(150);
@@ -29,6 +32,9 @@ const OF_HOSTS: [(Fault, u32); 4] =
 const OF_FILES: [(Fault, u32); 2] = [(Fault::CrashAt, 1), (Fault::KillAt, 1)];
 
 pub(super) fn write(script: &mut Script<'_>) {
+    if script.system.supports(FaultKind::Drop) && script.varies(2) {
+        return busy_clients_and_some_loss(script);
+    }
     let nodes = script.draw.of(&[(3, 8), (4, 1), (5, 1)]);
     script.cluster_of(nodes, millis(TIMEOUT));
     // In a fast storm, faults follow each other within a few round trips, and campaigns do not wait for timeouts.
@@ -51,6 +57,36 @@ pub(super) fn write(script: &mut Script<'_>) {
         script.overlapping(&[(Fault::Campaign, 1)], unit);
     }
     script.slow_environment();
+    script.allow_long_recovery();
+}
+
+/// Most requests succeed at once. So while one waits for its retry, other clients change and read the same key several times.
+fn busy_clients_and_some_loss(script: &mut Script<'_>) {
+    let nodes = script.draw.of(&[(3, 8), (5, 1)]);
+    script.cluster_of(nodes, millis(TIMEOUT));
+    script.end_at(Span(7 * TIMEOUT.0));
+    if script.draw.one_in(8) {
+        script.scenario.network.loss = Ppm::new(script.draw.between(3, 12) as u32 * 10_000);
+    } else {
+        // The requests of one node arrive and their replies do not, or the other way round.
+        let (victim, is_receiver) = (script.any_node(), !script.draw.one_in(4));
+        let loss = Some(Ppm::new(script.draw.between(20, 40) as u32 * 10_000));
+        let link = |other| {
+            let (from, to) = if is_receiver { (other, victim) } else { (victim, other) };
+            Link { from, to, loss, latency: None, duplicate: None }
+        };
+        let others = (1..=script.scenario.cluster.nodes).filter(|node| *node != victim);
+        script.scenario.network.links = others.map(link).collect();
+    }
+    script.choose(&[Leases(Never)]);
+    script.scenario.workload = Some(Workload {
+        clients: script.draw.between(6, 9) as u32,
+        keys: 1,
+        think_time: up_to(Span(TIMEOUT.0 / 4)),
+        attempt_timeout: Span(script.draw.any_of(&[2, 4]) * TIMEOUT.0),
+        commands: tree_of([(CommandName::Set, 1), (CommandName::Get, 2)]),
+        ..Workload::default()
+    });
     script.allow_long_recovery();
 }
 
