@@ -108,7 +108,7 @@ generators! {
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
-        shares: Shares { raft: 12, other: 41, server: 0 },
+        shares: Shares { raft: 12, other: 38, server: 0 },
         applies_to: |_| true,
         write: leader_changes::write,
     }
@@ -128,8 +128,8 @@ generators! {
     }
     STORMS {
         name: "storms",
-        description: "Random scenarios of few nodes under heavy loss, with partitions and crashes that overlap.",
-        shares: Shares { raft: 1, other: 11, server: 0 },
+        description: "Random scenarios of few nodes under loss, with busy clients, or with partitions and crashes that overlap.",
+        shares: Shares { raft: 1, other: 14, server: 0 },
         applies_to: |_| true,
         write: storms::write,
     }
@@ -255,6 +255,13 @@ impl Generator {
     /// Whether it is only for servers. The released `Scenario` cannot express what it draws.
     pub(crate) fn is_for_servers(&self) -> bool {
         0 < self.shares.server
+    }
+
+    /// Whether its runs have a few hundred steps at most.
+    pub(crate) fn has_short_runs(&self) -> bool {
+        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS]
+            .iter()
+            .any(|short| short.name == self.name)
     }
 
     /// Whether a system is meant to survive its scenarios.

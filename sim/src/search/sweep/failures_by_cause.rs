@@ -11,6 +11,10 @@ pub(crate) struct FailuresByCause<'a> {
 }
 
 impl<'a> FailuresByCause<'a> {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.runs.is_empty()
+    }
+
     /// Whether a run has failed, and no earlier one with the same cause.
     pub(crate) fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
         run.failure().is_some_and(|failure| !self.causes.contains(&failure.cause_name()))

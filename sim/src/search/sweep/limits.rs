@@ -9,6 +9,7 @@ use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
 
 pub(crate) struct Limits<'a> {
     pub(crate) failures: NonZeroU64,
@@ -18,6 +19,8 @@ pub(crate) struct Limits<'a> {
     pub(crate) interrupt: &'a AtomicBool,
     /// Makes the runs in progress end without a verdict.
     pub(crate) end_started_runs: &'a dyn Fn(),
+    /// For so long, only one thread makes runs.
+    pub(crate) one_job_for: Duration,
 }
 
 /// The runs of a sweep.
@@ -43,7 +46,7 @@ impl Limits<'_> {
         jobs: NonZeroUsize,
         count: &mut dyn FnMut(R::Run) -> ControlFlow<()>,
     ) {
-        let Self { failures, is_time_up, interrupt, end_started_runs } = *self;
+        let Self { failures, is_time_up, interrupt, end_started_runs, one_job_for } = *self;
         let first = Mutex::new(FirstFailures { numbers: BTreeSet::new(), limit: failures.get() });
         let may_start = |number| {
             !interrupt.load(Ordering::Relaxed)
@@ -62,7 +65,7 @@ impl Limits<'_> {
             Some(run)
         };
         let mut failed = 0;
-        run_parallel_while(total, jobs, &may_start, &work, &mut |_, run| {
+        run_parallel_while(total, (jobs, one_job_for), &may_start, &work, &mut |_, run| {
             let Some(run) = run else { return ControlFlow::Continue(()) };
             failed += u64::from(R::has_failed(&run));
             let is_last = count(run).is_break() || failed == failures.get();
@@ -152,7 +155,13 @@ mod tests {
     fn limits(failures: u64) -> Limits<'static> {
         static NEVER: AtomicBool = AtomicBool::new(false);
         let failures = NonZeroU64::new(failures).unwrap();
-        Limits { failures, is_time_up: &|| false, interrupt: &NEVER, end_started_runs: &|| {} }
+        Limits {
+            failures,
+            is_time_up: &|| false,
+            interrupt: &NEVER,
+            end_started_runs: &|| {},
+            one_job_for: Duration::ZERO,
+        }
     }
 
     fn wait_until(condition: impl Fn() -> bool) {
@@ -169,6 +178,19 @@ mod tests {
         });
         assert_eq!(swept.shown, [(1, 0), (2, 1), (0, 1)]);
         assert_eq!((swept.started, swept.counted), (3, vec![0, 1, 2]));
+    }
+
+    #[test]
+    fn a_sweep_that_ends_early_needs_no_further_thread_and_waits_for_none() {
+        let threads = Mutex::new(Vec::new());
+        let swept =
+            sweep(&Limits { one_job_for: Duration::from_secs(1 << 20), ..limits(1) }, 3, |number, _| {
+                threads.lock().unwrap().push(std::thread::current().id());
+                Some(number == 40)
+            });
+        let mut threads = threads.into_inner().unwrap();
+        threads.dedup();
+        assert_eq!((swept.started, threads.len()), (41, 1));
     }
 
     #[test]

@@ -34,13 +34,13 @@ pub fn run_parallel_ordered<T: Send>(
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
-    run_parallel_while(total, jobs, &|_| !interrupt.load(Ordering::Relaxed), work, consume);
+    run_parallel_while(total, (jobs, Duration::ZERO), &|_| !interrupt.load(Ordering::Relaxed), work, consume);
 }
 
-/// The same until `may_start` refuses a number.
+/// The same until `may_start` refuses a number. All threads but the first begin after `delay`.
 pub(super) fn run_parallel_while<T: Send>(
     total: u64,
-    jobs: NonZeroUsize,
+    (jobs, delay): (NonZeroUsize, Duration),
     may_start: &(dyn Fn(u64) -> bool + Sync),
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
@@ -52,10 +52,13 @@ pub(super) fn run_parallel_while<T: Send>(
     std::thread::scope(|scope| {
         // Also after a panic of the consumer, so that the threads end.
         let _closing = CloseOnDrop(&queue);
-        for _ in 0..jobs {
+        for job in 0..jobs {
             let sender = sender.clone();
             let queue = &queue;
             spawn_for_runs(scope, move || {
+                // A thread ends only if no number is left for the others either.
+                let _closing = CloseOnDrop(queue);
+                queue.wait_while_open(if job == 0 { Duration::ZERO } else { delay });
                 run_tasks(&|need| queue.take(need, may_start), &|index| {
                     sender.send((index, work(index))).expect("the receiver lasts as long as the threads");
                 });
@@ -144,6 +147,11 @@ impl Queue {
         let index = state.next;
         state.next += 1;
         Some(index)
+    }
+
+    fn wait_while_open(&self, limit: Duration) {
+        let state = self.state.lock().expect(NEVER_POISONED);
+        drop(self.moved.wait_timeout_while(state, limit, |state| !state.closed).expect(NEVER_POISONED));
     }
 
     fn consumed(&self, count: u64) {

@@ -53,6 +53,10 @@ impl RandomSelection {
         self.system.as_ref().map_or(shares.raft, |system| shares.of(system)).max(1)
     }
 
+    pub(super) fn has_short_runs(&self) -> bool {
+        self.origin.generator().is_some_and(Generator::has_short_runs)
+    }
+
     fn draw(&self, seed: u64) -> Scenario {
         match (self.origin, self.system.as_deref()) {
             (Origin::Generator(generator), system) => generator.scenario(seed, system.unwrap_or(&FULL_RAFT)),

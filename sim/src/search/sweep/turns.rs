@@ -1,10 +1,11 @@
-//! The order in which several sources take turns, so that a search which ends early has had some runs of each.
+//! The order in which several sources take turns, so that a search which ends early has had some runs of each. Short runs come
+//! first, because they find most bugs, and all of them together cost as much as a few long ones.
 
 use super::Source;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
-/// A generator with at most so many runs per seed has long ones. They begin in this turn, because a few short runs find most
-/// bugs.
+/// A generator with at most so many runs per seed has the longest. They begin in this turn of the runs that are not short.
 const LONG_RUNS_MAX: u64 = 2;
 const FIRST_LONG_TURN: u64 = 5;
 
@@ -35,31 +36,30 @@ struct Stage {
 
 impl Turns {
     pub(super) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
-        let (mut fixed, mut generators) = (Vec::new(), Vec::new());
+        let (mut fixed, mut short, mut long) = (Vec::new(), Vec::new(), Vec::new());
         let shares = vec![0; sources.len()];
         for (position, source) in sources.enumerate() {
             match source {
                 Source::Fixed { .. } => fixed.push(position),
+                Source::Generated(random) if random.has_short_runs() => {
+                    short.push((position, 0..random.share()))
+                }
                 Source::Generated(random) => {
                     let first = if random.share() <= LONG_RUNS_MAX { FIRST_LONG_TURN } else { 0 };
-                    generators.push((position, first..first + random.share()));
+                    long.push((position, first..first + random.share()));
                 }
             }
         }
-        let mut seed = Vec::new();
-        for turn in 0..generators.iter().map(|(_, own)| own.end).max().unwrap_or(0) {
-            seed.extend(
-                generators.iter().filter(|(_, own)| own.contains(&turn)).map(|(position, _)| *position),
-            );
-        }
-        let random = seed.repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
-        let mut turns = Self { shares, round: Vec::new() };
+        let (short, long) = (in_turns(&short), in_turns(&long));
+        let random = [&short[..], &long].concat().repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
+        let later = &random[short.len()..];
         // The two kinds alternate, so that many fixed scenarios do not delay the generators.
-        for place in 0..fixed.len().max(random.len()) {
-            for &source in fixed.get(place).into_iter().chain(random.get(place)) {
-                turns.round.push((source, turns.shares[source]));
-                turns.shares[source] += 1;
-            }
+        let alternating = (0..fixed.len().max(later.len()))
+            .flat_map(|place| fixed.get(place).into_iter().chain(later.get(place)));
+        let mut turns = Self { shares, round: Vec::new() };
+        for &source in short.iter().chain(alternating) {
+            turns.round.push((source, turns.shares[source]));
+            turns.shares[source] += 1;
         }
         turns
     }
@@ -103,6 +103,13 @@ impl Turns {
     }
 }
 
+/// The positions of sources in the order of their runs. Each has one run in each turn of its range.
+fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
+    let of_turn =
+        |turn| sources.iter().filter(move |(_, own)| own.contains(&turn)).map(|(position, _)| *position);
+    (0..sources.iter().map(|(_, own)| own.end).max().unwrap_or(0)).flat_map(of_turn).collect()
+}
+
 impl FiniteTurns {
     /// As [`Turns::locate`]. `index` must be below the number of all runs.
     pub(super) fn locate(&self, index: u64) -> (usize, u64) {
@@ -115,7 +122,8 @@ impl FiniteTurns {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::generators::{FULL_RAFT, MESSAGE_ORDERS, SWARM, TRANSITIONS};
+    use crate::scenarios::Scenario;
+    use crate::search::generators::{FULL_RAFT, HANDOVERS, MESSAGE_ORDERS, SWARM, TRANSITIONS};
 
     fn turns() -> Turns {
         Turns::of(
@@ -129,6 +137,16 @@ mod tests {
     fn the_parts_take_turns_and_long_runs_come_late() {
         let sources = Vec::from_iter((0..13).map(|index| turns().locate(0, index).0));
         assert_eq!(sources, [1, 2, 1, 2, 1, 2, 1, 2, 1, 2, 0, 1, 1]);
+    }
+
+    #[test]
+    fn short_runs_come_before_all_others() {
+        let fixed = Source::fixed("a.json", Scenario::named("a", "It holds."));
+        let [long, short] =
+            [&MESSAGE_ORDERS, &HANDOVERS].map(|generator| Source::of_generator(generator, &FULL_RAFT));
+        let turns = Turns::of([fixed, long, short].iter());
+        let sources = Vec::from_iter((0..15).map(|index| turns.locate(0, index).0));
+        assert_eq!(sources, [2, 2, 2, 2, 2, 2, 2, 2, 0, 1, 1, 1, 1, 1, 2]);
     }
 
     #[test]

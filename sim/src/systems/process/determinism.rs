@@ -1,4 +1,4 @@
-//! Finds where a process is not deterministic: gives the inputs of a run to other processes, and compares the outputs.
+//! Finds where a process is not deterministic: gives it the inputs of a run again, in other ways, and compares the outputs.
 
 use super::batch::exchange_batch;
 use super::child::Child;
@@ -58,16 +58,19 @@ impl DeterminismCheck for ProcessSystem {
     }
 
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
-        self.compare(self.transcript_with(scenario, seed, settings)).err().map(DeterminismFailure::into_text)
+        self.compare(&answered(self.transcript_with(scenario, seed, settings)))
+            .err()
+            .map(DeterminismFailure::into_text)
     }
 }
 
 impl ProcessSystem {
-    /// Gives the inputs of a transcript to the process that has made it, and to a new one per node. They serve runs afterwards.
-    fn compare(&self, mut transcript: Vec<Exchange>) -> Result<(), DeterminismFailure> {
-        // Each replay would wait for a hang again.
-        transcript.pop_if(|last| last.output.is_none());
-        let transcript = &transcript[..];
+    fn compare(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        self.compare_in_place(transcript).and_then(|()| self.compare_with_new_process(transcript))
+    }
+
+    /// Gives the inputs of a transcript to the process that has made it. Only a difference makes it start another.
+    pub(crate) fn compare_in_place(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         if self.hello.server.is_some() {
             return self.compare_starts(transcript);
         }
@@ -75,9 +78,27 @@ impl ProcessSystem {
             let used = self.compare_second_process(transcript)?;
             return used.map_or(Ok(()), |used| self.compare_placements(used, transcript));
         };
-        // Randomness shows in every placement, so it must be ruled out before one of them is blamed.
-        self.compare_placements(used, transcript)
-            .or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
+        self.unless_random(self.compare_placements(used, transcript), transcript)
+    }
+
+    /// Finds what a process decides only once, such as the order of its hash maps, or something that its first node sets up.
+    pub(crate) fn compare_with_new_process(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        if self.hello.server.is_some() {
+            return Ok(());
+        }
+        let mut child = self.start_further_child()?;
+        self.unless_random(compare_nodes_alone(&mut child, transcript), transcript)?;
+        self.give_back(child);
+        Ok(())
+    }
+
+    /// Randomness shows in every comparison, so it must be ruled out before another cause is blamed.
+    fn unless_random(
+        &self,
+        result: Result<(), DeterminismFailure>,
+        transcript: &[Exchange],
+    ) -> Result<(), DeterminismFailure> {
+        result.or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
     }
 
     /// Gives the inputs of each start of a server's host to a further process.
@@ -121,32 +142,22 @@ impl ProcessSystem {
         Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
     }
 
-    /// Compares a process that has served the run before, one process per node, and batches.
+    /// Compares a process that has served the run before: with all nodes, with each alone, and in batches.
     fn compare_placements(&self, mut used: Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
-        let blame = |cause, difference: Difference| {
-            difference.map_or(Ok(()), |(position, output)| {
-                Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
-            })
-        };
-        blame(SURVIVES_RESET, replay(&mut used, transcript, "a second run after `reset`", |_| true)?)?;
-        let (mut differences, mut children) = (Vec::new(), Vec::new());
-        for node in BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node)) {
-            let mut child = self.start_further_child()?;
-            differences.extend(replay(&mut child, transcript, "one process per node", |exchange| {
-                exchange.node == node
-            })?);
-            children.push(child);
-        }
-        blame(SHARED_STATE, differences.into_iter().min())?;
+        let again = replay(&mut used, transcript, "a second run after `reset`", |_| true)?;
+        blame(SURVIVES_RESET, transcript, again)?;
+        compare_nodes_alone(&mut used, transcript)?;
         if self.hello.batches {
-            blame(BATCHES, replay_in_batches(&mut used, transcript)?)?;
+            blame(BATCHES, transcript, replay_in_batches(&mut used, transcript)?)?;
         }
-        for mut child in children.into_iter().chain([used]) {
-            if child.reset().is_ok() {
-                self.pool.give_back(child);
-            }
-        }
+        self.give_back(used);
         Ok(())
+    }
+
+    fn give_back(&self, mut child: Child) {
+        if child.reset().is_ok() {
+            self.pool.give_back(child);
+        }
     }
 
     fn start_further_child(&self) -> Result<Child, DeterminismFailure> {
@@ -162,11 +173,11 @@ impl ProcessSystem {
     /// # Errors
     /// The first line that differs, with the likely cause; or the line at which a process has ended.
     pub fn check_determinism(&self) -> Result<(), String> {
-        self.compare_sample().map_err(DeterminismFailure::into_text)
+        self.compare(&self.sample_transcript()).map_err(DeterminismFailure::into_text)
     }
 
-    pub(crate) fn compare_sample(&self) -> Result<(), DeterminismFailure> {
-        self.compare(self.transcript_of(&self.sample(), 0))
+    pub(crate) fn sample_transcript(&self) -> Vec<Exchange> {
+        answered(self.transcript_of(&self.sample(), 0))
     }
 
     /// A short scenario with clients, snapshots and a restart, as far as the system supports them.
@@ -187,6 +198,32 @@ impl ProcessSystem {
         self.description.declaration.design.scale(&mut sample);
         self.description.adapt(sample.clone(), 0).unwrap_or(sample)
     }
+}
+
+/// The transcript without a last input that got no output. Each replay would wait for that again.
+fn answered(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
+    transcript.pop_if(|last| last.output.is_none());
+    transcript
+}
+
+/// Gives a process the inputs of one node after the other, each after a `reset`. The node that has started first comes last,
+/// because it may have set something up for the others.
+fn compare_nodes_alone(child: &mut Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+    const PART: &str = "each node alone";
+    let mut differences = Vec::new();
+    for node in BTreeSet::from_iter(transcript.iter().map(|exchange| exchange.node)).into_iter().rev() {
+        child
+            .reset()
+            .map_err(|violation| DeterminismFailure::no_output(PART, 0, &child.with_stderr(violation)))?;
+        differences.extend(replay(child, transcript, PART, |exchange| exchange.node == node)?);
+    }
+    blame(SHARED_STATE, transcript, differences.into_iter().min())
+}
+
+fn blame(cause: &str, transcript: &[Exchange], difference: Difference) -> Result<(), DeterminismFailure> {
+    difference.map_or(Ok(()), |(position, output)| {
+        Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
+    })
 }
 
 /// Sends the selected inputs, in this `part` of the check.

@@ -66,10 +66,7 @@ fn a_process_that_ends_in_the_check_of_determinism_is_reported_as_that() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (statement, part) in [
         ("assert 'run' not in event, 'no room'", "batches"),
-        (
-            "assert os.environ.setdefault('FIRST_NODE', str(node.id)) == '1', 'no room'",
-            "one process per node",
-        ),
+        ("assert os.environ.setdefault('FIRST_NODE', str(node.id)) == '1', 'no room'", "each node alone"),
     ] {
         let headline = format!("of the check of {part}, the process ended (exit status: 1)");
         let text = seaworthy.expect(

@@ -49,7 +49,7 @@ fn a_failure_with_a_known_cause_is_saved_without_another_run_or_process() {
             summary["causes"][0]["failures"].as_array().unwrap().iter().filter_map(Value::as_u64),
         );
         assert_eq!(recorded(&seaworthy, &summary), Vec::from_iter(0..8));
-        assert_eq!((seaworthy.read("starts").len(), seaworthy.read("errors").len()), (4 + 1, 8 + 2));
+        assert_eq!((seaworthy.read("starts").len(), seaworthy.read("errors").len()), (1 + 1, 8 + 2));
         let other = *by_size.iter().rfind(|seed| **seed != 0).unwrap() as usize;
         let saved = summary["failures"][other]["artifact"].as_str().unwrap();
         seaworthy.expect(&system, &format!("replay {saved}"), 1, &["same violation, same fingerprint"]);

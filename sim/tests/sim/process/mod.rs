@@ -80,14 +80,13 @@ fn after_start(command: &str) -> String {
 }
 
 #[test]
-fn a_correct_raft_passes_and_threads_use_the_processes_of_the_check_of_determinism() {
+fn a_correct_raft_passes_and_the_check_of_determinism_starts_one_process() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = format!("echo >> starts; {}", broken(""));
     let seeds = short_or_full(8, 30);
-    let sweep = format!("sweep message-orders --seeds {seeds} --jobs 2");
+    let sweep = format!("sweep message-orders --seeds {seeds} --jobs 1");
     seaworthy.expect(&system, &sweep, 0, &[&format!("ok: {seeds} runs")]);
-    // One for all nodes, and one for each of three.
-    assert_eq!(seaworthy.read("starts").len(), 4);
+    assert_eq!(seaworthy.read("starts").len(), 2);
     seaworthy.expect(&system, "run calm.json --verify-determinism", 0, &[]);
     seaworthy.expect(&system, "process check", 0, &["ok       max_batch_entries", "ok       determinism"]);
 }

@@ -35,9 +35,10 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
     let break_at = debugger::set_breakpoint(&arguments);
-    let simulator = simulator.clone();
+    let system = (simulator.clone(), sweep::FurtherProcesses::default());
     #[cfg(feature = "process")]
-    let simulator = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(simulator);
+    let system = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(system);
+    let (simulator, further) = system;
     let simulator = &arguments.without.apply(simulator)?;
     #[cfg(unix)]
     if break_at.is_none() {
@@ -47,7 +48,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
     let mut output = Output::stdout();
     match arguments.command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
-        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, &mut output),
+        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, further, &mut output),
         Command::Merge(arguments) => merge::merge(simulator.system(), &arguments, &mut output),
         Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
         Command::Replay(arguments) => {

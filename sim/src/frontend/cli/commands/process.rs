@@ -1,5 +1,6 @@
 //! `--system` and `seaworthy process`: a system in another process.
 
+use super::sweep::FurtherProcesses;
 use crate::base::program::program;
 use crate::engine::run::Simulator;
 use crate::frontend::cli::arguments::Command;
@@ -9,7 +10,12 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::conformance::{self, CheckResult};
-use crate::systems::process::{DeterminismFailure, HELLO, ProcessSystem};
+use crate::systems::process::{DeterminismFailure, HELLO};
+use std::time::{Duration, Instant};
+
+/// The first process of a sweep works alone for so many times as long as it took to start.
+const DELAY_IN_STARTS: u32 = 10;
+const DELAY_MAX: Duration = Duration::from_secs(4);
 
 pub(crate) fn process(
     system: &SystemArguments,
@@ -88,18 +94,34 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     Ok(Exit::Ok)
 }
 
-/// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for.
-pub(crate) fn simulator_for(system: &SystemArguments, command: &Command) -> Result<Option<Simulator>, Error> {
+/// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for. A
+/// sweep leaves a part of that for later.
+pub(crate) fn simulator_for(
+    system: &SystemArguments,
+    command: &Command,
+) -> Result<Option<(Simulator, FurtherProcesses)>, Error> {
+    let started = Instant::now();
     let process = if let Command::Process(_) = command { None } else { system.start()? };
+    let Some(process) = process else { return Ok(None) };
+    let simulator = process.simulator();
+    let delay = (started.elapsed() * DELAY_IN_STARTS).min(DELAY_MAX);
+    let mut further = FurtherProcesses { delay, check: None };
     let checks_determinism = match command {
         Command::Run(arguments) => arguments.outcome.verify_determinism,
         command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
     };
-    if let Some(process) = process.as_ref().filter(|_| checks_determinism) {
-        process.compare_sample().map_err(|failure| match failure {
+    if checks_determinism {
+        let error = |failure| match failure {
             DeterminismFailure::Differs(text) => Error::NotDeterministic(text),
             DeterminismFailure::NoOutput(text) => Error::ProcessFailed(text),
-        })?;
+        };
+        let sample = process.sample_transcript();
+        process.compare_in_place(&sample).map_err(error)?;
+        let check = move || process.compare_with_new_process(&sample).map_err(error);
+        match command {
+            Command::Sweep(_) => further.check = Some(Box::new(check)),
+            _ => check()?,
+        }
     }
-    Ok(process.as_ref().map(ProcessSystem::simulator))
+    Ok(Some((simulator, further)))
 }

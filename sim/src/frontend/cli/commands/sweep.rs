@@ -2,6 +2,7 @@
 
 mod running_sweep;
 mod live_output;
+mod further_processes;
 
 use crate::engine::report::VERSION;
 use crate::engine::run::Simulator;
@@ -11,6 +12,7 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::search::sweep::{
     Batch, Mix, Plan, PlannedBatch, ScenarioFigures, Source, bundled_sources, find_sources, runs,
 };
+pub(super) use further_processes::FurtherProcesses;
 use running_sweep::run_batches;
 use std::ops::Range;
 
@@ -33,6 +35,7 @@ const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 pub(crate) fn sweep(
     simulator: &Simulator,
     arguments: &SweepArguments,
+    further: FurtherProcesses,
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let reporter = arguments.outcome.format.reporter();
@@ -47,7 +50,7 @@ pub(crate) fn sweep(
             return Ok(Exit::NothingRan);
         }
     }
-    let (mut summary, failures) = run_batches(simulator, arguments, &batches, output)?;
+    let (mut summary, failures) = run_batches(simulator, arguments, &batches, further, output)?;
     if arguments.time_limit.is_some() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS) {
         // No number of runs was requested, but the verdict must show scenarios that had no turn.
         let planned =

@@ -1,5 +1,6 @@
 //! Makes the runs of a sweep, saves those that fail, and counts them in a summary.
 
+use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
 use crate::base::interruption::end_started_runs;
 use crate::engine::run::{ProcessUse, Simulator};
@@ -8,7 +9,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::save;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::{Output, threads};
+use crate::frontend::cli::{Error, Output, threads};
 use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
@@ -27,14 +28,16 @@ pub(super) fn run_batches<'a>(
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     batches: &'a [Batch],
+    mut further: FurtherProcesses,
     output: &mut Output,
-) -> io::Result<(Summary, FailuresByCause<'a>)> {
+) -> Result<(Summary, FailuresByCause<'a>), Error> {
     let (total, started) = (runs(batches), Instant::now());
     let limits = Limits {
         failures: arguments.max_failures,
         is_time_up: &|| arguments.time_limit.is_some_and(|limit| started.elapsed() >= limit.into()),
         interrupt: interrupt::watch_and_end_long_runs(),
         end_started_runs: &end_started_runs,
+        one_job_for: further.delay,
     };
     let mut summary = Summary::of(batches);
     summary.shard = arguments.shard;
@@ -44,11 +47,18 @@ pub(super) fn run_batches<'a>(
     let live = Mutex::new(LiveOutput::new(arguments.time_limit.is_none().then_some(total)));
     let sweep = RunningSweep { simulator, arguments, batches, turns: RunsInTurns::new(batches), live };
     let (mut failures, mut written) = (FailuresByCause::default(), Ok(()));
+    // A signal may end the further process too.
+    let mut check = |summary: &Summary, failures: &FailuresByCause<'_>, has_ended| {
+        let is_interrupted = || limits.interrupt.load(Ordering::Relaxed);
+        let checked = further.check_if_due(summary, !failures.is_empty() || is_interrupted(), has_ended);
+        if is_interrupted() { Ok(()) } else { checked }
+    };
     limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
-        written = sweep.count(run, &mut summary, &mut failures, output);
+        written = (sweep.count(run, &mut summary, &mut failures, output).map_err(Error::from))
+            .and_then(|()| check(&summary, &failures, false));
         if written.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
     });
-    written?;
+    written.and_then(|()| check(&summary, &failures, true))?;
     failures.finish(&mut summary, |run| record_smallest(run, arguments));
     summary.hash_in_order();
     summary.interrupted = limits.interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
