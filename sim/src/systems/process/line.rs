@@ -82,11 +82,16 @@ pub(super) fn quote(label: &str, line: &str) -> String {
 
 /// The same for an input or an output.
 pub(super) fn quote_line(label: &str, line: &str) -> String {
-    quote(label, &without_payloads(line))
+    quote(label, &as_in_any_run(&without_payloads(line)))
 }
 
 /// Two further lines with an input and its output. They are cut late, because any field may be the one that was judged.
 pub(super) fn quote_exchange(input: &str, output: &str) -> String {
-    let [input, output] = [input, output].map(|line| printable(line, 4 * QUOTED_MAX));
+    let [input, output] = [input, output].map(|line| printable(&as_in_any_run(line), 4 * QUOTED_MAX));
     format!("\n  input:  {input}\n  output: {output}")
+}
+
+/// A line without the field by which a recorded run of a server differs. Its violation must have the same text in both.
+fn as_in_any_run(line: &str) -> String {
+    line.replacen(r#""keeps_log":true,"#, "", 1).replacen(r#""keeps_log":false,"#, "", 1)
 }

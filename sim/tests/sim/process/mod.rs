@@ -305,6 +305,21 @@ fn nodes_that_answer_each_other_endlessly_are_named() {
 }
 
 #[test]
+fn a_server_that_fails_at_its_start_has_the_same_violation_when_it_is_recorded() {
+    let hello = r#"{"protocol":1,"name":"sh","guarantee":"linearizability","server":{}}"#;
+    for (ending, violation) in [
+        ("exit 3", "VIOLATION no_panic"),
+        ("echo '[]'", "VIOLATION process_protocol"),
+        ("echo 7", "VIOLATION process_protocol"),
+    ] {
+        let system = format!(
+            "read line; case $line in *hello*) echo '{hello}'; read line; echo {{}}; read line;; *) {ending};; esac"
+        );
+        Seaworthy::new().expect(&system, "run calm.json", 1, &[violation, "Replay:"]);
+    }
+}
+
+#[test]
 fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     for (statement, difference) in [

@@ -116,7 +116,7 @@ impl NodeOutput {
     /// The same for a server, whose `error` is the end of its process. That need not be a violation.
     pub(super) fn parse_for_server(input: &str, line: &str) -> Result<Self, Violation> {
         parse(line).or_else(|mistake| {
-            let error = serde_json::from_str::<Value>(line).unwrap_or_default()["error"].take();
+            let error = serde_json::from_str::<Value>(line).unwrap_or_default()["error"].clone();
             let only_error = serde_json::json!({"deadline": null, "error": error});
             let output = Self::deserialize(only_error).ok().filter(|output| output.error.is_some());
             output.ok_or_else(|| invalid(&mistake, input, line))
