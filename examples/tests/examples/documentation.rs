@@ -17,6 +17,7 @@ fn the_documents_show_code_that_is_compiled() {
         include_str!("../../../sim/tests/sim/without_clients/detector.rs"),
         include_str!("../../../.ci/new-crate"),
         include_str!("../../../sim/included/template/fuzz/message_orders.rs"),
+        include_str!("../../../tokio/tests/hosts/documentation.rs"),
         include_str!("documentation.rs")
     ))
     .replace("MODULE", "my_protocol");

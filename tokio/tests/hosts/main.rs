@@ -4,6 +4,7 @@ mod like_tokio;
 mod runtime;
 mod guards;
 mod libraries;
+mod documentation;
 #[path = "../../starter/lib.rs"]
 #[allow(unreachable_pub, clippy::iter_over_hash_type, reason = "it is the crate of a user")]
 mod starter;
