@@ -41,6 +41,8 @@ pub(crate) struct Declaration {
     /// `None` unless its nodes have sockets and files.
     pub(crate) server: Option<ServerDesign>,
     pub(crate) unchecked: Unchecked,
+    /// Whether its code runs in the process of the simulator.
+    pub(crate) is_linked: bool,
 }
 
 impl Declaration {
@@ -56,8 +58,15 @@ impl Declaration {
             roles: NodeRoles::default(),
             design: Design::new(),
             server: None,
+            is_linked: false,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },
         }
+    }
+
+    /// Whether a step is likely to take only microseconds. A server has a runtime, and a convergent system sends and compares
+    /// whole states.
+    pub(crate) fn has_cheap_steps(&self) -> bool {
+        self.is_linked && self.server.is_none() && !self.converges
     }
 
     /// Adds the capabilities that follow from the guarantees and the roles. The error says what is wrong with the roles, or

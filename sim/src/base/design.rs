@@ -33,8 +33,6 @@ pub struct Design {
     pub(crate) learners_campaign: bool,
     pub(crate) answers_every_request: bool,
     pub(crate) recovers_answer_rate: bool,
-    /// Whether a step is known to take a few microseconds, so that shrinking can afford many runs.
-    pub(crate) has_cheap_steps: bool,
     pub(crate) timeouts: Option<Timeouts>,
     /// Numbers of voters; empty for any.
     pub(crate) cluster_sizes: Vec<u64>,

@@ -9,6 +9,7 @@ use crate::engine::run::Simulator;
 use crate::engine::world::Options as WorldOptions;
 use crate::scenarios::model::Scenario;
 use std::collections::BTreeMap;
+use std::sync::Mutex;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 /// If this many seeds give the same run, the scenario is assumed not to depend on randomness.
@@ -18,7 +19,7 @@ const ALIKE: usize = 3;
 #[derive(Default)]
 pub(super) struct KnownRuns(BTreeMap<u64, Box<RunReport>>);
 
-/// The runs that one candidate has needed, and that were not known.
+/// The runs that one candidate has needed, and that were not known before its round of trials.
 #[derive(Default)]
 pub(super) struct NewRuns(Vec<(u64, Box<RunReport>)>);
 
@@ -26,6 +27,8 @@ pub(super) struct NewRuns(Vec<(u64, Box<RunReport>)>);
 pub(super) struct CandidateRuns<'a> {
     pub(super) simulator: &'a Simulator,
     pub(super) known: &'a KnownRuns,
+    /// Those of the current round. They count as new for each candidate, because the threads decide which one makes them.
+    pub(super) recent: &'a Mutex<KnownRuns>,
     pub(super) new: NewRuns,
 }
 
@@ -77,10 +80,16 @@ impl CandidateRuns<'_> {
         if let Some(report) = self.known.0.get(&key).filter(|report| is_long_enough(report)) {
             return report;
         }
-        // A run may fail in its last step.
-        let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
-        let (report, _) = self.simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options);
-        self.new.0.push((key, Box::new(report)));
+        let recent = || self.recent.lock().expect("nothing panics while it holds the lock");
+        let found = recent().0.get(&key).filter(|report| is_long_enough(report)).cloned();
+        let report = found.unwrap_or_else(|| {
+            // A run may fail in its last step.
+            let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
+            let (report, _) = self.simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options);
+            recent().0.insert(key, Box::new(report.clone()));
+            Box::new(report)
+        });
+        self.new.0.push((key, report));
         &self.new.0.last().expect("it was just added").1
     }
 }

@@ -1,6 +1,6 @@
 //! A failing run that the search has found, and the order of preference among these.
 
-use super::Size;
+use super::{Size, steps_of_wait};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::scenarios::model::Scenario;
@@ -29,9 +29,16 @@ pub(super) struct RecordedRun {
     pub(super) size: Size,
 }
 
+impl RecordedRun {
+    /// An estimate of its steps if the wait after the last fault were `factor` times as long.
+    pub(super) fn steps_with_longer_wait(&self, factor: u64) -> u64 {
+        self.size.steps + (factor - 1) * steps_of_wait(&self.report, &self.recording)
+    }
+}
+
 impl Checkpoint {
     /// The number of faults and operations.
-    fn actions(&self) -> u64 {
+    pub(super) fn actions(&self) -> u64 {
         self.run.size.faults + self.run.size.operations
     }
 

@@ -4,7 +4,7 @@ use super::{CANDIDATES, Options};
 
 /// The steps without a smaller result after which the search gives up: a few seconds' worth, for a system whose steps are
 /// cheap and for any other.
-const PATIENCE_WITH_CHEAP_STEPS: u64 = 2_000_000;
+const PATIENCE_WITH_CHEAP_STEPS: u64 = 1_000_000;
 const PATIENCE: u64 = 25_000;
 
 /// However long the runs are, so many get a chance.
@@ -30,11 +30,13 @@ pub(super) struct Effort {
     setbacks: u32,
     /// Whether the search has a result, and hopes for a better one at other seeds.
     is_optional: bool,
+    /// Whether the search goes through a finite list of removals, each of which would be a gain. That needs no patience.
+    is_thorough: bool,
 }
 
 impl Effort {
     pub(super) fn new(options: &Options<'_>) -> Self {
-        let has_cheap_steps = options.simulator.system().declaration.design.has_cheap_steps;
+        let has_cheap_steps = options.simulator.system().declaration.has_cheap_steps();
         let patience = if has_cheap_steps { PATIENCE_WITH_CHEAP_STEPS } else { PATIENCE };
         Self {
             candidates: 0,
@@ -44,6 +46,7 @@ impl Effort {
             fruitless_steps: 0,
             setbacks: 0,
             is_optional: false,
+            is_thorough: false,
         }
     }
 
@@ -58,6 +61,10 @@ impl Effort {
         if is_optional {
             self.fruitless_steps = 0;
         }
+    }
+
+    pub(super) fn set_thorough(&mut self, is_thorough: bool) {
+        self.is_thorough = is_thorough && !self.is_optional;
     }
 
     /// The runs have about `run_steps` steps.
@@ -75,7 +82,7 @@ impl Effort {
 
     pub(super) fn on_candidate(&mut self, steps: u64) {
         self.candidates += 1;
-        self.fruitless_steps += steps;
+        self.fruitless_steps += if self.is_thorough { 0 } else { steps };
     }
 
     pub(super) fn on_gain(&mut self) {
@@ -88,6 +95,9 @@ impl Effort {
 
     /// The steps that may be spent without a gain, on runs of about this length.
     pub(super) fn steps_left(&self, run_steps: u64) -> u64 {
+        if self.is_thorough {
+            return u64::MAX;
+        }
         let halvings = if self.is_optional { 0 } else { self.setbacks.min(u64::BITS - 1) };
         (self.patience.max(PATIENCE_RUNS * run_steps) >> halvings).saturating_sub(self.fruitless_steps)
     }

@@ -61,6 +61,7 @@ use crate::search::sweep::Panic;
 use checkpoint::Checkpoint;
 use search::Search;
 pub use size::Size;
+pub(crate) use size::steps_of_wait;
 use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
 use timing::Timing;
@@ -234,15 +235,17 @@ pub(crate) fn shrink(
 /// Makes all attempts to shrink a violation.
 fn reduce(search: &mut Search<'_>) {
     let given = search.checkpoint();
+    search.is_last_attempt = false;
     search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
     simplify_scenario::take_large_steps(search);
     explicit_timeline::write_out(search);
     simplify_values::simplify(search, Timing::Rare);
     let first = search.checkpoint();
-    let is_enough = first.is_short() && !search.system().declaration.design.has_cheap_steps;
+    let is_enough = first.is_short() && !search.system().declaration.has_cheap_steps();
     let best = if is_enough { first } else { try_other_seeds(search, given, first) };
     search.restore(best);
     search.take_smallest();
+    search.is_last_attempt = true;
     search.effort.limit_candidates(u64::MAX);
     explicit_timeline::write_out(search);
     let written = search.checkpoint();

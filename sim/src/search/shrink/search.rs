@@ -10,6 +10,7 @@ use super::raft_settings::without_raft_settings;
 use super::same_failure::SameFailure;
 use super::trials::{Outcome, Trial, outcomes};
 use super::{Failure, Options, Progress, ShrinkError, ShrunkScenario, Size};
+use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
@@ -21,7 +22,7 @@ use crate::interface::custom_property::When;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::catch_panic;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 /// A scenario that fails at all of these seeds is assumed to fail at every seed.
 const SEEDS: [u64; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
@@ -39,15 +40,20 @@ pub(super) struct Search<'a> {
     /// Whether it fails at every seed. Then all further candidates must do so, too.
     pub(super) any_seed: bool,
     pub(super) effort: Effort,
+    /// Whether each candidate must be fit for a result, because no attempt follows that could shorten it.
+    pub(super) is_last_attempt: bool,
     run: RecordedRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Checkpoint,
     /// The most steps of a result.
     given_steps: u64,
+    /// While the wait is shortened: by which factor, and the most steps that a candidate may have with the whole wait.
+    short_wait: Option<(u64, u64)>,
     /// The most time for a candidate. A longer run might only fail by waiting for a rare random event.
     longest: Span,
     same: SameFailure,
     known: KnownRuns,
+    recent: Mutex<KnownRuns>,
     options: &'a Options<'a>,
     stage: &'static str,
 }
@@ -69,29 +75,31 @@ impl<'a> Search<'a> {
         };
         let (first, recording) = catch_panic(|| run(scenario, seed)).map_err(panics)?;
         let missed = recording.missed.filter(|missed| !missed.is_violation()).map(Failure::Misses);
-        let nothing = |report: &RunReport| {
-            if report.is_interrupted() { ShrinkError::Stopped } else { ShrinkError::Holds { seed } }
-        };
-        let failure = first.violated().map(Failure::Violates).or(missed).ok_or_else(|| nothing(&first))?;
-        let best = ending(simulator, failure.alone_in(scenario), Time::ZERO + first.virtual_time);
+        let nothing = || if has_ended_a_run() { ShrinkError::Stopped } else { ShrinkError::Holds { seed } };
+        let failure = first.violated().map(Failure::Violates).or(missed).ok_or_else(nothing)?;
+        let whole = failure.alone_in(scenario);
         let same =
-            catch_panic(|| SameFailure::new(failure, &best, &first, &|other, seed| run(other, seed).0));
-        let (same, run) =
-            (same.map_err(panics)?, catch_panic(|| record(simulator, &best, seed)).map_err(panics)?);
-        if !same.shows_in(&run.report) {
-            return Err(nothing(&run.report));
-        }
+            catch_panic(|| SameFailure::new(failure, &whole, &first, &|other, seed| run(other, seed).0));
+        let same = same.map_err(panics)?;
+        // What follows the failure should not matter, but there must be a result even if it does.
+        let scenarios = [ending(simulator, whole.clone(), Time::ZERO + first.virtual_time), whole];
+        let recorded = |scenario| Some((catch_panic(|| record(simulator, &scenario, seed)).ok()?, scenario));
+        let mut runs = scenarios.into_iter().filter_map(recorded);
+        let (run, best) = runs.find(|(run, _)| same.shows_in(&run.report)).ok_or_else(nothing)?;
         let mut search = Self {
             smallest: Checkpoint { scenario: best.clone(), any_seed: false, run: run.clone() },
             best,
             any_seed: false,
             effort: Effort::new(options),
+            is_last_attempt: false,
             run,
             // An expectation is missed at a given time, however many steps there are until then.
             given_steps: if same.failure.ends_run() { first.steps } else { u64::MAX },
+            short_wait: None,
             longest: Span(2 * first.virtual_time.0 + GRACE.0),
             same,
             known: KnownRuns::default(),
+            recent: Mutex::default(),
             options,
             stage: "begin",
         };
@@ -216,6 +224,8 @@ impl<'a> Search<'a> {
         len: &dyn Fn(&Scenario) -> usize,
         without: &(dyn Fn(&Scenario, Range<usize>) -> Option<Scenario> + Sync),
     ) {
+        self.effort
+            .set_thorough(self.run.size.faults + self.run.size.operations <= 2 * self.smallest.actions());
         let mut chunk = len(&self.best);
         while 0 < chunk && !self.is_over() {
             let before = len(&self.best);
@@ -229,6 +239,7 @@ impl<'a> Search<'a> {
             // A part that was needed before may be removable after others are gone.
             chunk = if chunk == 1 && len(&self.best) < before { 1 } else { chunk / 2 };
         }
+        self.effort.set_thorough(false);
     }
 
     /// Takes the seed, among this many, at which the best scenario fails after the fewest steps.
@@ -266,8 +277,14 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Notes that the wait of the best scenario is shorter by this factor, until [`Self::confirm`].
+    pub(super) fn on_short_wait(&mut self, factor: u64) {
+        self.short_wait = Some((factor, self.run.steps_with_longer_wait(factor)));
+    }
+
     /// Forgets all scenarios so far, and takes `candidate` if it fails, or else `otherwise`. It runs even if the search is over.
     pub(super) fn confirm(&mut self, candidate: Scenario, otherwise: Checkpoint) -> bool {
+        self.short_wait = None;
         let seeds = self.seeds();
         let mut confirm = |seeds: &[u64]| {
             let mut runs = self.runs();
@@ -299,15 +316,18 @@ impl<'a> Search<'a> {
     }
 
     fn max_steps(&self) -> u64 {
-        self.effort.max_steps(self.run.size.steps)
+        let steps = self.effort.max_steps(self.run.size.steps);
+        if self.is_last_attempt { steps.min(self.given_steps) } else { steps }
     }
 
     fn runs(&self) -> CandidateRuns<'_> {
-        CandidateRuns { simulator: self.options.simulator, known: &self.known, new: NewRuns::default() }
+        let (simulator, new) = (self.options.simulator, NewRuns::default());
+        CandidateRuns { simulator, known: &self.known, recent: &self.recent, new }
     }
 
     /// Accepts the first trial that fails within `max_steps`. Returns the number of its candidate.
     fn first(&mut self, trials: &[Trial], build: Build<'_>, max_steps: u64) -> Option<usize> {
+        self.recent = Mutex::default();
         let attempt = |trial: &Trial| self.attempt(trial, build, max_steps);
         for (trial, outcome) in
             trials.iter().zip(outcomes(trials, self.effort_left(), self.options, &attempt))
@@ -357,7 +377,8 @@ impl<'a> Search<'a> {
         let any_seed = 1 < seeds.len();
         let scenario = ending(self.options.simulator, scenario, at);
         let run = record(self.options.simulator, &scenario, if any_seed { SEEDS[0] } else { seeds[0] });
-        if !self.same.shows_in(&run.report) {
+        let is_too_long = |(factor, steps)| steps < run.steps_with_longer_wait(factor);
+        if !self.same.shows_in(&run.report) || self.short_wait.is_some_and(is_too_long) {
             return false;
         }
         let taken = Checkpoint { scenario, any_seed, run };

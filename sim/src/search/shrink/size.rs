@@ -3,7 +3,7 @@
 use crate::base::history::HistoryEvent;
 use crate::engine::network::Owner;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{AppliedAction, Recording};
+use crate::engine::trace::{AppliedAction, Record, Recording};
 use crate::output::explanation::causal_depth;
 use crate::scenarios::Scenario;
 use crate::scenarios::diagnostic::message_wording::count;
@@ -43,6 +43,12 @@ impl Size {
             steps: report.steps,
         }
     }
+}
+
+/// The steps of a run after its faults have ended.
+pub(crate) fn steps_of_wait(report: &RunReport, recording: &Recording) -> u64 {
+    let repair = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
+    repair.map_or(0, |line| report.steps.saturating_sub(line.step))
 }
 
 impl fmt::Display for Size {

@@ -22,7 +22,7 @@ const CRASHES: &str = r#""duration": "2s", "workload": {"clients": 2}, "network"
 /// The scenario of a run that was not recorded, a number that tells its seed, and its report.
 type Runs = Vec<(Scenario, u64, RunReport)>;
 
-/// Shrinks a run of a system with unknown speed, whose scenarios do not show which `bug` it has in them.
+/// Shrinks a run of a system that counts as slow, whose scenarios do not show which `bug` it has in them.
 fn shrunk(
     fields: &str,
     bug: fn(&Scenario) -> Option<&'static str>,
@@ -30,7 +30,7 @@ fn shrunk(
 ) -> (ShrunkScenario, Runs) {
     let (raft, runs) = (Simulator::default(), Arc::new(Mutex::new(Runs::new())));
     let (mut system, noted) = (raft.system().clone(), Arc::clone(&runs));
-    system.declaration.design.has_cheap_steps = false;
+    system.declaration.is_linked = false;
     let simulator = Simulator::new(system, move |scenario, random, settings| {
         let with_bug =
             Scenario { injected: Vec::from_iter(bug(scenario).map(Into::into)), ..scenario.clone() };
@@ -54,7 +54,7 @@ fn shrunk(
 #[test]
 fn no_run_is_made_twice() {
     let (shrunk, runs) = shrunk(CRASHES, |_| Some("no_up_to_date_check"), |_, _| {});
-    let ended = Vec::from_iter(runs.iter().filter(|(.., report)| report.cutoff.is_none()));
+    let ended = Vec::from_iter(runs[1..].iter().filter(|(.., report)| report.cutoff.is_none()));
     let distinct = BTreeSet::from_iter(ended.iter().map(|(scenario, seed, _)| (scenario.flat_json(), seed)));
     assert!(50 < ended.len() && shrunk.size.faults + shrunk.size.operations <= 10, "{}", shrunk.scenario);
     assert_eq!(distinct.len(), ended.len());

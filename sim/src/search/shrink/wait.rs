@@ -22,6 +22,7 @@ pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_
         && search.best.injected.is_empty()
         && search.take(1, &|best, _| Some(waiting(best, short))).is_some()
     {
+        search.on_short_wait(whole.0.div_ceil(short.0));
         reduce(search);
         search.take_smallest();
         search.enter("confirming with the whole wait");

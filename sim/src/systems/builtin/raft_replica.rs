@@ -105,7 +105,7 @@ impl<A: Application, F: FromInjected> Replica for RaftReplica<A, F> {
     }
 
     fn design() -> Design {
-        Design { has_cheap_steps: true, ..Design::new() }
+        Design::new()
             .learners_campaign()
             .names_current_leader()
             .answers_every_request()

@@ -65,7 +65,6 @@ fn shrink_explains_why_it_cannot_shrink() {
         ),
         ("shrink calm.json --seed 1", "there is nothing to shrink: the run at seed 1 violates no property"),
         ("shrink nowhere", "there is no file and no bundled scenario \"nowhere\""),
-        ("shrink stormy.json --seed 0 --budget 0s", "the time was over before shrinking began"),
         ("shrink stormy.json --seed 0 --budget soon", "a duration is a number and a unit"),
         ("shrink stormy.json --seed 0 --candidates 0", "this must be a whole number, at least 1"),
     ] {
@@ -73,6 +72,12 @@ fn shrink_explains_why_it_cannot_shrink() {
         assert_eq!((result.code, result.stdout.as_str()), (2, ""), "{arguments}: {}", result.stderr);
         assert!(result.stderr.contains(why), "{arguments}: {}", result.stderr);
     }
+}
+
+#[test]
+fn without_any_time_the_result_is_the_given_run() {
+    let result = directory_with_injected_bug().run("shrink stormy.json --seed 0 --budget 0s");
+    result.expect(0, "violates vote_once with seed 0 (0 candidates tried, stopped early)");
 }
 
 /// What `keep` writes fails as long as the bug exists, and passes without it.

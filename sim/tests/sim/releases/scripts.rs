@@ -40,7 +40,7 @@ fn each_kind_of_change_is_noticed() {
         ("sed -i.old s/program/binary/ */files/*/*/result.json", "result.json .program exists"),
         ("sed -i.old /monotonicity.vote/d */stdout", "stdout has the line monotonicity.vote"),
         ("sed -i.old s/any_seed/seeds/ */stdout", "shrink.any_seed exists"),
-        ("rm */files/*/*/repro.txt", "./seaworthy.out/FINGERPRINT/repro.txt exists"),
+        ("rm */files/*/*/repro.txt", "./seaworthy.out/HASH/repro.txt exists"),
         ("rm */files/scenarios/regressions/*", "./scenarios/regressions/votes-twice.json exists"),
     ];
     let lost = lost_by(changes.map(|(edit, _)| edit));

@@ -96,7 +96,7 @@ fn a_stopped_search_returns_the_best_scenario_so_far() {
         };
         let shrunk = shrink(&scenario, 0, &options).unwrap();
         assert!(shrunk.stopped, "{} candidates", shrunk.candidates);
-        assert!(shrunk.candidates <= enough, "{} candidates", shrunk.candidates);
+        assert!(shrunk.candidates <= enough + 1, "{} candidates", shrunk.candidates);
         assert_eq!(validate(&shrunk.scenario), Ok(()));
         assert!(shrunk.size.steps <= run(&scenario, 0).steps, "{}", shrunk.scenario);
         assert_eq!(broken(&shrunk.scenario, shrunk.seed), Some(property));

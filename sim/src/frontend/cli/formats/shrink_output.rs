@@ -1,13 +1,12 @@
 //! The size that `seaworthy shrink` has reached.
 
 use super::human_output::{counted, grouped};
-use crate::base::time::Time;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Record, Recording};
+use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::output::{GOOD, is_raft};
 use crate::scenarios::model::Action;
 use crate::search::injected_bug_search::shrunk_sizes::FEW;
-use crate::search::shrink::{ShrunkScenario, Size};
+use crate::search::shrink::{ShrunkScenario, Size, steps_of_wait};
 use serde::Serialize;
 use std::fmt;
 
@@ -63,9 +62,8 @@ pub(crate) fn reason_for_size(
                 .into(),
         );
     }
-    let repair = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)))?;
-    let (wait, steps) = (scenario.liveness.within, report.steps.saturating_sub(repair.step));
-    (repair.at + wait <= Time::ZERO + report.virtual_time && MANY_STEPS <= steps).then(|| {
+    let (wait, steps) = (scenario.liveness.within, steps_of_wait(report, recording));
+    (scenario.duration.0 + wait.0 <= report.virtual_time.0 && MANY_STEPS <= steps).then(|| {
         let [steps, all] = [steps, report.steps].map(grouped);
         format!("{steps} of the {all} steps are the wait of {wait}; with a shorter one, a correct system might fail too")
     })
