@@ -26,7 +26,7 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     assert_eq!(sweep(4), one);
     let summary = json(&one);
     assert_eq!(summary["expectations"], 4);
-    assert_eq!([&summary["runs"], &summary["coverage"]["runs"]], [309; 2]);
+    assert_eq!([&summary["runs"], &summary["coverage"]["runs"]], [391; 2]);
     assert_eq!(summary["failures"][0]["seed"], 0);
     let artifact = summary["failures"][3]["artifact"].as_str().unwrap();
     assert!(directory.path(artifact).join("result.json").is_file());
@@ -209,12 +209,11 @@ fn sources_take_turns_from_the_first_run_and_the_fingerprint_is_that_of_one_afte
     };
     let fingerprints = |lines: &[Value]| Vec::from_iter(lines.iter().map(|line| line["fingerprint"].clone()));
     let plain = lines("--jobs 1");
-    assert_eq!(plain[124]["fingerprint"], "f6f6f147597c14f5");
+    assert_eq!(plain[124]["fingerprint"], "76a61654155d0bad");
     assert_eq!(fingerprints(&lines("--jobs 3 --for 1h")), fingerprints(&plain));
     let first_of =
         |name| plain.iter().position(|run| run["scenario"].as_str().unwrap().starts_with(name)).unwrap();
-    for generator in ["staged", "leader-changes", "message-orders", "transitions", "reconfigurations"] {
-        assert!(first_of(generator) < 18, "{generator}");
-    }
-    assert!(18 < first_of("swarm"));
+    let firsts =
+        ["staged", "leader-changes", "reconfigurations", "first-election", "message-orders", "swarm"];
+    assert_eq!(firsts.map(first_of), [0, 1, 2, 82, 83, 108]);
 }

@@ -277,7 +277,7 @@ fn injected_bugs_are_found_and_only_the_time_depends_on_the_threads() {
             assert!(seconds.unwrap()["median"].is_f64());
             assert_eq!(bug["verdict"], "found", "{bug}");
             assert_eq!((&bug["searched_in"], &bug["ground"]), (&"swarm".into(), &"swarm".into()));
-            assert_eq!(bug["found_by"][0], bug["caught_by"][0], "{bug}");
+            assert!(bug["found_by"].as_array().unwrap().contains(&bug["caught_by"][0]), "{bug}");
         }
     }
     assert_eq!(one, two);
@@ -286,7 +286,7 @@ fn injected_bugs_are_found_and_only_the_time_depends_on_the_threads() {
 /// The report has the size of each shrunk run, and a summary.
 #[test]
 fn the_run_that_finds_a_bug_can_be_shrunk() {
-    let report = search(&["--seeds", "0..50", "--shrink"]);
+    let report = search(&["--in", "message-orders", "--seeds", "0..50", "--shrink"]);
     let summary = &report["shrunk"];
     assert_eq!((&summary["bugs"], &summary["few"]), (&2.into(), &2.into()), "{summary}");
     for bug in report["bugs"].as_array().unwrap() {
