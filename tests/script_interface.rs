@@ -79,15 +79,20 @@ fn facts(result: &Path) -> Facts {
         other => assert_eq!(other, "exit"),
     }
     add_files(&mut facts, ".", &result.join("files"));
+    // A shrunk scenario lists seeds only if the search has not got as far as a failure with any seed.
+    facts.retain(|fact| {
+        !fact.contains("shrink.scenario.seeds") && !fact.contains("scenario-HASH.json  .seeds")
+    });
     facts
 }
 
 fn add_files(facts: &mut Facts, place: &str, folder: &Path) {
     for path in entries(folder) {
         let name = path.file_name().unwrap().to_str().unwrap();
-        // Each version may give a run another fingerprint.
-        let is_fingerprint = name.len() == 16 && u64::from_str_radix(name, 16).is_ok();
-        let place = format!("{place}/{}", if is_fingerprint { "FINGERPRINT" } else { name });
+        // Each version may give a run another fingerprint, and shrink it to a scenario with another hash.
+        let is_hash = |word: &&str| word.len() == 16 && u64::from_str_radix(word, 16).is_ok();
+        let hash = name.split(['-', '.']).find(is_hash);
+        let place = format!("{place}/{}", hash.map_or(name.to_owned(), |hash| name.replace(hash, "HASH")));
         facts.insert(format!("{place} exists"));
         if path.is_dir() {
             add_files(facts, &place, &path);
