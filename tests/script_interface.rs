@@ -81,7 +81,7 @@ fn facts(result: &Path) -> Facts {
     add_files(&mut facts, ".", &result.join("files"));
     // A shrunk scenario lists seeds only if the search has not got as far as a failure with any seed.
     facts.retain(|fact| {
-        !fact.contains("shrink.scenario.seeds") && !fact.contains("scenario-HASH.json  .seeds")
+        !fact.contains("shrink.scenario.seeds") && !fact.contains("scenario-HASH.json .seeds")
     });
     facts
 }
