@@ -70,7 +70,7 @@ pub trait Server: Default + 'static {
     /// The operations and their meaning: [`Registers`], an application of your own, or [`NoClients`](seaworthy_sim::NoClients).
     type Application: Application;
 
-    /// Starts a node: at first, and after each crash. It may run for ever or return. An error ends the process, and so does
+    /// Starts a node: at first, and after each crash. It may run forever or return. An error ends the process, and so does
     /// any return after [`Host::terminated`].
     async fn start(&self, host: &Host) -> Result<(), Error>;
 

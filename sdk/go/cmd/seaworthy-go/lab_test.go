@@ -233,7 +233,7 @@ func TestLabRefusesWhatTheTesterDoes(t *testing.T) {
 	tool(t, folder, "lab", ".", "run", "calm.json").expect(1, "panic: [a-c][=?]")
 }
 
-// It is no Raft. Each peer takes three commands, cuts the last two from its log, and then waits for ever.
+// It is no Raft. Each peer takes three commands, cuts the last two from its log, and then waits forever.
 const stuckProbe = `package raft
 
 import (
