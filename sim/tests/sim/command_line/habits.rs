@@ -130,7 +130,7 @@ fn bash_completes_names_and_files() {
 /// Blocks of the language `shell` have pipes and redirections, which `documentation.rs` cannot run.
 #[test]
 fn shell_sessions_print_what_the_documents_show() {
-    for document in ["command-line.md", "campaigns.md"] {
+    for document in ["command-line.md", "ci.md"] {
         let directory = TestDirectory::new();
         let text = fs::read_to_string(Path::new("../docs").join(document)).unwrap();
         let sessions: String = text.split("```").filter_map(|block| block.strip_prefix("shell\n")).collect();
