@@ -124,6 +124,10 @@ impl Declaration {
 
     /// Whether scenarios for the system may have this kind of fault.
     pub(crate) fn supports(&self, fault: FaultKind) -> bool {
+        if let FaultKind::Upgrade | FaultKind::Downgrade = fault {
+            let is_declared = self.design.upgrades && (fault == FaultKind::Upgrade || self.design.downgrades);
+            return is_declared && self.gentlest_stop().is_some();
+        }
         let Some(server) = &self.server else { return self.capabilities.allows(fault) };
         let is_possible = match fault {
             FaultKind::Kill | FaultKind::Stop | FaultKind::ResetConnections => true,
@@ -139,6 +143,11 @@ impl Declaration {
         is_possible
             && !self.capabilities.rules_out(fault)
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
+    }
+
+    /// The way in which a node is stopped for an upgrade; `None` if the system survives no restart.
+    pub(crate) fn gentlest_stop(&self) -> Option<FaultKind> {
+        [FaultKind::Stop, FaultKind::Kill, FaultKind::Crash].into_iter().find(|kind| self.supports(*kind))
     }
 
     /// The operator commands of a server; none for another system.

@@ -33,6 +33,9 @@ pub struct Design {
     pub(crate) learners_campaign: bool,
     pub(crate) answers_every_request: bool,
     pub(crate) recovers_answer_rate: bool,
+    /// Whether it has an old version besides the new one.
+    pub(crate) upgrades: bool,
+    pub(crate) downgrades: bool,
     pub(crate) timeouts: Option<Timeouts>,
     /// Numbers of voters; empty for any.
     pub(crate) cluster_sizes: Vec<u64>,
@@ -121,6 +124,17 @@ impl Design {
     /// Ten election timeouts after its faults have ended, a cluster answers writes at least half as often as before them.
     pub fn recovers_answer_rate(self) -> Self {
         Self { recovers_answer_rate: true, ..self }
+    }
+
+    /// The system has an old and a new version, and a cluster can be upgraded while it runs.
+    /// [`Boot::is_old_version`](crate::replica::Boot::is_old_version) tells a node which one it is. `docs/upgrades.md` is the guide.
+    pub fn upgrades(self) -> Self {
+        Self { upgrades: true, ..self }
+    }
+
+    /// As [`Design::upgrades`], and a node may also go back to the old version at any time.
+    pub fn downgrades(self) -> Self {
+        Self { upgrades: true, downgrades: true, ..self }
     }
 
     /// The system has these timeouts, whatever a scenario sets. Random and bundled scenarios are scaled to them.

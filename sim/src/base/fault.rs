@@ -317,6 +317,10 @@ fault_kinds! {
     CutClient = "cut_client",
     /// An operator gave a command that the server declares.
     Operate = "operate",
+    /// A node was restarted as the new version.
+    Upgrade = "upgrade",
+    /// A node was restarted as the old version.
+    Downgrade = "downgrade",
 }
 
 impl FaultKind {

@@ -22,6 +22,7 @@ pub(crate) mod node_role;
 pub(crate) mod declaration;
 pub(crate) mod design;
 pub(crate) mod server_design;
+pub(crate) mod version;
 pub(crate) mod quorums;
 pub(crate) mod node_sets;
 pub(crate) mod excuse;

@@ -5,6 +5,7 @@ pub(crate) use crate::base::node_sets::position;
 use crate::base::observation::{EntryFact, LogFacts, View};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
+use crate::base::version::Version;
 use crate::checking::Statement;
 use crate::engine::cpu::Cpu;
 use crate::engine::disk::Disk;
@@ -56,6 +57,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) background_work: usize,
     /// The number of starts of the node.
     pub(crate) incarnation: u32,
+    /// The version as which the node starts.
+    pub(crate) next_version: Version,
     /// Its disk has lost durable data at some time, so that the node must not count as a member under its id.
     pub(crate) wiped: bool,
     /// It never starts again: it was shut down after its removal from the cluster, or its disk was refused.

@@ -23,9 +23,9 @@ impl RandomScenarios {
         Self { argument: name, description, generate: for_full_raft, applies_to }
     }
 
-    /// All kinds but `servers`, whose scenarios [`Scenario`] cannot express.
+    /// All kinds but `servers` and `upgrades`, whose scenarios [`Scenario`] cannot express.
     pub fn all() -> impl Iterator<Item = Self> {
-        GENERATORS.iter().filter(|generator| !generator.is_for_servers()).map(Self::of)
+        GENERATORS.iter().filter(|generator| generator.added_field().is_none()).map(Self::of)
     }
 
     /// The kind that `argument` selects.

@@ -145,10 +145,10 @@ impl Source {
             }
             current::Source::Generated(RandomSelection { argument, origin, system, .. }) => {
                 let generate = match origin {
-                    Origin::Generator(generator) if generator.is_for_servers() => {
-                        return Err(inexpressible(argument, "faults_after_first_answer").into());
-                    }
-                    Origin::Generator(generator) => generator.for_full_raft,
+                    Origin::Generator(generator) => match generator.added_field() {
+                        Some(field) => return Err(inexpressible(argument, field).into()),
+                        None => generator.for_full_raft,
+                    },
                     Origin::Function { generate, .. } => generate,
                 };
                 Self::Generated { argument, generate, system }
@@ -172,7 +172,7 @@ impl Source {
                     namesake: names
                         .next()
                         .and_then(Generator::named)
-                        .filter(|generator| !generator.is_for_servers()),
+                        .filter(|generator| generator.added_field().is_none()),
                 };
                 let injected = names.map(str::to_owned).collect();
                 current::Source::Generated(RandomSelection {

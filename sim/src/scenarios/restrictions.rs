@@ -18,6 +18,7 @@ pub(super) struct Unsupported {
 /// What a part of a scenario needs.
 pub(super) enum Need {
     Fault(FaultKind),
+    OldVersion,
     /// In words, as in `Feature::Leases`.
     Other(String),
 }
@@ -39,6 +40,9 @@ impl Declaration {
 /// Removes the parts of a scenario that a system does not support, and returns them.
 pub(super) fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<Unsupported> {
     let mut remover = Remover { system, removed: Vec::new() };
+    if !system.design.upgrades && !mem::take(&mut scenario.old_nodes).is_empty() {
+        remover.removed.push(Unsupported { path: "old_nodes".into(), needs: Need::OldVersion });
+    }
     let Scenario { cluster, network, liveness, timeline, nemesis, rules, .. } = scenario;
     remover.feature("cluster.learners", &mut cluster.learners, Feature::Learners);
     remover.feature("cluster.spares", &mut cluster.spares, Feature::MembershipChanges);

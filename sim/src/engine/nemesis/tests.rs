@@ -155,6 +155,7 @@ impl World {
             }
             Action::PauseFor { .. } => panic!("a nemesis ends its pauses itself"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),
+            Action::Upgrade(_) | Action::Downgrade(_) => panic!("a nemesis changes no version"),
         }
     }
 

@@ -26,7 +26,7 @@ pub(crate) use line::Description;
 pub use line::TraceLine;
 pub(crate) use omission::RecordingLimit;
 pub use recorded_run::Recording;
-pub(crate) use recorded_run::{AppliedAction, Omitted, frozen};
+pub(crate) use recorded_run::{AppliedAction, NodeStart, Omitted, frozen};
 pub(crate) use reply_notation::ReplyNotation;
 pub(crate) use trace_event::write_content;
 pub use trace_event::{InstructionName, Record};
@@ -233,8 +233,13 @@ impl Trace {
 
     /// Adds a remark to the last line. It is not a part of the fingerprint.
     pub(crate) fn add_remark(&mut self, remark: &dyn Display) {
+        self.add_to_line(&format_args!(": {remark}"));
+    }
+
+    /// The same without a colon.
+    pub(crate) fn add_to_line(&mut self, text: &dyn Display) {
         if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut()) {
-            line.text += &format!(": {remark}");
+            line.text += &text.to_string();
         }
     }
 

@@ -3,10 +3,12 @@
 use super::{PlacedDetail, Record, TraceLine};
 use crate::base::history::RecordedEvent;
 use crate::base::time::Time;
+use crate::base::version::Version;
 use crate::checking::linearizability::Contradiction;
 use crate::engine::network::Owner;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{Action, Expectation};
+use seaworthy_core::types::NodeId;
 
 /// All events of a run. Empty unless recording was requested.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +25,10 @@ pub struct Recording {
     pub missed: Option<Expectation>,
     /// The firings of fault points, in order.
     pub(crate) firings: Vec<Firing>,
+    /// All starts of nodes, if the scenario has an old version.
+    pub(crate) starts: Vec<NodeStart>,
+    /// Sentences about the same scenario with one version alone, if that was tried.
+    pub(crate) with_one_version: Vec<String>,
     pub(crate) details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
     pub(crate) has_own_words: bool,
@@ -54,6 +60,13 @@ pub(crate) struct Omitted {
     /// The history and the trace before that time, in compressed parts, if the limit has a function for that.
     pub(crate) history: Vec<Vec<u8>>,
     pub(crate) trace: Vec<Vec<u8>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NodeStart {
+    pub(crate) at: Time,
+    pub(crate) node: NodeId,
+    pub(crate) version: Version,
 }
 
 /// An action that was applied to the cluster.

@@ -171,7 +171,7 @@ impl Record {
     }
 
     /// Whether it is the input of a step, which is recorded before the step is counted.
-    pub(super) fn is_input(&self) -> bool {
+    pub(crate) fn is_input(&self) -> bool {
         matches!(
             self,
             Self::Delivered { .. }

@@ -200,9 +200,7 @@ impl<R: Replica> World<'_, R> {
                 }
             }
             Action::BackUp(target) => {
-                for node in self.resolve_target(owner, *target) {
-                    self.back_up(node);
-                }
+                self.resolve_target(owner, *target).into_iter().for_each(|node| self.back_up(node));
             }
             Action::RestoreBackup(target) => {
                 for node in self.resolve_target(owner, *target) {
@@ -247,6 +245,7 @@ impl<R: Replica> World<'_, R> {
             | Action::ResetConnections(_)
             | Action::CutClient { .. }
             | Action::Operate { .. } => self.apply_server_action(owner, action)?,
+            Action::Upgrade(_) | Action::Downgrade(_) => self.change_version(owner, action)?,
         }
         Ok(())
     }
@@ -323,7 +322,7 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         self.count_fault_if(FaultKind::Restart, true);
-        self.boot(position(node), false)
+        self.boot(position(node), self.hosts[position(node)].incarnation == 0)
     }
 
     fn resume(&mut self, node: NodeId) {

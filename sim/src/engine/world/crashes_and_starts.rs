@@ -84,12 +84,16 @@ impl<R: Replica> World<'_, R> {
             roles: self.declaration.roles,
             design: &self.declaration.design,
             host: start.as_ref(),
+            version: host.next_version,
         };
         self.log.clear();
         let (hard_state, snapshot) = R::describe_durable(host.disk.durable(), &mut self.log);
         let log = &self.log;
         let last = log.entries.last().map_or(log.base, |entry| entry.id);
         self.observers.note(Record::Booted { node: host.id, hard_state, last });
+        if self.has_old_version {
+            self.observers.note_version(host.id, host.next_version);
+        }
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.on_boot(host, &mut self.observers);
         }

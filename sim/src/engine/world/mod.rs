@@ -18,6 +18,7 @@ mod marks_and_fault_points;
 mod node_events;
 mod step_effects;
 mod crashes_and_starts;
+mod upgrades;
 mod server;
 mod membership_operator;
 mod unwritten_changes;
@@ -115,6 +116,8 @@ pub struct World<'a, R: Replica> {
     /// The step of the breakpoint; `u64::MAX` without one.
     break_at: u64,
     founders: Membership,
+    /// Whether any node runs the old version at some time.
+    has_old_version: bool,
     /// Every configuration that a node has written, with its index. Empty unless the scenario asks for a surviving quorum.
     written_configurations: Vec<(LogIndex, Membership)>,
     /// Empty in the same case.
@@ -201,6 +204,7 @@ impl<'a, R: Replica> World<'a, R> {
             descriptions: None,
             declaration,
             founders: membership,
+            has_old_version: scenario.has_old_version(),
             written_configurations: Vec::new(),
             unwritten_changes: UnwrittenChanges::default(),
             answered_last_write: None,
@@ -357,7 +361,12 @@ impl<'a, R: Replica> World<'a, R> {
 
     fn start(&mut self) -> Result<(), Stop> {
         for node in 0..self.hosts.len() {
-            self.boot(node, true)?;
+            let id = self.hosts[node].id;
+            if self.scenario.late_nodes.contains(&id.get()) {
+                self.observers.touch(id);
+            } else {
+                self.boot(node, true)?;
+            }
         }
         self.clients.start(self.random, &mut self.client_effects);
         for (position, at) in self.nemeses.start(self.random) {

@@ -5,11 +5,14 @@ use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::base::node_sets::only;
 use crate::base::observation::Fact;
 use crate::base::time::Time;
+use crate::base::version::Version;
 use crate::checking::Observation;
 use crate::engine::judging::Judge;
 use crate::engine::network::Owner;
 use crate::engine::specification::{Specification, TextForm};
-use crate::engine::trace::{AppliedAction, Detail, Omitted, PlacedDetail, Record, RecordingLimit, Trace};
+use crate::engine::trace::{
+    AppliedAction, Detail, NodeStart, Omitted, PlacedDetail, Record, RecordingLimit, Trace,
+};
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Firing, Replica};
 use crate::scenarios::model::Action;
@@ -32,6 +35,8 @@ pub(super) struct Observers<R: Replica> {
     pub(super) actions: Option<Vec<AppliedAction>>,
     /// The firings of fault points; empty unless the run is recorded.
     pub(super) firings: Vec<Firing>,
+    /// Empty unless the run is recorded, and has an old version.
+    pub(super) starts: Vec<NodeStart>,
     /// The details for explanations; `None` unless the run is recorded.
     pub(super) details: Option<Vec<PlacedDetail>>,
     /// `None` if all of the recording is kept.
@@ -56,6 +61,7 @@ impl<R: Replica> Observers<R> {
             actions: record.then(Vec::new),
             details: (record && details).then(Vec::new),
             firings: Vec::new(),
+            starts: Vec::new(),
             limit: None,
             omitted: Omitted::default(),
         }
@@ -124,6 +130,16 @@ impl<R: Replica> Observers<R> {
                 step: self.steps,
                 detail,
             });
+        }
+    }
+
+    /// Adds the version to the start of a node, which is the last record.
+    #[cold]
+    pub(super) fn note_version(&mut self, node: NodeId, version: Version) {
+        self.trace.note_bytes(&[version as u8]);
+        if self.history.is_some() {
+            self.trace.add_to_line(&format_args!(", as {version}"));
+            self.starts.push(NodeStart { at: self.now, node, version });
         }
     }
 

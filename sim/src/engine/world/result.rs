@@ -108,6 +108,8 @@ impl<R: Replica> World<'_, R> {
             missed: judge.missed_expectation().map(|position| self.scenario.expect[position].clone()),
             omitted: self.observers.omitted,
             firings: self.observers.firings,
+            starts: self.observers.starts,
+            with_one_version: Vec::new(),
             details: self.observers.details.unwrap_or_default(),
             missing_declaration: report
                 .violation

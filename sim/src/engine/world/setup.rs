@@ -62,6 +62,7 @@ pub(super) fn host<R: Replica>(
         pending_requests: SortedMap::new(),
         background_work: 0,
         incarnation: 0,
+        next_version: scenario.first_version_of(id.get()),
         wiped: false,
         shut_down: false,
     }

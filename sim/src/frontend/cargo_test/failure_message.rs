@@ -4,12 +4,12 @@ use super::crash_notice::CrashNotice;
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
-use crate::engine::trace::RecordingLimit;
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::explanation::explain;
 use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::shrink;
-use crate::search::sweep::{ExaminedRun, Outcome, Source, explanation};
+use crate::search::sweep::{ExaminedRun, Outcome, Source, compare_with_one_version, explanation};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -44,7 +44,8 @@ pub(super) fn failure_message(
         let (word, rest) = headline(report);
         lines.extend([format!("{word} {rest}"), run_identity(report)]);
         let violated = folder.as_ref().filter(|_| report.verdict == Verdict::Violation);
-        let shrunk = violated.and_then(|folder| save_shrunk(simulator, &source.scenario(seed), seed, folder));
+        let shrunk = violated
+            .and_then(|folder| save_shrunk(simulator, (&source.scenario(seed), seed), recording, folder));
         let whole = || Some(explanation(Some(source), run.explained()?, recording));
         lines.extend(shrunk.or_else(whole).unwrap_or_default());
     }
@@ -58,7 +59,12 @@ pub(super) fn failure_message(
 /// Shrinks a failure, and saves it as a regression test and as a page. Returns its explanation; `None` if it cannot be
 /// shrunk or saved.
 #[allow(clippy::disallowed_types, reason = "the clock ends the search, and no run sees it")]
-fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path) -> Option<Vec<String>> {
+fn save_shrunk(
+    simulator: &Simulator,
+    (scenario, seed): (&Scenario, u64),
+    whole: &Recording,
+    dir: &Path,
+) -> Option<Vec<String>> {
     let started = std::time::Instant::now();
     let options = shrink::Options {
         simulator,
@@ -69,8 +75,11 @@ fn save_shrunk(simulator: &Simulator, scenario: &Scenario, seed: u64, dir: &Path
     };
     let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
     let regression = shrunk.regression(simulator);
-    let (report, recording) =
+    let (report, mut recording) =
         simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
+    // This stays if shrinking has removed the old version.
+    recording.with_one_version.clone_from(&whole.with_one_version);
+    compare_with_one_version(simulator, &regression, &report, &mut recording);
     let save = |name: &str, text: String| {
         fs::write(dir.join(name), text).ok().map(|()| path_argument(dir.join(name)))
     };

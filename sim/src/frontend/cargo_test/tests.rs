@@ -119,7 +119,7 @@ fn a_random_sweep_runs_the_mix() {
 #[test]
 fn each_generator_is_selected_by_its_name() {
     let select = |name: &str| batches(&stub(Verdict::Ok), Scenarios::Generator(name.into()), &(0..9));
-    for generator in GENERATORS.iter().filter(|generator| !generator.is_for_servers()) {
+    for generator in GENERATORS.iter().filter(|generator| generator.added_field().is_none()) {
         let [batch] = &select(generator.name).unwrap()[..] else { panic!("{} is one batch", generator.name) };
         assert_eq!(
             (batch.seeds.len(), &*batch.source.scenario(7)),

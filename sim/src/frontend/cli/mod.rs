@@ -104,7 +104,8 @@ impl Simulator {
             Ok(arguments) => {
                 #[cfg(feature = "process")]
                 let name = variable("SEAWORTHY_SYSTEM_COMMAND")
-                    .unwrap_or_else(|| name + &arguments.system.as_options());
+                    .unwrap_or_else(|| name + &arguments.system.as_options())
+                    + &arguments.system.upgrade_option();
                 set_program(name + &arguments.without.as_options());
                 commands::dispatch(self, arguments).unwrap_or_else(|error| report_error(&error))
             }

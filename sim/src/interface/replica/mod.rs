@@ -33,6 +33,7 @@ use crate::base::capabilities::Capabilities;
 use crate::base::design::Design;
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use crate::base::version::Version;
 use crate::interface::host::{HostEvent, HostStart};
 use guarantees::Guarantees;
 use seaworthy_core::Application;
@@ -272,12 +273,19 @@ pub struct Boot<'a> {
     pub(crate) roles: NodeRoles,
     pub(crate) design: &'a Design,
     pub(crate) host: Option<&'a HostStart>,
+    pub(crate) version: Version,
 }
 
 impl Boot<'_> {
     /// The host and the files with which the program of a [server](crate::host) starts; `None` for any other system.
     pub fn host(&self) -> Option<&HostStart> {
         self.host
+    }
+
+    /// Whether the node starts as the old version of a system that declares [`Design::upgrades`]. It keeps its disk when it changes
+    /// its version.
+    pub fn is_old_version(&self) -> bool {
+        self.version == Version::Old
     }
 
     /// Whether the scenario injects this one of [`Replica::BUGS`].

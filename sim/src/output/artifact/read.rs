@@ -54,6 +54,9 @@ pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, A
     let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
     check_program(dir, &result, system)?;
     let path = dir.join(SCENARIO);
+    if !system.declaration.design.upgrades && has_old_nodes(&path) {
+        return Err(other_program(dir, &result, "needs an old version of the system".into()));
+    }
     let (scenario, _) = system.load_scenario(&path)?;
     // It was written in UTF-8, so a byte that would be Latin-1 in a user's file is damage here.
     if let Err(error) = String::from_utf8(std::fs::read(&path).map_err(at(&path))?) {
@@ -73,11 +76,21 @@ fn check_program(dir: &Path, result: &ResultRecord, system: &SystemDescription) 
         }
         _ => return Ok(()),
     };
+    Err(other_program(dir, result, what))
+}
+
+fn has_old_nodes(scenario: &Path) -> bool {
+    let json =
+        bounded(scenario).ok().and_then(|bytes| serde_json::from_slice::<serde_json::Value>(&bytes).ok());
+    json.is_some_and(|json| json["old_nodes"].is_array())
+}
+
+fn other_program(dir: &Path, result: &ResultRecord, what: String) -> ArtifactError {
     let program = match result.program.as_str() {
         "" => format!("a test, with SEAWORTHY_SEED={}", result.run.seed),
         program => printable(program, usize::MAX),
     };
-    Err(ArtifactError::OtherProgram { path: dir.to_owned(), what, program })
+    ArtifactError::OtherProgram { path: dir.to_owned(), what, program }
 }
 
 /// The field that is read first, since it determines the meaning of all others.

@@ -22,6 +22,7 @@ mod own_evidence;
 mod failed_writes;
 mod disagreement;
 mod servers;
+mod versions;
 mod selection;
 mod small_runs;
 mod causal_past;
@@ -115,6 +116,7 @@ impl Explanation {
             return Self { statement, notes, ..Self::default() };
         }
         let subjects = Subjects::of(report, recording);
+        notes.extend(versions::notes(report, recording));
         if recording.is_of_server {
             notes.extend(omission(recording));
             return servers::explain(Self { statement, notes, ..Self::default() }, recording, &subjects);
@@ -148,6 +150,9 @@ impl Explanation {
                 break;
             }
             shown.insert(position, step);
+        }
+        for position in versions::changing_steps(&run, recording) {
+            shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
         }
         if recording.is_shrunk {
             let ranked = Vec::from_iter(shown.keys().copied());

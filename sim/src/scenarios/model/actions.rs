@@ -226,4 +226,8 @@ actions! {
         /// The node.
         node: Target,
     },
+    /// Restarts nodes as the new version, with their disks. A server that still runs gets `SIGTERM` first, and any other node crashes.
+    Upgrade(Vec<Target>),
+    /// The same as the old version. Only for a system that declares `downgrades`.
+    Downgrade(Vec<Target>),
 }

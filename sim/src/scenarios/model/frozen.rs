@@ -34,7 +34,9 @@ impl Scenario {
             Scenario {
                 timeline: timeline.collect(),
                 nemesis: nemesis.collect(),
-                faults_after_first_answer: false
+                faults_after_first_answer: false,
+                old_nodes: Vec::new(),
+                late_nodes: Vec::new()
             }
         )
     }
@@ -43,8 +45,13 @@ impl Scenario {
 impl super::Scenario {
     /// The released form, or the path of the first part that it cannot express.
     pub(crate) fn try_frozen(&self) -> Result<Scenario, String> {
-        if self.faults_after_first_answer {
-            return Err("faults_after_first_answer".into());
+        let added = [
+            ("faults_after_first_answer", self.faults_after_first_answer),
+            ("old_nodes", !self.old_nodes.is_empty()),
+            ("late_nodes", !self.late_nodes.is_empty()),
+        ];
+        if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {
+            return Err(field.into());
         }
         let timeline = self.timeline.iter().enumerate().map(|(position, event)| {
             let action = event.action.frozen().ok_or_else(|| format!("timeline[{position}].do"))?;

@@ -6,6 +6,7 @@ mod actions;
 pub(crate) mod frozen;
 mod retarget_action;
 mod possible_faults;
+mod versions;
 mod scale;
 pub(super) mod json_schema;
 mod expectations;

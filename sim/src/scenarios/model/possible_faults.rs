@@ -64,6 +64,8 @@ impl Action {
             Self::ResetConnections(_) => FaultKind::ResetConnections,
             Self::CutClient { .. } => FaultKind::CutClient,
             Self::Operate { .. } => FaultKind::Operate,
+            Self::Upgrade(_) => FaultKind::Upgrade,
+            Self::Downgrade(_) => FaultKind::Downgrade,
         }
     }
 }

@@ -22,6 +22,8 @@ impl Action {
             Self::Crash(targets) => unless_empty(list(targets), Self::Crash),
             Self::Kill(targets) => unless_empty(list(targets), Self::Kill),
             Self::Restart(targets) => unless_empty(list(targets), Self::Restart),
+            Self::Upgrade(targets) => unless_empty(list(targets), Self::Upgrade),
+            Self::Downgrade(targets) => unless_empty(list(targets), Self::Downgrade),
             Self::CutClient { client, from } => {
                 unless_empty(list(from), |from| Self::CutClient { client: *client, from })
             }

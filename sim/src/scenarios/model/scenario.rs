@@ -7,7 +7,7 @@ use super::{
 use crate::base::capabilities::Feature;
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::scenarios::scalar::MAX_SPAN;
+use crate::scenarios::scalar::{MAX_SPAN, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -105,6 +105,12 @@ scenario! {
     /// has had an answer are left out, and no fault point fires until then. A system without clients ignores it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     faults_after_first_answer: bool,
+    /// The nodes that begin as the old version of the system: their numbers, or `"all"`. The others begin as the new one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    old_nodes: Vec<Target>,
+    /// The nodes that are down at the beginning. `restart` starts them for the first time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    late_nodes: Vec<u64>,
 }
 
 fn default_duration() -> Span {
@@ -137,6 +143,8 @@ impl Scenario {
             needs_properties: Vec::new(),
             injected: Vec::new(),
             faults_after_first_answer: false,
+            old_nodes: Vec::new(),
+            late_nodes: Vec::new(),
         }
     }
 

@@ -157,6 +157,7 @@ fn why_no_change(action: &Action) -> &'static str {
         Action::Clog(_) => "its messages were held back already",
         Action::Unclog {} => "no node was clogged",
         Action::Restart(_) => "the node was running, or was shut down permanently; `crash` stops a node",
+        Action::Upgrade(_) | Action::Downgrade(_) => "the node was shut down permanently",
         Action::Pause(_) | Action::PauseFor { .. } => "the node was down, or paused already",
         Action::Resume(_) => "the node was not paused; a role can stand for another node than at the `pause`",
         Action::ResetConnections(_) => "the node had no connection",

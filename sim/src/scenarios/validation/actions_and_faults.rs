@@ -91,6 +91,8 @@ impl Validator<'_> {
             Action::ResetConnections(target) => self.target(&path.key("reset_connections"), *target),
             Action::CutClient { client, from } => self.cut_client(&path.key("cut_client"), *client, from),
             Action::Operate { command, node } => self.operate(&path.key("operate"), command, *node),
+            Action::Upgrade(targets) => self.targets(&path.key("upgrade"), targets),
+            Action::Downgrade(targets) => self.targets(&path.key("downgrade"), targets),
         }
     }
 

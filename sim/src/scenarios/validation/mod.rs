@@ -7,6 +7,7 @@ mod actions_and_faults;
 mod workload;
 mod environment;
 mod fault_points;
+mod versions;
 
 #[cfg(test)]
 mod server_tests;
@@ -58,6 +59,8 @@ pub(super) fn problems(scenario: &Scenario, system: &SystemDescription) -> (Vec<
     let mut validator = Validator { scenario, system, problems: Vec::new(), omitted: 0 };
     validator.top_level_fields();
     validator.cluster();
+    validator.old_nodes();
+    validator.late_nodes();
     validator.network();
     validator.disks();
     validator.cpus();
@@ -147,11 +150,24 @@ impl Validator<'_> {
     /// What the system does not support, and what would be right.
     fn refusal(&self, needs: Need) -> (String, &'static str) {
         let is_server = self.system.declaration.server.is_some();
+        let design = &self.system.declaration.design;
         let help = match is_server {
             true => "remove this, or change what the server declares",
             false => "remove this, or change the `CAPABILITIES` of the replica",
         };
         match needs {
+            Need::Fault(FaultKind::Upgrade | FaultKind::Downgrade) | Need::OldVersion if !design.upgrades => {
+                let help = match self.system.declaration.is_linked {
+                    true => "declare `Design::upgrades` in the `design` of the replica",
+                    false => "name the old program with `--upgrade-from OLD`",
+                };
+                ("upgrades: it has only one version".into(), help)
+            }
+            Need::Fault(FaultKind::Downgrade) if !design.downgrades => (
+                "going back to the old version".into(),
+                "remove this, or let the new version declare `downgrades`",
+            ),
+            Need::OldVersion => unreachable!("a system with upgrades has an old version"),
             Need::Fault(kind) if kind.needs_server() && !is_server => {
                 let help = match kind {
                     FaultKind::Kill | FaultKind::Stop => r#"`{ "crash": 1 }` stops a node of any system"#,

@@ -17,6 +17,7 @@ mod message_orders;
 mod transitions;
 mod swarm;
 mod servers;
+mod upgrades;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -35,6 +36,9 @@ use seaworthy_core::kv::Store;
 use std::sync::{Arc, LazyLock};
 use swarm::fault_classes;
 
+/// The runs per seed of the mix, if every generator applies to the system.
+pub(crate) const RUNS_PER_SEED: u64 = 100;
+
 /// A row of the table.
 #[derive(Debug)]
 pub(crate) struct Generator {
@@ -48,7 +52,7 @@ pub(crate) struct Generator {
     /// Makes its moves on an empty script, which has the seed and the description of the system.
     write: fn(&mut Script<'_>),
     /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column. It
-    /// panics for a generator of servers.
+    /// panics for a generator with an [added field](Self::added_field).
     pub(crate) for_full_raft: fn(u64) -> frozen::Scenario,
 }
 
@@ -161,6 +165,13 @@ generators! {
         applies_to: |_| true,
         write: servers::write,
     }
+    UPGRADES {
+        name: "upgrades",
+        description: "Random scenarios for a system with two versions: the old one works, and then nodes become the new one.",
+        shares: Shares::NONE,
+        applies_to: |_| true,
+        write: upgrades::write,
+    }
     LOSS {
         name: "crash-test/loss",
         description: "Random scenarios with lost messages.",
@@ -252,14 +263,33 @@ impl Generator {
         GENERATORS.iter().find(|generator| generator.name == name)
     }
 
-    /// Whether it is only for servers. The released `Scenario` cannot express what it draws.
-    pub(crate) fn is_for_servers(&self) -> bool {
+    fn is_for_servers(&self) -> bool {
         0 < self.shares.server
     }
 
-    /// Whether its runs have a few hundred steps at most.
-    pub(crate) fn has_short_runs(&self) -> bool {
-        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS]
+    /// The field of its scenarios that the released `Scenario` cannot express, if any. Only some systems have such a generator.
+    pub(crate) fn added_field(&self) -> Option<&'static str> {
+        match self.is_for_servers() {
+            true => Some("faults_after_first_answer"),
+            false => (self.name == UPGRADES.name).then_some("old_nodes"),
+        }
+    }
+
+    /// Its runs per seed of the mix. With two versions, each generator keeps a quarter, and `upgrades` has the rest.
+    pub(crate) fn share(&self, system: &SystemDescription) -> u64 {
+        let quarter = |generator: &Self| generator.shares.of(system).div_ceil(4);
+        if !system.declaration.design.upgrades {
+            self.shares.of(system)
+        } else if self.name == UPGRADES.name {
+            RUNS_PER_SEED - GENERATORS.iter().filter(|other| other.suits(system)).map(quarter).sum::<u64>()
+        } else {
+            quarter(self)
+        }
+    }
+
+    /// Whether a sweep begins with it: its runs have a few hundred steps at most, or test the upgrade that the user has asked for.
+    pub(crate) fn comes_first(&self) -> bool {
+        [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS, UPGRADES]
             .iter()
             .any(|short| short.name == self.name)
     }
@@ -269,6 +299,7 @@ impl Generator {
         let declaration = &system.declaration;
         (self.applies_to)(&declaration.capabilities)
             && (declaration.server.is_some() || !self.is_for_servers())
+            && (declaration.design.upgrades || self.name != UPGRADES.name)
     }
 
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
@@ -287,7 +318,7 @@ impl Shares {
     /// Those of a generator that runs only where it is named.
     const NONE: Self = Self { raft: 0, other: 0, server: 0 };
 
-    pub(crate) fn of(self, system: &SystemDescription) -> u64 {
+    fn of(self, system: &SystemDescription) -> u64 {
         match system.declaration.server {
             Some(_) => self.server,
             None if system.shows_raft_state() => self.raft,

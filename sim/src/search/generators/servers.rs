@@ -37,25 +37,30 @@ pub(super) fn write(script: &mut Script<'_>) {
     let units = START + script.draw.between(7, 11);
     let pause = if moves.contains(&faults::Move::LongPause) { script.long_pause() } else { Span::ZERO };
     script.end_at(Span(script.units(units).0 + pause.0));
-    script.scenario.liveness.within = script.units(20).max(RECOVERY_MIN);
-    if script.system.declaration.has_clients {
-        script.scenario.faults_after_first_answer = true;
-        script.busy_clients();
-    }
-    script.fault_points_at_random();
+    script.serve_until_the_end();
     for chosen in &moves {
         script.add_fault(*chosen, moves.len() as u64, pause);
     }
 }
 
 impl Script<'_> {
+    /// Adds the clients and the fault points to a run whose end is set.
+    pub(super) fn serve_until_the_end(&mut self) {
+        self.scenario.liveness.within = self.units(20).max(RECOVERY_MIN);
+        if self.system.declaration.has_clients {
+            self.scenario.faults_after_first_answer = true;
+            self.busy_clients();
+        }
+        self.fault_points_at_random();
+    }
+
     /// This many of the longest election timeouts.
-    fn units(&self, count: u64) -> Span {
+    pub(super) fn units(&self, count: u64) -> Span {
         Span(count * self.scenario.cluster.election_timeout_max.max(UNIT_MIN).0)
     }
 
     /// A cluster with the timeouts of the server, in one data center.
-    fn server_cluster(&mut self) {
+    pub(super) fn server_cluster(&mut self) {
         let nodes = self.server_size();
         let (system, scenario) = (&self.system.declaration, &mut self.scenario);
         let Timeouts { heartbeat, election_min, election_max } =

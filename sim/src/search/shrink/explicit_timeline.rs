@@ -10,6 +10,7 @@ use super::recording_to_scenario::{
 };
 use super::search::Search;
 use super::simplify_scenario::{CLIENT_LATENCY, drop_clients, drop_nodes, drop_slow_disks, reset_settings};
+use super::versions::drop_versions;
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
@@ -80,6 +81,7 @@ pub(super) fn write_out(search: &mut Search<'_>) {
         write(search);
         search.enter("removing events");
         drop_kinds(search);
+        drop_versions(search);
         drop_timeline_events(search);
         drop_rules(search);
         drop_slow_disks(search);

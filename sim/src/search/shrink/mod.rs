@@ -30,6 +30,7 @@ mod name_and_claim;
 mod raft_settings;
 mod regression;
 mod explicit_timeline;
+mod versions;
 mod recording_to_scenario;
 mod firings;
 mod timing;

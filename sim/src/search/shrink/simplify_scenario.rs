@@ -337,6 +337,8 @@ pub(super) fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
         actions.into_iter().map(|action| TimelineEvent { at: event.at, action }).collect::<Vec<_>>()
     };
     fewer.timeline = scenario.timeline.iter().flat_map(aimed).collect();
+    fewer.old_nodes = scenario.old_nodes.iter().copied().flat_map(aim).collect();
+    fewer.late_nodes = scenario.late_nodes.iter().filter_map(|node| moved(*node)).collect();
     Some(fewer)
 }
 

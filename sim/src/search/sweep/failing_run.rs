@@ -1,7 +1,10 @@
 //! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
 //! explained, and the commands to examine it are listed.
 
-use super::{Failure, Outcome, Panic, Source, catch_panic, difference, replay_command, verify_command};
+use super::{
+    Failure, Outcome, Panic, Source, catch_panic, compare_with_one_version, difference, replay_command,
+    verify_command,
+};
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::engine::journal;
@@ -71,9 +74,18 @@ impl<'a> ExaminedRun<'a> {
         match catch_panic(|| {
             self.simulator.run_recorded_using(process_use, limit, &self.source.scenario(self.seed), self.seed)
         }) {
-            Ok((second, recording))
+            Ok((second, mut recording))
                 if second == *report || fails(report) && is_repetition(report, &second) =>
             {
+                // With kept outputs, the run only adds to a cause that another one explains.
+                if !matches!(process_use, ProcessUse::KeptOutputs { .. }) {
+                    compare_with_one_version(
+                        self.simulator,
+                        &self.source.scenario(self.seed),
+                        report,
+                        &mut recording,
+                    );
+                }
                 (self.recording, self.explained) = (Some(recording), OnceLock::new());
             }
             Ok((second, _)) if second.is_interrupted() => {}

@@ -3,7 +3,7 @@
 use super::scenario_source::Source;
 use super::turns::Turns;
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
-use crate::search::generators::{GENERATORS, Generator, SERVERS, SWARM};
+use crate::search::generators::{GENERATORS, Generator, RUNS_PER_SEED, SERVERS, SWARM};
 use std::ops::Range;
 
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
@@ -16,7 +16,7 @@ pub(crate) struct Mix {
 
 impl Mix {
     /// The runs per seed of [`Mix::random`], if every generator applies to the system.
-    pub(crate) const RANDOM_RUNS_PER_SEED: u64 = 100;
+    pub(crate) const RANDOM_RUNS_PER_SEED: u64 = RUNS_PER_SEED;
 
     fn new(parts: Vec<Source>) -> Self {
         Self { turns: Turns::of(parts.iter()), parts }
@@ -26,7 +26,7 @@ impl Mix {
     pub(crate) fn random(system: &SystemDescription) -> Self {
         // One generator stays, so that a system which no scenario suits gets an error and no empty sweep.
         let generators = if MAX_NODES < system.min_voters() { &[SWARM, SERVERS] } else { GENERATORS };
-        let is_part = |generator: &&Generator| 0 < generator.shares.of(system) && generator.suits(system);
+        let is_part = |generator: &&Generator| 0 < generator.share(system) && generator.suits(system);
         Self::new(generators.iter().filter(is_part).map(|part| Source::of_generator(part, system)).collect())
     }
 

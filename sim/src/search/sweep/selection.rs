@@ -49,12 +49,12 @@ impl RandomSelection {
 
     /// Its runs per seed of the mix; 1 if it is no part of that.
     pub(super) fn share(&self) -> u64 {
-        let Some(Generator { shares, .. }) = self.origin.generator() else { return 1 };
-        self.system.as_ref().map_or(shares.raft, |system| shares.of(system)).max(1)
+        let Some(generator) = self.origin.generator() else { return 1 };
+        self.system.as_ref().map_or(generator.shares.raft, |system| generator.share(system)).max(1)
     }
 
-    pub(super) fn has_short_runs(&self) -> bool {
-        self.origin.generator().is_some_and(Generator::has_short_runs)
+    pub(super) fn comes_first(&self) -> bool {
+        self.origin.generator().is_some_and(Generator::comes_first)
     }
 
     fn draw(&self, seed: u64) -> Scenario {

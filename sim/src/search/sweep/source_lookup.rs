@@ -7,7 +7,7 @@ use super::scenario_names::{
 use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
-use crate::search::generators::{GENERATORS, Generator};
+use crate::search::generators::{GENERATORS, Generator, UPGRADES};
 use std::path::Path;
 
 /// Why an argument selects no scenario.
@@ -33,10 +33,7 @@ pub enum SourceError {
         right: String,
     },
     /// The system is not meant to survive this class of faults.
-    #[error(
-        "{system} does not support the faults of {argument}; {} runs those that it does",
-        supported_instead(argument)
-    )]
+    #[error("{system} {}", why_unsupported(argument))]
     Unsupported {
         /// The argument.
         argument: &'static str,
@@ -63,11 +60,12 @@ fn suggestion(near: Option<&str>) -> String {
     near.map_or_else(String::new, |near| format!("; did you mean {near:?}?"))
 }
 
-fn supported_instead(argument: &str) -> String {
-    match topic_of(argument) {
-        "" => "`sweep`".into(),
-        topic => format!("`sweep {topic}`"),
+fn why_unsupported(argument: &str) -> String {
+    if argument == UPGRADES.name {
+        return "has only one version: name the old one with --upgrade-from, or in Rust declare `Design::upgrades`".into();
     }
+    let instead = format!("sweep {}", topic_of(argument));
+    format!("does not support the faults of {argument}; `{}` runs those that it does", instead.trim_end())
 }
 
 impl Source {
@@ -177,10 +175,10 @@ fn not_found(argument: &str, system: &SystemDescription) -> SourceError {
 
 /// The folder that `argument` names. As in [`Source::find`], the names of random scenarios come before those of files.
 fn folder_of(argument: &str) -> ScenarioFolder {
-    // A project of any other system may have a folder `servers`.
+    // A project of any other system may have a folder `servers` or `upgrades`.
     let is_random = GENERATORS
         .iter()
-        .filter(|generator| !generator.is_for_servers())
+        .filter(|generator| generator.added_field().is_none())
         .any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
     if is_random { ScenarioFolder::default() } else { ScenarioFolder::read(Path::new(argument)) }
 }

@@ -41,7 +41,7 @@ impl Turns {
         for (position, source) in sources.enumerate() {
             match source {
                 Source::Fixed { .. } => fixed.push(position),
-                Source::Generated(random) if random.has_short_runs() => {
+                Source::Generated(random) if random.comes_first() => {
                     short.push((position, 0..random.share()))
                 }
                 Source::Generated(random) => {

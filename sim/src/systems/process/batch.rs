@@ -14,8 +14,8 @@ use std::rc::{Rc, Weak};
 use std::sync::Arc;
 
 thread_local! {
-    /// The process that the next run of this thread joins.
-    static CURRENT: RefCell<Weak<RefCell<SharedProcess>>> = const { RefCell::new(Weak::new()) };
+    /// The process of each program that the next run of this thread joins.
+    static CURRENT: RefCell<Vec<Weak<RefCell<SharedProcess>>>> = const { RefCell::new(Vec::new()) };
 }
 
 /// A run in a shared process.
@@ -44,11 +44,17 @@ impl BatchedRun {
         let is_usable = |process: &Rc<RefCell<SharedProcess>>| {
             process.borrow().child.is_some() && Arc::ptr_eq(&process.borrow().pool, pool)
         };
-        let process = match CURRENT.with_borrow(Weak::upgrade).filter(is_usable) {
+        let process = match CURRENT.with_borrow(|all| all.iter().filter_map(Weak::upgrade).find(is_usable)) {
             Some(process) => process,
-            None => Rc::new(RefCell::new(SharedProcess::new(pool, pool.take().ok()?))),
+            None => {
+                let process = Rc::new(RefCell::new(SharedProcess::new(pool, pool.take().ok()?)));
+                CURRENT.with_borrow_mut(|all| {
+                    all.retain(|other| 0 < other.strong_count());
+                    all.push(Rc::downgrade(&process));
+                });
+                process
+            }
         };
-        CURRENT.set(Rc::downgrade(&process));
         process.borrow_mut().runs += 1;
         let number = process.borrow().runs;
         Some(Self { process, number })

@@ -8,7 +8,8 @@ use super::kept_outputs::OutputLog;
 use super::pool::Pool;
 use super::shared_fields::NodeCount;
 use crate::base::property::{Property, Violation};
-use crate::base::sorted_map::SortedMap;
+use crate::base::sorted_map::{SortedMap, SortedSet};
+use crate::base::version::Version;
 use crate::engine::breakpoint;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
@@ -39,59 +40,102 @@ pub struct Exchange {
     pub output: Option<String>,
 }
 
-/// What the nodes of one run share.
-pub(super) struct Connection {
-    pub(super) hello: Arc<Hello>,
-    pub(super) nodes: NodeCount,
-    /// Hashes of the states that nodes were given for snapshots. They may write no other.
-    pub(super) snapshot_hashes: BTreeSet<u64>,
-    /// Whether any output has had a `vote`.
-    pub(super) reports_votes: bool,
-    /// Lines of stderr that are not in the trace yet.
-    pub(super) stderr: Vec<String>,
+/// One version of the system in a run.
+struct Program {
     pool: Arc<Pool>,
-    placement: Placement,
+    hello: Arc<Hello>,
     /// By the node that each serves; `None` for the one that serves all.
     children: SortedMap<Option<NodeId>, Child>,
     /// Takes the place of `children`.
     batched: Option<BatchedRun>,
+}
+
+/// What the nodes of one run share.
+pub(super) struct Connection {
+    new: Program,
+    /// `None` unless the scenario has an old version.
+    old: Option<Program>,
+    /// The hosts that have last started as the old version.
+    old_hosts: SortedSet<NodeId>,
+    pub(super) nodes: NodeCount,
+    /// Hashes of the states that nodes were given for snapshots. They may write no other.
+    pub(super) snapshot_hashes: BTreeSet<u64>,
+    /// For each version, whether any of its outputs has had a `vote`.
+    reports_votes: [bool; 2],
+    /// Lines of stderr that are not in the trace yet.
+    pub(super) stderr: Vec<String>,
+    placement: Placement,
     has_failed_in_batch: bool,
     /// All outputs so far, if they are wanted and none is missing.
     pub(super) log: Option<OutputLog>,
     /// The outputs of the same run, which take the place of any process.
     kept_outputs: Option<std::vec::IntoIter<String>>,
+    /// The lines of one version.
     transcript: Vec<Exchange>,
+    transcribed: Version,
     transcript_bytes_left: usize,
+}
+
+impl Program {
+    fn new(pool: &Arc<Pool>, hello: &Arc<Hello>) -> Self {
+        Self { pool: Arc::clone(pool), hello: Arc::clone(hello), children: SortedMap::new(), batched: None }
+    }
+
+    /// Gives its processes back.
+    fn finish(&mut self, placement: Placement) -> Result<(), Violation> {
+        if self.batched.take().is_some_and(|run| !run.reset()) {
+            return Err(failure_in_batch());
+        }
+        if placement == Placement::ProcessPerStart {
+            self.children = SortedMap::new();
+        }
+        for mut child in mem::take(&mut self.children).into_values() {
+            child.reset().map_err(|violation| child.with_stderr(violation))?;
+            if placement == Placement::NewProcess {
+                child.pipes.wait_for_exit();
+            } else {
+                self.pool.give_back(child);
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Connection {
     pub(super) fn new(pool: &Arc<Pool>, hello: &Arc<Hello>, nodes: u64, placement: Placement) -> Self {
         Self {
-            hello: Arc::clone(hello),
+            new: Program::new(pool, hello),
+            old: None,
+            old_hosts: SortedSet::new(),
             nodes: NodeCount(nodes),
             snapshot_hashes: BTreeSet::new(),
-            reports_votes: false,
+            reports_votes: [false; 2],
             stderr: Vec::new(),
-            pool: Arc::clone(pool),
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
-            children: SortedMap::new(),
-            batched: None,
             has_failed_in_batch: false,
             log: None,
             kept_outputs: None,
             transcript: Vec::new(),
+            transcribed: Version::New,
             transcript_bytes_left: 0,
         }
     }
 
-    pub(super) fn with_transcript(self) -> Self {
-        Self { transcript_bytes_left: TRANSCRIPT_BYTES_MAX, ..self }
+    pub(super) fn with_old_program(self, pool: &Arc<Pool>, hello: &Arc<Hello>) -> Self {
+        Self { old: Some(Program::new(pool, hello)), ..self }
+    }
+
+    pub(super) fn with_transcript(self, transcribed: Version) -> Self {
+        Self { transcribed, transcript_bytes_left: TRANSCRIPT_BYTES_MAX, ..self }
     }
 
     /// The same in the process of the other runs that the thread interleaves. [`Self::finish`] fails if anything has gone
     /// wrong there.
-    pub(super) fn in_batches(self) -> Self {
-        Self { batched: BatchedRun::join(&self.pool), ..self }
+    pub(super) fn in_batches(mut self) -> Self {
+        for program in self.old.iter_mut().chain([&mut self.new]) {
+            program.batched = BatchedRun::join(&program.pool);
+        }
+        self
     }
 
     pub(super) fn with_kept_outputs(self, lines: Vec<String>) -> Self {
@@ -102,11 +146,36 @@ impl Connection {
         mem::take(&mut self.transcript)
     }
 
-    /// Replaces the process of a server's host by a new one.
+    /// Leads the inputs of a host to the program of this version from now on. Returns the `hello` of that program.
+    pub(super) fn choose_program(&mut self, host: NodeId, version: Version) -> Arc<Hello> {
+        if self.placement == Placement::ProcessPerStart {
+            self.program_of(host).children.remove(&Some(host));
+        }
+        match version {
+            Version::Old => self.old_hosts.insert(host),
+            Version::New => self.old_hosts.remove(&host),
+        };
+        Arc::clone(&self.program_of(host).hello)
+    }
+
+    /// Starts a process for the host of a server.
     pub(super) fn start_process(&mut self, host: NodeId, seed: u32) -> Result<(), Violation> {
-        self.children.remove(&Some(host));
-        self.children.insert(Some(host), self.pool.start_for_host(&self.hello, seed)?);
+        let Program { pool, hello, children, .. } = self.program_of(host);
+        children.insert(Some(host), pool.start_for_host(hello, seed)?);
         Ok(())
+    }
+
+    /// Whether any output of the program of this node has had a `vote`.
+    pub(super) fn reports_votes(&mut self, node: NodeId) -> &mut bool {
+        &mut self.reports_votes[self.version_of(node) as usize]
+    }
+
+    fn version_of(&self, host: NodeId) -> Version {
+        if self.old_hosts.contains(&host) { Version::Old } else { Version::New }
+    }
+
+    fn program_of(&mut self, host: NodeId) -> &mut Program {
+        self.old.as_mut().filter(|_| self.old_hosts.contains(&host)).unwrap_or(&mut self.new)
     }
 
     /// What `parse` reads from an input and its line. A process that gives no valid line is killed, unless it has reported
@@ -117,7 +186,8 @@ impl Connection {
         input: &(impl InputLine + ?Sized),
         mut parse: impl FnMut(&str, &str) -> Result<T, Violation>,
     ) -> Result<T, Violation> {
-        let Some(run) = &self.batched else { return self.exchange_alone(node, &input.text(), parse) };
+        let program = self.old.as_ref().filter(|_| self.old_hosts.contains(&node)).unwrap_or(&self.new);
+        let Some(run) = &program.batched else { return self.exchange_alone(node, &input.text(), parse) };
         let read = |line: &str| {
             if let Some(log) = &mut self.log {
                 log.push(line);
@@ -127,7 +197,7 @@ impl Connection {
         };
         match run.exchange(input, read) {
             Some(Ok(outputs)) => Ok(outputs),
-            Some(Err(error)) if self.pool.known_errors.contains(&error) => Err(error),
+            Some(Err(error)) if program.pool.known_errors.contains(&error) => Err(error),
             _ => {
                 self.has_failed_in_batch = true;
                 Err(failure_in_batch())
@@ -148,17 +218,20 @@ impl Connection {
         }
         let key =
             matches!(self.placement, Placement::ProcessPerNode | Placement::ProcessPerStart).then_some(node);
-        if !self.children.contains_key(&key) {
+        let is_transcribed = 0 < self.transcript_bytes_left && self.version_of(node) == self.transcribed;
+        let Program { pool, hello, children, .. } =
+            self.old.as_mut().filter(|_| self.old_hosts.contains(&node)).unwrap_or(&mut self.new);
+        if !children.contains_key(&key) {
             let is_new = self.placement == Placement::NewProcess;
-            self.children.insert(key, if is_new { self.pool.start_child()? } else { self.pool.take()? });
+            children.insert(key, if is_new { pool.start_child()? } else { pool.take()? });
         }
-        let child = self.children.get_mut(&key).expect("it was inserted");
+        let child = children.get_mut(&key).expect("it was inserted");
         let line = match breakpoint::take_due() {
-            Some(step) => child.debug(step, input, &self.hello),
+            Some(step) => child.debug(step, input, hello),
             None => child.exchange(input),
         };
         self.stderr.extend(child.pipes.take_stderr());
-        if 0 < self.transcript_bytes_left {
+        if is_transcribed {
             let bytes = input.len() + line.as_ref().map_or(0, String::len);
             self.transcript_bytes_left = self.transcript_bytes_left.saturating_sub(bytes);
             self.transcript.push(Exchange { node, input: input.to_owned(), output: line.clone().ok() });
@@ -172,9 +245,9 @@ impl Connection {
         if let Err(violation) = &outputs {
             let is_usable = has_line && violation.property == Property::NoPanic && child.reset().is_ok();
             if is_usable {
-                self.pool.known_errors.add(violation);
+                pool.known_errors.add(violation);
             } else {
-                self.children.remove(&key);
+                children.remove(&key);
             }
         }
         outputs
@@ -182,21 +255,10 @@ impl Connection {
 
     /// Ends the run, and gives its processes back.
     pub(super) fn finish(&mut self) -> Result<(), Violation> {
-        if self.batched.take().is_some_and(|run| !run.reset()) || self.has_failed_in_batch {
-            return Err(failure_in_batch());
-        }
-        if self.placement == Placement::ProcessPerStart {
-            self.children = SortedMap::new();
-        }
-        for mut child in mem::take(&mut self.children).into_values() {
-            child.reset().map_err(|violation| child.with_stderr(violation))?;
-            if self.placement == Placement::NewProcess {
-                child.pipes.wait_for_exit();
-            } else {
-                self.pool.give_back(child);
-            }
-        }
-        Ok(())
+        // A batch holds the processes of other runs too, so each program must end its part, whatever the other one does.
+        let of_old = self.old.as_mut().map_or(Ok(()), |old| old.finish(self.placement));
+        let of_new = self.new.finish(self.placement);
+        if self.has_failed_in_batch { Err(failure_in_batch()) } else { of_old.and(of_new) }
     }
 }
 

@@ -21,6 +21,7 @@ pub(super) struct DesignJson {
     learners_campaign: Option<bool>,
     answers_every_request: Option<bool>,
     recovers_answer_rate: Option<bool>,
+    downgrades: Option<bool>,
     timeouts: Option<TimeoutsJson>,
     cluster_sizes: Option<Vec<u64>>,
 }
@@ -78,6 +79,8 @@ impl From<DesignJson> for Design {
             learners_campaign: json.learners_campaign.unwrap_or(false),
             answers_every_request: json.answers_every_request.unwrap_or(false),
             recovers_answer_rate: json.recovers_answer_rate.unwrap_or(false),
+            // It counts only together with an old program.
+            downgrades: json.downgrades.unwrap_or(false),
             ..Self::new()
         };
         for QuorumsJson { voters, election, commit } in json.quorums.into_iter().flatten() {

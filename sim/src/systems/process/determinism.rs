@@ -9,6 +9,7 @@ use super::{Exchange, ProcessSystem};
 use crate::base::property::Violation;
 use crate::base::randomness::Randomness;
 use crate::base::time::Span;
+use crate::base::version::Version;
 use crate::engine::report::RunReport;
 use crate::engine::run::{DeterminismCheck, Settings};
 use crate::scenarios::Scenario;
@@ -58,9 +59,11 @@ impl DeterminismCheck for ProcessSystem {
     }
 
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
-        self.compare(&answered(self.transcript_with(scenario, seed, settings)))
-            .err()
-            .map(DeterminismFailure::into_text)
+        self.programs().zip([Version::New, Version::Old]).find_map(|(program, version)| {
+            let failure =
+                program.compare(&answered(self.transcript_with(version, scenario, seed, settings))).err()?;
+            Some(self.naming(program, failure).into_text())
+        })
     }
 }
 
@@ -173,7 +176,20 @@ impl ProcessSystem {
     /// # Errors
     /// The first line that differs, with the likely cause; or the line at which a process has ended.
     pub fn check_determinism(&self) -> Result<(), String> {
-        self.compare(&self.sample_transcript()).map_err(DeterminismFailure::into_text)
+        self.programs().try_for_each(|program| {
+            program
+                .compare(&program.sample_transcript())
+                .map_err(|failure| self.naming(program, failure).into_text())
+        })
+    }
+
+    /// Says which of two programs has failed the check.
+    pub(crate) fn naming(&self, program: &Self, mut failure: DeterminismFailure) -> DeterminismFailure {
+        let (DeterminismFailure::Differs(text) | DeterminismFailure::NoOutput(text)) = &mut failure;
+        if self.old.is_some() {
+            *text = format!("in `{}`, {text}", program.pool.command);
+        }
+        failure
     }
 
     pub(crate) fn sample_transcript(&self) -> Vec<Exchange> {

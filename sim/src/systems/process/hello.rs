@@ -132,6 +132,10 @@ impl Hello {
         self.min_voters.unwrap_or(if self.design.cluster_sizes.contains(&1) { 1 } else { 2 })
     }
 
+    pub(super) fn supports_voters(&self, voters: u64) -> bool {
+        self.declaration.as_ref().expect("`parse` has set it").supports_voters(voters)
+    }
+
     pub(super) fn activation(&self) -> Activation {
         self.activation.unwrap_or(Activation::WhenAppended)
     }

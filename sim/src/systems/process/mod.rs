@@ -20,6 +20,7 @@ mod json_commands;
 mod promises;
 mod design;
 mod hello;
+mod pair;
 mod input;
 mod output;
 mod message;
@@ -44,6 +45,7 @@ pub mod conformance;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
+use crate::base::version::Version;
 use crate::engine::interleaving;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::{ProcessUse, Settings, Simulator, run_world};
@@ -76,8 +78,10 @@ pub const TIMEOUT: Duration = Duration::from_secs(5);
 pub struct ProcessSystem {
     pool: Arc<Pool>,
     hello: Arc<Hello>,
+    /// With an old program, these two are those of both together.
     description: SystemDescription,
     kind: Kind,
+    old: Option<Arc<Self>>,
 }
 
 /// The kind of a program, with the way in which it is tested.
@@ -105,6 +109,31 @@ impl ProcessSystem {
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
         let (child, hello) = Child::start(command, timeout)
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
+        let (description, kind) = Self::describe(&hello);
+        let pool = Arc::new(Pool::new(command, timeout, child));
+        Ok(Self { pool, hello: Arc::new(hello), description, kind, old: None })
+    }
+
+    /// This program as the new version of `old`. Scenarios then use what both support. `docs/upgrades.md` is the guide.
+    ///
+    /// # Errors
+    /// If the two cannot be one cluster.
+    pub fn upgrade_from(self, old: Self) -> Result<Self, StartError> {
+        let both = pair::combined(&old.hello, &self.hello).map_err(|mistake| StartError {
+            command: old.pool.command.clone(),
+            detail: format!("it cannot be in one cluster with `{}`: {mistake}", self.pool.command),
+        })?;
+        let (mut description, kind) = Self::describe(&both);
+        description.declaration.design.upgrades = true;
+        Ok(Self { description, kind, old: Some(Arc::new(old)), ..self })
+    }
+
+    /// This program and the old one, if any. A check of one uses only the new version, which is the program itself.
+    pub(crate) fn programs(&self) -> impl Iterator<Item = &Self> {
+        [self].into_iter().chain(self.old.as_deref())
+    }
+
+    fn describe(hello: &Hello) -> (SystemDescription, Kind) {
         let other =
             hello.promises.as_ref().map(|it| json_commands::specification(it.templates(), it.converges()));
         let (description, mut kind) = match other {
@@ -117,12 +146,7 @@ impl ProcessSystem {
                 Kind::Other(commands) => commands.properties.push(own.checked_on(AnyReplica::unmet)),
             }
         }
-        Ok(Self {
-            pool: Arc::new(Pool::new(command, timeout, child)),
-            hello: Arc::new(hello),
-            description,
-            kind,
-        })
+        (description, kind)
     }
 
     /// The simulator that runs scenarios on this program.
@@ -145,18 +169,20 @@ impl ProcessSystem {
         simulator.with_determinism_check(self.clone())
     }
 
-    /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB.
+    /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB, and has no line of an
+    /// old program.
     pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
-        self.transcript_with(scenario, seed, Settings::of(&self.description))
+        self.transcript_with(Version::New, scenario, seed, Settings::of(&self.description))
     }
 
-    pub(crate) fn transcript_with(
+    fn transcript_with(
         &self,
+        version: Version,
         scenario: &Scenario,
         seed: u64,
         settings: Settings<'_>,
     ) -> Vec<Exchange> {
-        let connection = self.connect(scenario, Placement::OneProcess).with_transcript();
+        let connection = self.connect(scenario, Placement::OneProcess).with_transcript(version);
         self.run(connection, scenario, &mut Randomness::seeded(seed), settings).2
     }
 
@@ -183,7 +209,7 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> Option<(RunReport, Recording)> {
         // A trace has the lines of stderr at their steps.
-        if !self.hello.batches
+        if self.programs().any(|program| !program.hello.batches)
             || self.hello.server.is_some()
             || settings.options.record
             || !interleaving::request()
@@ -198,7 +224,11 @@ impl ProcessSystem {
     }
 
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {
-        Connection::new(&self.pool, &self.hello, scenario.cluster.servers(), placement)
+        let connection = Connection::new(&self.pool, &self.hello, scenario.cluster.servers(), placement);
+        match self.old.as_ref().filter(|_| scenario.has_old_version()) {
+            Some(old) => connection.with_old_program(&old.pool, &old.hello),
+            None => connection,
+        }
     }
 
     fn run(

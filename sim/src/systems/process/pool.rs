@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// A new process is started only if there is none.
 pub(super) struct Pool {
-    command: String,
+    pub(super) command: String,
     timeout: Duration,
     idle: Mutex<Vec<Child>>,
     pub(super) known_errors: KnownErrors,

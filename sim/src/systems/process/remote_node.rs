@@ -8,6 +8,7 @@ use super::output::Output;
 use super::shared_fields::{Data, NodeCount};
 use crate::base::observation::{FollowerView, View};
 use crate::base::property::Violation;
+use crate::interface::replica::Boot;
 use crate::interface::replica::disk_content::Disk;
 use crate::interface::replica::kv_service::Consensus;
 use seaworthy_core::role::Role;
@@ -42,10 +43,17 @@ pub(super) struct RemoteNode {
 }
 
 impl RemoteNode {
-    pub(super) fn new(connection: &Rc<RefCell<Connection>>, id: NodeId, now: Instant, disk: Disk) -> Self {
+    pub(super) fn new(
+        connection: &Rc<RefCell<Connection>>,
+        boot: &Boot<'_>,
+        now: Instant,
+        disk: Disk,
+    ) -> Self {
+        let id = boot.config.id;
+        let hello = connection.borrow_mut().choose_program(id, boot.version);
         let membership = disk.snapshot().expect("a running node has a snapshot").membership.clone();
         Self {
-            hello: Arc::clone(&connection.borrow().hello),
+            hello,
             nodes: connection.borrow().nodes,
             connection: Rc::clone(connection),
             annotator: Annotator::default(),
@@ -73,8 +81,9 @@ impl RemoteNode {
     /// Gives a process that reports no votes the one that it has written.
     pub(super) fn complete_vote(&mut self) {
         let (connection, written) = (&mut self.connection.borrow_mut(), self.disk.hard_state());
-        connection.reports_votes |= self.view.vote.is_some();
-        if !connection.reports_votes && written.term == self.view.term {
+        let reports_votes = connection.reports_votes(self.view.node);
+        *reports_votes |= self.view.vote.is_some();
+        if !*reports_votes && written.term == self.view.term {
             self.view.vote = written.vote;
         }
     }

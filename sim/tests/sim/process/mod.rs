@@ -12,6 +12,7 @@ mod odd_text;
 mod other_systems;
 mod reports;
 mod same_commands;
+mod upgrades;
 
 use crate::amount::short_or_full;
 use crate::program::{CommandResult, seaworthy, shell};

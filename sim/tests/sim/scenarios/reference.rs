@@ -159,11 +159,12 @@ fn valid_scenario(line: &str) -> String {
     let simulator = System::<Raft>::new().always("no money is lost", |_| true).simulator();
     let (Ok((_, diagnostics)) | Err(diagnostics)) =
         simulator.system().parse("a line of docs/scenario-examples.jsonl", &text);
-    // The fault point of the examples is that of another system, and some faults are those of a server. E0222 comes only
+    // The fault point of the examples is that of another system, and some faults are those of a server or of upgrades. E0222 comes only
     // after a scenario has passed all checks.
     let is_valid = diagnostics.problems.iter().all(|problem| {
         problem.message == "there is no fault point `short_batch`"
             || problem.message.ends_with("which is only for servers")
+            || problem.message.ends_with("it has only one version")
             || problem.code == "E0222"
     });
     assert!(is_valid && diagnostics.warnings.is_empty(), "{diagnostics}");

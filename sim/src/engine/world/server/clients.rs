@@ -75,7 +75,7 @@ impl<R: Replica> World<'_, R> {
         let config = config(&self.scenario, &self.declaration.capabilities, NodeId::new(host.0), seed);
         let (scenario, founders, declaration) =
             (self.scenario.clone(), self.founders.clone(), self.declaration.clone());
-        let (context, bugs) = (self.context, self.bugs);
+        let (context, bugs, version) = (self.context, self.bugs, self.version_of_clients());
         self.step_client(host, |replica, now, effects| {
             let boot = Boot {
                 config: &config,
@@ -87,6 +87,7 @@ impl<R: Replica> World<'_, R> {
                 roles: declaration.roles,
                 design: &declaration.design,
                 host: Some(&start),
+                version,
             };
             *replica = Some(R::boot(&boot, now, &R::DurableState::default(), effects));
         })

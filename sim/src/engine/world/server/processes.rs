@@ -6,6 +6,7 @@ use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
+use crate::base::version::Version;
 use crate::engine::disk::DiskFailure;
 use crate::engine::host::position;
 use crate::engine::server::{Machine, Process, ServerEvent};
@@ -96,6 +97,24 @@ impl<R: Replica> World<'_, R> {
         let deadline = ServerEvent::StopDeadline { node, incarnation };
         self.queue.schedule_for_server(self.observers.now + STOP_TIME, deadline);
         true
+    }
+
+    /// Stops or kills a process that runs, because its node is to become this version.
+    pub(in crate::engine::world) fn stop_for(
+        &mut self,
+        node: usize,
+        how: FaultKind,
+        version: Version,
+    ) -> Result<(), Stop> {
+        if how == FaultKind::Kill {
+            return self.end_process(node, &format!("killed for a restart as {version}"));
+        }
+        if self.terminate(node) {
+            self.note_host(self.hosts[node].id, Description::Fault, |_| {
+                format!("SIGTERM for a restart as {version}")
+            });
+        }
+        Ok(())
     }
 
     pub(super) fn on_stop_deadline(&mut self, node: usize, incarnation: u32) -> Result<(), Stop> {

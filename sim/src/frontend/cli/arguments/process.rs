@@ -2,6 +2,7 @@
 
 use super::values::seed;
 use crate::base::time::Span;
+use crate::frontend::cli::Error;
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::{ProcessSystem, StartError, TIMEOUT};
 use clap::{Args, Subcommand};
@@ -20,6 +21,9 @@ pub(crate) struct SystemArguments {
     /// Test the system that this shell command starts, in any language
     #[arg(long, value_name = "COMMAND")]
     pub(crate) system: Option<String>,
+    /// Test upgrades to --system from the version that this shell command starts
+    #[arg(long, value_name = "OLD", global = true, display_order = 99)]
+    upgrade_from: Option<String>,
     /// Real time after which that process counts as hanging [default: 5s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     system_timeout: Option<Span>,
@@ -54,16 +58,33 @@ pub(crate) enum ProcessCommand {
 }
 
 impl SystemArguments {
-    /// The process of `--system`; `None` without that option.
-    pub(crate) fn start(&self) -> Result<Option<ProcessSystem>, StartError> {
-        self.system.as_deref().map(|command| self.start_command(command)).transpose()
+    /// The process of `--system`, with that of `--upgrade-from`; `None` without these options.
+    pub(crate) fn start(&self) -> Result<Option<ProcessSystem>, Error> {
+        let Some(command) = &self.system else {
+            let right =
+                "name the new version with --system; a Rust system declares `Design::upgrades` instead";
+            let alone = |_| Err(Error::Input(format!("--upgrade-from names only the old version: {right}")));
+            return self.upgrade_from.as_ref().map_or(Ok(None), alone);
+        };
+        let new = self.start_command(command)?;
+        Ok(Some(match &self.upgrade_from {
+            Some(old) => new.upgrade_from(self.start_command(old)?)?,
+            None => new,
+        }))
     }
 
     pub(crate) fn start_command(&self, command: &str) -> Result<ProcessSystem, StartError> {
         ProcessSystem::start(command, self.system_timeout.map_or(TIMEOUT, Into::into))
     }
 
-    /// These options as a part of the commands that reports suggest.
+    /// `--upgrade-from` as a part of the commands that reports suggest.
+    pub(crate) fn upgrade_option(&self) -> String {
+        self.upgrade_from
+            .as_ref()
+            .map_or_else(String::new, |old| format!(" --upgrade-from {}", shell_quoted(old)))
+    }
+
+    /// The same for the other options.
     pub(crate) fn as_options(&self) -> String {
         let Some(command) = &self.system else { return String::new() };
         let timeout = self.system_timeout.map(|timeout| format!(" --system-timeout {timeout}"));

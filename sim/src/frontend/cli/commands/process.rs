@@ -10,7 +10,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
 use crate::systems::process::conformance::{self, CheckResult};
-use crate::systems::process::{DeterminismFailure, HELLO};
+use crate::systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};
 use std::time::{Duration, Instant};
 
 /// The first process of a sweep works alone for so many times as long as it took to start.
@@ -111,17 +111,27 @@ pub(crate) fn simulator_for(
         command => matches!(command, Command::Sweep(_) | Command::Bugs(_)),
     };
     if checks_determinism {
-        let error = |failure| match failure {
-            DeterminismFailure::Differs(text) => Error::NotDeterministic(text),
-            DeterminismFailure::NoOutput(text) => Error::ProcessFailed(text),
-        };
-        let sample = process.sample_transcript();
-        process.compare_in_place(&sample).map_err(error)?;
-        let check = move || process.compare_with_new_process(&sample).map_err(error);
+        let samples = Vec::from_iter(process.programs().map(ProcessSystem::sample_transcript));
+        compare_each(&process, &samples, ProcessSystem::compare_in_place)?;
+        let check = move || compare_each(&process, &samples, ProcessSystem::compare_with_new_process);
         match command {
             Command::Sweep(_) => further.check = Some(Box::new(check)),
             _ => check()?,
         }
     }
     Ok(Some((simulator, further)))
+}
+
+/// Makes one part of the check of determinism for each program, with its sample.
+fn compare_each(
+    system: &ProcessSystem,
+    samples: &[Vec<Exchange>],
+    compare: fn(&ProcessSystem, &[Exchange]) -> Result<(), DeterminismFailure>,
+) -> Result<(), Error> {
+    system.programs().zip(samples).try_for_each(|(program, sample)| {
+        compare(program, sample).map_err(|failure| match system.naming(program, failure) {
+            DeterminismFailure::Differs(text) => Error::NotDeterministic(text),
+            DeterminismFailure::NoOutput(text) => Error::ProcessFailed(text),
+        })
+    })
 }

@@ -6,6 +6,7 @@ use crate::base::safe_text::path_argument;
 use crate::engine::journal;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::formats::json_output::RunObject;
@@ -15,7 +16,8 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
 use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read};
 use crate::output::explanation::explanation_text;
-use crate::search::sweep::{Source, catch_panic};
+use crate::scenarios::Scenario;
+use crate::search::sweep::{Source, catch_panic, compare_with_one_version};
 use std::path::Path;
 
 /// Runs a saved failure, a scenario with a seed, or the input of a fuzz target.
@@ -68,12 +70,13 @@ fn by_seed(
 ) -> Result<Exit, Error> {
     let noted = journal::begin_named(source.argument(), seed);
     let limit = recording_limit(&arguments.trace);
-    let (report, recording) =
+    let (report, mut recording) =
         match catch_panic(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed)) {
             Ok(run) => run,
             Err(panic) => return panicked(arguments, source, seed, panic, output),
         };
     drop(noted);
+    compare_versions(simulator, arguments, &source.scenario(seed), (&report, &mut recording));
     show(arguments, Some(source), (&report, &recording), output)?;
     if arguments.format == HumanOrJson::Json {
         RunObject::new(&report, explanation_text(&report, &recording), None).print(output)?;
@@ -105,7 +108,7 @@ fn by_artifact(
     }
     let seed = artifact.result.run.seed;
     let limit = recording_limit(&arguments.trace);
-    let (report, recording) =
+    let (report, mut recording) =
         match catch_panic(|| simulator.run_recorded_within(limit, &artifact.scenario, seed)) {
             Ok(run) => run,
             Err(panic) => {
@@ -113,6 +116,7 @@ fn by_artifact(
                 return panicked(arguments, &source, seed, panic, output);
             }
         };
+    compare_versions(simulator, arguments, &artifact.scenario, (&report, &mut recording));
     let comparison = compare(&artifact, &report, &recording.trace)?;
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
     show(arguments, source.as_ref(), (&report, &recording), output)?;
@@ -134,6 +138,18 @@ fn by_artifact(
     write_page(arguments.trace.html.as_deref(), &artifact.scenario, &report, &recording)?;
     let is_open = matches!(comparison.outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated);
     Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
+}
+
+/// Further runs would stop at a breakpoint too.
+fn compare_versions(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    scenario: &Scenario,
+    (report, recording): (&RunReport, &mut Recording),
+) {
+    if arguments.break_at.is_none() {
+        compare_with_one_version(simulator, scenario, report, recording);
+    }
 }
 
 fn outcome_name(outcome: ReplayOutcome) -> &'static str {

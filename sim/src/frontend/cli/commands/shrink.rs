@@ -21,6 +21,7 @@ use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
+use crate::search::sweep::compare_with_one_version;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -132,6 +133,7 @@ fn write(
     let file = file.as_deref().map(Path::to_string_lossy);
     let (report, mut recording) = simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, *seed);
     recording.is_shrunk = true;
+    compare_with_one_version(simulator, scenario, &report, &mut recording);
     // The scenario expects the violation, but the reader is looking for it.
     let verdict = if report.violation.is_some() { Verdict::Violation } else { report.verdict };
     let failed = RunReport { verdict, ..report.clone() };

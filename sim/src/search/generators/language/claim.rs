@@ -55,6 +55,8 @@ pub(crate) fn describe(scenario: &Scenario) -> String {
     add(scenario.liveness.surviving_quorum, "only a quorum survives");
     add(scenario.liveness.recovery_check, "recovery check");
     add(!cluster.initial.is_empty(), "diverged logs");
+    add(scenario.has_old_version(), "two versions");
+    add(!scenario.late_nodes.is_empty(), "a node that starts late");
     let scheduled = |which: fn(&TimelineEvent) -> bool| scenario.timeline.iter().any(which);
     let hangs = |event: &TimelineEvent| matches!(event.action, Action::SlowDisk { .. });
     let cuts = |event: &TimelineEvent| matches!(event.action, Action::Sever { .. } | Action::Cut { .. });

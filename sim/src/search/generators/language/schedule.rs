@@ -144,7 +144,12 @@ impl<'a> Schedule<'a> {
 
     /// A new client issues a command, and asks `node` first.
     pub(crate) fn ask(&mut self, command: String, node: Target) {
-        self.invoke(self.operations + 1, command, node, None);
+        self.ask_as(self.next_client(), command, node);
+    }
+
+    /// The same by any client, after its earlier operations.
+    pub(crate) fn ask_as(&mut self, client: u32, command: String, node: Target) {
+        self.invoke(client, command, node, None);
     }
 
     pub(crate) fn wait(&mut self, span: Span) {

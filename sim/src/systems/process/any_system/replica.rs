@@ -85,7 +85,7 @@ impl Replica for AnyReplica {
         let connection: &Rc<RefCell<Connection>> =
             boot.context.downcast_ref().expect("the run of a process has a connection");
         let mut node = Self {
-            hello: Arc::clone(&connection.borrow().hello),
+            hello: connection.borrow_mut().choose_program(boot.config.id, boot.version),
             connection: Rc::clone(connection),
             id: boot.config.id,
             annotator: Annotator::default(),

@@ -4,6 +4,7 @@ use super::{CheckResult, Results};
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
+use crate::base::version::Version;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::scenarios::Scenario;
@@ -132,7 +133,7 @@ impl ShortRun {
     fn new(system: &ProcessSystem, scenario: &Scenario) -> Self {
         let mut settings = Settings::of(&system.description);
         settings.options.record = true;
-        let connection = system.connect(scenario, Placement::OneProcess).with_transcript();
+        let connection = system.connect(scenario, Placement::OneProcess).with_transcript(Version::New);
         let (report, recording, transcript) =
             system.run(connection, scenario, &mut Randomness::seeded(0), settings);
         let found = report.violation.as_ref();

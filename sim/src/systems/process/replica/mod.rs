@@ -73,7 +73,7 @@ impl Replica for ProcessReplica {
         }
         let service = KvService::start(boot, disk.snapshot());
         let connection = boot.context.downcast_ref().expect("the run of a process has a connection");
-        let mut node = RemoteNode::new(connection, boot.config.id, now, disk);
+        let mut node = RemoteNode::new(connection, boot, now, disk);
         let hash = node.disk.snapshot().map(|snapshot| xxh3_64(&snapshot.data));
         node.connection.borrow_mut().snapshot_hashes.extend(hash);
         node.annotator.prepare(&node.hello, effects);

@@ -1,0 +1,79 @@
+//! Checks the fields that say as which version each node begins, and when.
+
+use super::Validator;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
+use std::collections::BTreeSet;
+
+impl Validator<'_> {
+    pub(super) fn old_nodes(&mut self) {
+        let (root, scenario, mut seen) = (Path::ROOT.key("old_nodes"), self.scenario, BTreeSet::new());
+        for (position, target) in scenario.old_nodes.iter().enumerate() {
+            let path = root.index(position);
+            match *target {
+                Target::Node(number) => {
+                    self.node(&path, number);
+                    self.once(&path, &mut seen, number);
+                }
+                Target::All => {}
+                _ => {
+                    let help = "name nodes by number, or write `\"all\"`";
+                    self.report("E0205", &path, "no node has this role before the run begins", help);
+                }
+            }
+        }
+        let upgrade = scenario.timeline.iter().position(|event| matches!(event.action, Action::Upgrade(_)));
+        // A system with one version does not support the action, which is reported as such.
+        if let Some(position) = upgrade
+            && self.system.declaration.design.upgrades
+            && !scenario.has_old_version()
+        {
+            let (timeline, help) =
+                (Path::ROOT.key("timeline"), "add `\"old_nodes\": \"all\"` to the scenario");
+            self.report("E0216", &timeline.index(position).key("do"), "no node has the old version", help);
+        }
+    }
+
+    pub(super) fn late_nodes(&mut self) {
+        let (root, scenario, mut seen) = (Path::ROOT.key("late_nodes"), self.scenario, BTreeSet::new());
+        for (position, number) in scenario.late_nodes.iter().enumerate() {
+            self.node(&root.index(position), *number);
+            self.once(&root.index(position), &mut seen, *number);
+        }
+        if !seen.is_empty() && scenario.cluster.servers() <= seen.len() as u64 {
+            self.report(
+                "E0216",
+                &root,
+                "no node would run at the beginning",
+                "leave a node out of this list",
+            );
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::scenarios::SystemDescription;
+
+    #[test]
+    fn each_mistake_about_versions_has_its_place_and_its_help() {
+        let action = |name| format!(r#""timeline": [{{"at": "1s", "do": {{"{name}": 1}}}}]"#);
+        for (upgrades, fields, parts) in [
+            (false, r#""old_nodes": "all""#, ["it has only one version", "`Design::upgrades`"]),
+            (false, &action("upgrade"), ["it has only one version", "E0220"]),
+            (true, &action("upgrade"), ["no node has the old version", r#""old_nodes": "all""#]),
+            (true, &action("downgrade"), ["going back to the old version", "`downgrades`"]),
+            (true, r#""old_nodes": "leader""#, ["no node has this role", "E0205"]),
+            (true, r#""old_nodes": [1, 4]"#, ["there is no node 4", "E0201"]),
+            (false, r#""late_nodes": [1, 2, 3]"#, ["no node would run", "E0216"]),
+            (false, r#""late_nodes": [2, 2]"#, ["listed twice", "E0213"]),
+        ] {
+            let mut system = SystemDescription::default();
+            system.declaration.design.upgrades = upgrades;
+            let text = format!(r#"{{"name": "x", "claim": "It holds.", {fields}}}"#);
+            let error = system.parse_scenario("x.json", &text).unwrap_err().to_string();
+            assert!(parts.iter().all(|part| error.contains(part)), "{error}");
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! Runs with two versions of a system. The old one works for a while, then nodes become the new one, and the cluster goes on.
+//!
+//! Most failed upgrades need no rare timing, but data that the old version has written or sent (Zhang et al., SOSP 2021). So the
+//! runs vary what clients and operators do, and most have no other fault.
+
+mod rollout;
+#[cfg(test)]
+mod tests;
+
+use super::language::draw::Odds::OneIn;
+use super::language::draw::whole_micros;
+use super::language::schedule::millis;
+use super::language::script::Script;
+use super::language::settings::Setting::*;
+use super::language::timed_runs::Operations;
+use super::{handovers, leader_changes, reconfigurations, staged, storage_histories};
+use crate::base::capabilities::Feature;
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, Distribution, Fault, Nemesis};
+use crate::scenarios::scalar::Target;
+use rollout::Rollout;
+
+/// The faults of which a run may have one.
+const FAULTS: [Fault; 8] = [
+    Fault::Partition,
+    Fault::IsolateLeader,
+    Fault::IsolateAny,
+    Fault::Crash,
+    Fault::Kill,
+    Fault::Pause,
+    Fault::SlowDisk,
+    Fault::ResetConnections,
+];
+
+pub(super) fn write(script: &mut Script<'_>) {
+    let is_server = script.system.declaration.server.is_some();
+    if !is_server && script.draw.one_in(4) {
+        return script.other_plot_with_two_versions();
+    }
+    let unit = if is_server { script.servers_to_upgrade() } else { script.cluster_to_upgrade() };
+    let stop = Rollout::new(script, unit).write();
+    script.end_at(script.schedule.now);
+    if is_server {
+        script.serve_until_the_end();
+    } else {
+        script.clients_with_varied_data();
+    }
+    if let Some(workload) = &mut script.scenario.workload {
+        workload.stop = stop;
+    }
+    if script.draw.one_in(4) {
+        let fault = script.draw.any_of(&FAULTS);
+        let between = |min, max| Distribution::Uniform { min: Span(min * unit.0), max: Span(max * unit.0) };
+        script.add_nemesis(Nemesis { fault, every: between(2, 6), duration: between(0, 2) });
+    }
+}
+
+impl Script<'_> {
+    /// Returns the unit of time, which is about that of an election.
+    fn servers_to_upgrade(&mut self) -> Span {
+        self.server_cluster();
+        let system = &self.system.declaration;
+        let five = if system.design.cluster_sizes.contains(&5) { 5 } else { 1 };
+        let others = [(5, five), (1, 1)].into_iter().filter(|(size, _)| system.supports_voters(*size));
+        let sizes = Vec::from_iter(others.chain([(system.voters_near(3), 14)]));
+        self.scenario.cluster.nodes = self.draw.of(&sizes);
+        self.voters = Vec::from_iter(1..=self.scenario.cluster.nodes);
+        self.units(1)
+    }
+
+    /// The same for any other system. Its limits are so small that a short run has snapshots of several chunks.
+    fn cluster_to_upgrade(&mut self) -> Span {
+        self.choose(&[
+            Nodes(&[(3, 6), (5, 1)]),
+            Learner(OneIn(6)),
+            Spares(&[(0, 2), (1, 2), (2, 1)]),
+            TimeoutMillis(100),
+            HeartbeatsPerTimeout(&[(2, 1), (3, 1)]),
+            PreVote(OneIn(2)),
+            CheckQuorum(OneIn(2)),
+            Leases(OneIn(3)),
+            BatchEntries(&[(1, 1), (64, 3)]),
+            SnapshotInterval(&[(1_000, 2), (3, 1), (10, 2)]),
+            TrailingEntries(&[(0, 3), (3, 1)]),
+            ChunkBytes(&[(65_536, 3), (200, 1)]),
+        ]);
+        self.prompt_network();
+        self.small_disks();
+        self.scenario.cluster.election_timeout_max
+    }
+
+    /// With few operations on many keys, old data stays until a new node reads it. With many, each kind of message crosses
+    /// between the versions.
+    fn clients_with_varied_data(&mut self) {
+        self.few_clients(Operations::Many);
+        let (operations, keys) = (self.draw.any_of(&[25, 60, 150]), self.draw.any_of(&[1, 2, 4, 12]));
+        let duration = self.scenario.duration;
+        let workload = self.workload();
+        let max = whole_micros(Span(2 * duration.0 * u64::from(workload.clients) / operations));
+        (workload.think_time, workload.keys) = (Distribution::Uniform { min: Span::ZERO, max }, keys);
+    }
+
+    /// The moves of another generator, during which all nodes but one may be upgraded. They reach the rare paths of a protocol.
+    fn other_plot_with_two_versions(&mut self) {
+        let changes_members = u32::from(self.system.has(Feature::MembershipChanges));
+        let write: fn(&mut Script<'_>) = self.draw.of(&[
+            (staged::write as fn(&mut Script<'_>), 2),
+            (leader_changes::write, 2),
+            (storage_histories::write, 2),
+            (handovers::write, 1),
+            (reconfigurations::write, changes_members),
+        ]);
+        write(self);
+        let (end, spared) = (self.schedule.now, self.any_node());
+        for node in (1..=self.scenario.cluster.nodes).filter(|_| self.system.declaration.design.upgrades) {
+            let is_upgraded = node != spared && !self.draw.one_in(3);
+            if !is_upgraded || self.system.supports(FaultKind::Upgrade) {
+                self.scenario.old_nodes.push(Target::Node(node));
+            }
+            if is_upgraded {
+                // A restart at the very beginning leaves the moves as they were meant.
+                let latest = self.draw.any_of(&[0, millis(end).saturating_sub(1)]);
+                self.at_any(0, latest).schedule.act(Action::Upgrade(vec![Target::Node(node)]));
+            }
+        }
+        self.schedule.now = end;
+    }
+}

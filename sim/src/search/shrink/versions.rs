@@ -1,0 +1,50 @@
+//! Removes the old version, as far as a failure does not need it.
+
+use super::search::Search;
+use crate::base::fault::FaultKind;
+use crate::base::version::Version;
+use crate::scenarios::model::{Action, Scenario, TimelineEvent};
+use crate::scenarios::scalar::Target;
+
+/// Tries the new version alone, and else lets as many nodes as possible begin as the new one, and on time.
+pub(super) fn drop_versions(search: &mut Search<'_>) {
+    if search.best.has_old_version() {
+        let stop = search.system().declaration.gentlest_stop();
+        search.take(1, &|scenario, _| Some(with_plain_restarts(scenario, stop)));
+        search.minimize(&|scenario| old_nodes(scenario).len(), &|scenario, range| {
+            let mut old = old_nodes(scenario);
+            let new = Vec::from_iter(old.drain(range));
+            let mut fewer = Scenario { old_nodes: old, ..scenario.clone() };
+            fewer.timeline.retain_mut(|event| {
+                let Action::Upgrade(nodes) = &mut event.action else { return true };
+                nodes.retain(|node| !new.contains(node));
+                !nodes.is_empty()
+            });
+            Some(fewer)
+        });
+    }
+    if !search.best.late_nodes.is_empty() {
+        search.take(1, &|scenario, _| Some(Scenario { late_nodes: Vec::new(), ..scenario.clone() }));
+    }
+}
+
+fn old_nodes(scenario: &Scenario) -> Vec<Target> {
+    let is_old = |node: &u64| scenario.first_version_of(*node) == Version::Old;
+    (1..=scenario.cluster.servers()).filter(is_old).map(Target::Node).collect()
+}
+
+/// A scenario for the new version alone, in which each change of version is a `stop` of this kind and a restart.
+fn with_plain_restarts(scenario: &Scenario, stop: Option<FaultKind>) -> Scenario {
+    let plain = |event: &TimelineEvent| {
+        let Some((nodes, _)) = event.action.change_of_version() else { return vec![event.clone()] };
+        let mut actions = match stop {
+            Some(FaultKind::Stop) => nodes.iter().copied().map(Action::Stop).collect(),
+            Some(FaultKind::Kill) => vec![Action::Kill(nodes.to_vec())],
+            _ => vec![Action::Crash(nodes.to_vec())],
+        };
+        actions.push(Action::Restart(nodes.to_vec()));
+        actions.into_iter().map(|action| TimelineEvent { at: event.at, action }).collect()
+    };
+    let timeline = scenario.timeline.iter().flat_map(plain).collect();
+    Scenario { old_nodes: Vec::new(), timeline, ..scenario.clone() }
+}

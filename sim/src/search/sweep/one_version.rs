@@ -1,0 +1,66 @@
+//! Finds out whether a failure of a run with two versions also shows with one of them alone.
+
+use crate::base::catch_panic::catch_panic;
+use crate::base::declaration::Declaration;
+use crate::base::version::Version;
+use crate::engine::report::{RunReport, property_name};
+use crate::engine::run::Simulator;
+use crate::engine::trace::Recording;
+use crate::scenarios::Scenario;
+
+/// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless both versions have
+/// run.
+pub(crate) fn compare_with_one_version(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &mut Recording,
+) {
+    let has_run = |version| recording.starts.iter().any(|start| start.version == version);
+    if has_run(Version::Old) && (report.violation.is_some() || report.missed.is_some()) {
+        // Until its first upgrade, the run is that of the old version alone.
+        let versions =
+            if has_run(Version::New) { &[Version::Old, Version::New][..] } else { &[Version::New] };
+        let result = |version: &Version| {
+            let result = result_of(simulator, &scenario.with_only(*version), report);
+            format!("With {version} alone and the same restarts, {result}.")
+        };
+        recording.with_one_version = versions.iter().map(result).collect();
+    }
+}
+
+/// A version that behaves a little differently makes another run of the same seed. So further seeds are tried where that is cheap.
+fn seeds_to_try(system: &Declaration) -> u64 {
+    match system.server {
+        Some(_) => 1,
+        None if system.has_cheap_steps() => 20,
+        None => 5,
+    }
+}
+
+fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> String {
+    let (count, mut other) = (seeds_to_try(&simulator.system().declaration), None);
+    for seed in (0..count).map(|offset| failed.seed.wrapping_add(offset)) {
+        let report = match catch_panic(|| simulator.simulate(scenario, seed)) {
+            Ok(report) => report,
+            Err(panic) => return format!("seed {seed} panics: {panic}"),
+        };
+        let what = match (&report.violation, &report.missed, report.cutoff) {
+            (Some(found), ..) if failed.violated() == Some(found.property) => {
+                return format!("seed {seed} also violates {}", property_name(found.property));
+            }
+            (None, Some(_), _) if failed.violation.is_none() => {
+                return format!("seed {seed} also misses an expectation");
+            }
+            (Some(found), ..) => format!("violates {} instead", property_name(found.property)),
+            (None, _, Some(cutoff)) => format!("is undecided: {}", report.reached.why_undecided(cutoff)),
+            // The expectation that it misses may be that of the violation.
+            (None, _, None) => continue,
+        };
+        other.get_or_insert(format!("seed {seed} {what}"));
+    }
+    other.unwrap_or_else(|| match count {
+        1 => "this seed does not fail, which is only one run".to_owned(),
+        _ => format!("this seed and {} others do not fail", count - 1),
+    })
+}
