@@ -23,6 +23,7 @@ type System struct {
 	BlockingSync      bool       `json:"blocking_sync,omitempty"`
 	Timeouts          Timeouts   `json:"timeouts,omitzero"`
 	ClusterSizes      []int      `json:"cluster_sizes,omitempty"`
+	Downgrades        bool       `json:"downgrades,omitempty"`
 	NoBatches         bool       `json:"-"` // A process serves only one run at a time, which is slower.
 
 	// For a Raft.

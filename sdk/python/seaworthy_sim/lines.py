@@ -38,6 +38,7 @@ class Hello(TypedDict, total=False):
     learners_campaign: bool
     answers_every_request: bool
     recovers_answer_rate: bool
+    downgrades: bool
     initial_logs: bool
 
     # For other systems.

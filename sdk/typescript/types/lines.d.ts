@@ -31,6 +31,7 @@ export interface Hello {
   learners_campaign?: boolean;
   answers_every_request?: boolean;
   recovers_answer_rate?: boolean;
+  downgrades?: boolean;
   initial_logs?: boolean;
 
   // For other systems.

@@ -41,6 +41,7 @@ pub(super) struct Shared {
     pub(super) node: Node,
     pub(super) nodes: Vec<Node>,
     pub(super) bugs: Vec<String>,
+    pub(super) is_old_version: bool,
     pub(super) handles_signal: AtomicBool,
     pub(super) signal: SetOnce<()>,
     pub(super) statements: Mutex<Statements>,
@@ -72,6 +73,11 @@ impl Host {
     /// Whether the scenario injects this one of [`Server::BUGS`](super::Server::BUGS).
     pub fn has_bug(&self, name: &str) -> bool {
         self.0.bugs.iter().any(|bug| bug == name)
+    }
+
+    /// Whether this host runs the old version of a server whose [design](super::Server::design) has `upgrades`.
+    pub fn is_old_version(&self) -> bool {
+        self.0.is_old_version
     }
 
     /// Counts that something has happened.

@@ -92,6 +92,7 @@ impl<S: Server> Replica for Process<S> {
             node: Node(start.id),
             nodes: nodes.into_iter().map(Node).collect(),
             bugs: boot.injected.to_vec(),
+            is_old_version: boot.is_old_version(),
             handles_signal: false.into(),
             signal: Default::default(),
             statements: Default::default(),

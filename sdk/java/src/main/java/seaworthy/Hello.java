@@ -184,6 +184,11 @@ public final class Hello {
         return set("recovers_answer_rate", true);
     }
 
+    /** A node may go back to the old version after an upgrade. */
+    public Hello downgrades() {
+        return set("downgrades", true);
+    }
+
     /** For a Raft. With false, every run begins with empty disks. */
     public Hello initialLogs(boolean value) {
         return set("initial_logs", value);
