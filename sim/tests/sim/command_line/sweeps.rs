@@ -32,6 +32,27 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     assert!(directory.path(artifact).join("result.json").is_file());
 }
 
+#[test]
+fn bundled_scenarios_that_pass_share_a_row_and_no_name_is_broken() {
+    let directory = TestDirectory::new();
+    let rows = |options: &str, code| {
+        let command = format!("sweep calm.json transfers elections --seeds 1 --max-failures 100{options}");
+        let stdout = directory.run(&command).expect(code, "").stdout;
+        let table = stdout.lines().skip_while(|line| !line.starts_with("scenario ")).skip(1);
+        let table = Vec::from_iter(table.take_while(|line| !line.is_empty()));
+        assert!(table.iter().all(|line| line.len() <= 80), "{stdout}");
+        let names = table.iter().filter_map(|line| line.split("  ").next().filter(|name| !name.is_empty()));
+        Vec::from_iter(names.map(str::to_owned))
+    };
+    let listed = directory.run("list transfers elections --quiet").stdout;
+    let bundled = Vec::from_iter(listed.lines().map(|name| name.split_once('/').unwrap().1));
+    assert_eq!(rows("", 0), [&format!("{} bundled (see --all-rows)", bundled.len()), "calm", "all"]);
+    assert_eq!(rows(" --all-rows", 0), [&["calm"], &bundled[..], &["all"]].concat());
+    let with_failures = rows(" --inject transfer_never_expires", 1);
+    assert!(with_failures.iter().any(|name| name == "transfer-to-an-unreachable-node"), "{with_failures:?}");
+    assert!(!with_failures.iter().any(|name| name == "first-election"), "{with_failures:?}");
+}
+
 /// Each seed is run by exactly one shard, and the output has the name of the shard.
 #[test]
 fn all_shards_together_run_the_whole_sweep() {

@@ -299,6 +299,9 @@ pub(crate) struct SweepArguments {
     /// Show what the runs covered: messages by role, changes of role, terms, logs and faults
     #[arg(long, conflicts_with = "verify_determinism")]
     pub(crate) coverage: bool,
+    /// Give each bundled scenario a row of the table, also if it has passed
+    #[arg(long)]
+    pub(crate) all_rows: bool,
     /// Stop after this number of failures
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     #[arg(default_value_if("test_defaults", "true", "1"))]
@@ -318,6 +321,9 @@ pub(crate) struct MergeArguments {
     /// Results in JSON, folders of them, or "-" for standard input
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<String>,
+    /// Give each bundled scenario a row of the table, also if it has passed
+    #[arg(long)]
+    pub(crate) all_rows: bool,
     /// Output format
     #[arg(long, default_value = "human")]
     pub(crate) format: Format,

@@ -50,7 +50,7 @@ pub(crate) fn merge(
         let (shard, file) = (result.shard, printable(file, LINE_MAX));
         stderr_line!("{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again");
     }
-    let reporter = arguments.format.reporter();
+    let reporter = arguments.format.reporter_of_sweep(arguments.all_rows);
     reporter.merged_failures(output, plan, &summary)?;
     reporter.sweep(output, &summary)?;
     output.flush()?;

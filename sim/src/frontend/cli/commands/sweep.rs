@@ -38,7 +38,7 @@ pub(crate) fn sweep(
     further: FurtherProcesses,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let reporter = arguments.outcome.format.reporter();
+    let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
     let requested = requested(simulator, arguments)?;
     let batch = |(source, seeds): &(Source, _)| Batch::new(source.clone(), seeds, arguments.shard);
     let batches: Vec<Batch> = requested.iter().map(batch).collect();

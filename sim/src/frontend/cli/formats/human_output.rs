@@ -9,9 +9,7 @@ use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, Style, UN
 use crate::output::artifact::Difference;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::claim::describe_for;
-use crate::search::sweep::{Summary, Tally};
-use comfy_table::presets::NOTHING;
-use comfy_table::{CellAlignment, ContentArrangement, Table};
+use crate::search::sweep::Summary;
 use std::io;
 use std::time::Duration;
 
@@ -129,77 +127,6 @@ pub(crate) fn difference(output: &mut Output, difference: &Difference) -> io::Re
     output.line(difference)
 }
 
-/// Position of the column `failed`.
-const FAILED: usize = 2;
-
-/// Position of the column `elections`, without `undecided`.
-const ELECTIONS: usize = 5;
-
-/// The table of a sweep. The column `undecided` is only there if there are such runs, and `elections` only for a Raft.
-pub(crate) fn table(summary: &Summary) -> String {
-    let mut table = Table::new();
-    table.load_style(NOTHING).set_content_arrangement(ContentArrangement::Dynamic);
-    // Terminals of containers and serial lines report 0 columns, which counts as no size.
-    table.set_width(terminal_size::terminal_size_of(std::io::stdout()).map_or(80, |(width, _)| width.0));
-    let undecided = summary.tally.cutoffs > 0;
-    let mut header = vec!["scenario", "runs", "failed", "steps", "time", "elections", "faults"];
-    if !is_raft() {
-        header.remove(ELECTIONS);
-    }
-    if undecided {
-        header.insert(FAILED + 1, "undecided");
-    }
-    table.set_header(header);
-    for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
-        table.add_row(table_row(&figures.scenario, &figures.tally, undecided));
-    }
-    if summary.scenarios.len() > 1 {
-        table.add_row(table_row("all", &summary.tally, undecided));
-    }
-    for (position, column) in table.column_iter_mut().enumerate() {
-        if position == 0 {
-            column.set_padding((0, 1));
-        } else {
-            column.set_padding((1, 0)).set_cell_alignment(CellAlignment::Right);
-        }
-    }
-    table.trim_fmt()
-}
-
-fn table_row(name: &str, tally: &Tally, undecided: bool) -> Vec<String> {
-    let mut row = vec![
-        wrapped(name),
-        grouped(tally.runs),
-        grouped(tally.failed()),
-        short_number(tally.steps),
-        short_duration(tally.virtual_time),
-        short_number(tally.elections),
-        short_number(tally.faults_fired()),
-    ];
-    if !is_raft() {
-        row.remove(ELECTIONS);
-    }
-    if undecided {
-        row.insert(FAILED + 1, grouped(tally.cutoffs));
-    }
-    row
-}
-
-/// A long name, broken into lines after a dash.
-fn wrapped(name: &str) -> String {
-    const WIDTH: usize = 35;
-    let (mut lines, mut width) = (String::new(), 0);
-    for word in name.split_inclusive('-') {
-        if width > 0 && width + word.len() > WIDTH {
-            lines.push('\n');
-            width = 0;
-        }
-        width += word.len();
-        lines.push_str(word);
-    }
-    lines
-}
-
 /// The last lines of a sweep: what it has skipped and its speed, and the verdict.
 pub(crate) fn sweep_verdict(summary: &Summary) -> [String; 2] {
     let speed = &summary.speed;
@@ -265,7 +192,7 @@ pub(crate) fn counted(number: u64, noun: &str) -> String {
 }
 
 /// At most four digits: `999`, `9,999`, `12.3k`, `4.56M`.
-fn short_number(number: u64) -> String {
+pub(super) fn short_number(number: u64) -> String {
     const UNITS: [(u64, &str); 4] =
         [(1_000_000_000_000, "T"), (1_000_000_000, "G"), (1_000_000, "M"), (1_000, "k")];
     let Some((unit, name)) = UNITS.into_iter().find(|(unit, _)| number >= *unit) else {
@@ -304,6 +231,7 @@ pub(crate) mod tests {
     use crate::base::property::Property;
     use crate::base::time::Time;
     use crate::engine::report::{Cutoff, FoundViolation, MessageCounts, OperationCounts, Verdict};
+    use crate::frontend::cli::formats::sweep_table::table;
     use crate::frontend::cli::terminal::output::tests::printed;
     use crate::search::sweep::{Batch, Outcome, Source};
     use std::collections::{BTreeMap, BTreeSet};
@@ -375,14 +303,14 @@ pub(crate) mod tests {
             summary.count(usize::from(seed > 300), seed, &Outcome::Finished(report));
         }
         summary.set_wall_time(Duration::from_secs(50));
-        let lines = format!("{}\n\n{}", table(&summary), sweep_verdict(&summary).join("\n"));
+        let lines = format!("{}\n\n{}", table(&summary, false), sweep_verdict(&summary).join("\n"));
         let text = printed(|output| output.line(lines));
         insta::assert_snapshot!(text, @r#"
-            scenario                               runs failed steps   time elections faults
-            calm                                    301      1 37.1M  1h 2m     9,331  1.85M
-            a-follower-with-an-empty-log-never-  12,044      0 1.48G 1d 17h      373k  74.3M
-            wins-an-election
-            all                                  12,345      1 1.52G 1d 18h      382k  76.1M
+            scenario    runs failed steps   time elections faults
+            calm         301      1 37.1M  1h 2m     9,331  1.85M
+            a-follower-with-an-empty-log-never-wins-an-election
+                      12,044      0 1.48G 1d 17h      373k  74.3M
+            all       12,345      1 1.52G 1d 18h      382k  76.1M
 
             simulated 1d 18h in 50.0s: 3,086 times real time, 30.4M steps/s
             1 FAILED: 12,345 runs, 12,344 ok, 1,000 distinct
@@ -415,7 +343,7 @@ pub(crate) mod tests {
         interrupted.interrupted = true;
         interrupted.count(0, 0, &Outcome::Finished(report(Verdict::Ok)));
         assert_eq!(verdict(&interrupted), "INTERRUPTED: 1 run, 1 ok, 1 distinct; 1,999 runs not started\n");
-        insta::assert_snapshot!(table(&summary), @r#"
+        insta::assert_snapshot!(table(&summary, false), @r#"
             scenario  runs failed undecided steps  time elections faults
             x            1      0         1  123k 12.5s        31  6,170
         "#);

@@ -5,6 +5,7 @@ pub(super) mod marks_output;
 pub(super) mod not_judged_output;
 mod rows;
 pub(super) mod sweep_coverage;
+pub(super) mod sweep_table;
 pub(super) mod failure;
 #[cfg(feature = "cli")]
 pub(super) mod check_output;

@@ -7,7 +7,9 @@ use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
-use crate::frontend::cli::formats::{human_output, marks_output, not_judged_output, sweep_coverage};
+use crate::frontend::cli::formats::{
+    human_output, marks_output, not_judged_output, sweep_coverage, sweep_table,
+};
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
@@ -15,7 +17,10 @@ use std::io;
 /// The most runs of one cause that are listed after the smallest.
 const OTHERS_MAX: usize = 3;
 
-pub(super) struct Human;
+pub(super) struct Human {
+    /// Whether the table of a sweep has a row for each bundled scenario.
+    pub(super) all_rows: bool,
+}
 
 impl Reporter for Human {
     fn trace_printer(&self) -> Option<TracePrinter> {
@@ -83,7 +88,7 @@ impl Reporter for Human {
     /// Prints the table, the warnings, and the verdict last.
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
         if !is_quiet() {
-            output.line(human_output::table(summary))?;
+            output.line(sweep_table::table(summary, self.all_rows))?;
             output.line("")?;
         }
         if let Some(covered) = &summary.coverage {
