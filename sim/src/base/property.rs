@@ -8,16 +8,18 @@ mod names;
 pub(crate) mod rule;
 mod violation;
 pub(crate) mod reported;
+pub(crate) mod broken_rules;
 
 pub(crate) use rule::PropertyRule;
 pub use table::Property;
 pub(crate) use table::{Definition, Need, TABLE};
 pub(crate) use violation::Violation;
 
+use broken_rules::BrokenRules;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// The name of a custom property. Each name is stored once for the whole process, so that a [`Property`] is `Copy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
@@ -91,6 +93,8 @@ pub(crate) struct Unchecked {
     pub(crate) rules: Vec<&'static PropertyRule>,
     /// Whether all rules are off whose violation is no harm.
     pub(crate) harms_only: bool,
+    /// Where the violations are noted that only `harms_only` excuses. All checkers run then.
+    pub(crate) broken_rules: Option<Arc<BrokenRules>>,
 }
 
 impl Unchecked {
@@ -101,13 +105,13 @@ impl Unchecked {
         };
         (self.by_system.contains(&property)
             || self.by_user.contains(&property)
-            || self.harms_only && has_no_harm())
+            || self.harms_only && self.broken_rules.is_none() && has_no_harm())
             && property.can_be_switched_off()
     }
 
     /// Whether a rule is switched off by its own name, or because it is no harm.
     pub(crate) fn names(&self, rule: &PropertyRule) -> bool {
-        self.rules.contains(&rule) || self.harms_only && rule.risk.is_some() && !rule.is_essential
+        self.rules.contains(&rule) || self.harms_only && rule.can_be_followed()
     }
 
     /// Whether a rule is switched off, alone or with its property.
@@ -142,6 +146,20 @@ impl Unchecked {
             Some(rule) => rule.leaves.is_none() && self.excuses(rule),
             None => self.contains(violation.property),
         };
-        if is_dropped { Ok(()) } else { Err(violation) }
+        if !is_dropped {
+            return Err(violation);
+        }
+        self.note_excused(&violation);
+        Ok(())
+    }
+
+    /// A run goes on after this violation.
+    pub(crate) fn note_excused(&self, violation: &Violation) {
+        if let Some((notes, rule)) = self.broken_rules.as_ref().zip(violation.rule)
+            && !self.rules.contains(&rule)
+            && !self.contains(rule.property)
+        {
+            notes.note(rule, violation.node);
+        }
     }
 }

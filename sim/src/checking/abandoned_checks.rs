@@ -20,6 +20,7 @@ impl Checkers {
         let Some((rule, Some(evidence))) = excused.map(|rule| (rule, rule.leaves)) else {
             return Err(violation);
         };
+        self.observed.unchecked.note_excused(&violation);
         self.abandoned_after.get_or_insert(rule);
         self.visibility = Visibility::Clients;
         let remaining = self.without_raft_state.get_or_insert_with(|| {

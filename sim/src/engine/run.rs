@@ -2,7 +2,7 @@
 
 use crate::base::declaration::Declaration;
 #[cfg(feature = "system-cli")]
-use crate::base::property::Property;
+use crate::base::property::{Property, broken_rules::BrokenRules};
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::journal::{self, NotedRun};
@@ -115,6 +115,14 @@ impl Simulator {
     pub(crate) fn harms_only(mut self) -> Self {
         self.system.declaration.unchecked.harms_only = true;
         self
+    }
+
+    /// The same for one run, with the notes of the rules that it breaks.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn noting_broken_rules(&self) -> (Self, Arc<BrokenRules>) {
+        let (mut simulator, notes) = (self.clone().harms_only(), Arc::<BrokenRules>::default());
+        simulator.system.declaration.unchecked.broken_rules = Some(Arc::clone(&notes));
+        (simulator, notes)
     }
 
     fn settings(&self, options: Options) -> Settings<'_> {

@@ -240,4 +240,4 @@ impl JsonSchema for Target {
 }
 
 /// The longest run, and the longest of all other durations.
-pub(super) const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);
+pub(crate) const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);

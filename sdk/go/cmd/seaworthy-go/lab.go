@@ -116,7 +116,7 @@ func withDefaultSweep(arguments []string) []string {
 		return slices.ContainsFunc(arguments, func(word string) bool { return slices.Contains(options, strings.Split(word, "=")[0]) })
 	}
 	// Reports put --system-timeout before the command.
-	if len(arguments) > 0 && !strings.HasPrefix(arguments[0], "-") || has("sweep", "run", "replay", "shrink", "keep", "process") {
+	if len(arguments) > 0 && !strings.HasPrefix(arguments[0], "-") || has("sweep", "run", "replay", "shrink", "harm", "keep", "process") {
 		return arguments
 	}
 	sweep := []string{"sweep"}

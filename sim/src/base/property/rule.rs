@@ -54,10 +54,17 @@ impl PropertyRule {
 
     /// The rule that a user wants to switch off. The error is a whole clause.
     pub(crate) fn to_switch_off(name: &str) -> Result<&'static Self, String> {
-        match RULES.iter().find(|rule| rule.name == name) {
-            Some(rule) if rule.is_essential => {
+        match Self::named(name)? {
+            rule if rule.is_essential => {
                 Err(format!("{name} cannot be switched off: a run cannot go on after its violation"))
             }
+            rule => Ok(rule),
+        }
+    }
+
+    /// The error is a whole clause.
+    pub(crate) fn named(name: &str) -> Result<&'static Self, String> {
+        match RULES.iter().find(|rule| rule.name == name) {
             Some(rule) => Ok(rule),
             None => Err(match nearest(name, RULES.iter().map(|rule| rule.name)) {
                 Some(near) => format!("there is no rule {name:?}; did you mean {near:?}?"),
@@ -69,6 +76,11 @@ impl PropertyRule {
     /// The rules of a property.
     pub(crate) fn all_of(property: Property) -> impl Iterator<Item = &'static Self> {
         RULES.iter().copied().filter(move |rule| rule.property == property)
+    }
+
+    /// Whether its violation is no harm, and a run can go on after it.
+    pub(crate) fn can_be_followed(&self) -> bool {
+        self.risk.is_some() && !self.is_essential
     }
 
     pub(crate) fn is_whole_property(&self) -> bool {

@@ -73,6 +73,8 @@ pub(crate) struct Judge<R: Replica> {
     grading: Grading,
     /// The time of the last disturbance, once a run goes on although its cluster has recovered.
     calm_since: Option<Time>,
+    /// Whether it looks after each event: for custom properties, or to give broken rules their time.
+    always_looks: bool,
 }
 
 impl<R: Replica> Judge<R> {
@@ -103,6 +105,8 @@ impl<R: Replica> Judge<R> {
             timeouts: vec![RepeatedTimeouts::default(); nodes],
             grading: Grading::new(scenario),
             calm_since: None,
+            always_looks: !specification.properties.is_empty()
+                || declaration.unchecked.broken_rules.is_some(),
         }
     }
 
@@ -151,11 +155,14 @@ impl<R: Replica> Judge<R> {
     /// Whether [`Judge::after_event`] has anything to do.
     #[inline(always)]
     pub(crate) fn must_look(&self) -> bool {
-        self.grading.due_at == Time::ZERO || self.custom.is_some()
+        self.grading.due_at == Time::ZERO || self.always_looks
     }
 
     /// Looks at what an event has changed. `has_stepped` says whether the event counts as a step.
     pub(crate) fn after_event(&mut self, run: &Situation<'_, R>, has_stepped: bool) -> Result<(), Stop> {
+        if let Some(broken_rules) = &run.declaration.unchecked.broken_rules {
+            broken_rules.end_event(run.now);
+        }
         if has_stepped {
             self.check_custom_properties(run)?;
         }

@@ -157,6 +157,11 @@ impl FoundViolation {
         }
     }
 
+    /// Whether it is a broken rule after which a run can go on, so that the command `harm` takes it.
+    pub(crate) fn can_be_followed(&self) -> bool {
+        self.broken_rule().is_some_and(PropertyRule::can_be_followed)
+    }
+
     /// The file and the line of a panic, if its text has them.
     pub(crate) fn place(&self) -> Option<String> {
         (self.property == Property::NoPanic).then(|| place_of_panic(&self.detail))?

@@ -1,13 +1,14 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
-use crate::base::safe_text::path_argument;
-use crate::engine::report::{Verdict, headline, run_identity};
+use crate::base::property::Unchecked;
+use crate::base::safe_text::{path_argument, shell_quoted};
+use crate::engine::report::{FoundViolation, Verdict, headline, run_identity};
 use crate::engine::run::Simulator;
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::explanation::explain;
 use crate::output::viewer;
-use crate::scenarios::Scenario;
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::shrink;
 use crate::search::sweep::{ExaminedRun, Outcome, Source, compare_with_one_version, explanation};
 use std::fs;
@@ -48,12 +49,24 @@ pub(super) fn failure_message(
             .and_then(|folder| save_shrunk(simulator, (&source.scenario(seed), seed), recording, folder));
         let whole = || Some(explanation(Some(source), run.explained()?, recording));
         lines.extend(shrunk.or_else(whole).unwrap_or_default());
+        let breaks_rule = report.violation.as_ref().is_some_and(FoundViolation::can_be_followed);
+        lines.extend(violated.filter(|_| breaks_rule).map(|folder| harm_line(simulator.system(), folder)));
     }
     lines.extend(run.advice());
     if let (Some(program), Some(folder)) = (simulator.system().program, folder) {
         lines.push(format!("Replay:  {program} replay {}", path_argument(folder)));
     }
     lines.join("\n")
+}
+
+/// The command that follows a broken rule to its harm, with the checks of this test.
+fn harm_line(system: &SystemDescription, folder: &Path) -> String {
+    let Unchecked { by_user, rules, .. } = &system.declaration.unchecked;
+    let names = by_user.iter().map(|property| property.name()).chain(rules.iter().map(|rule| rule.name));
+    let without = String::from_iter(names.map(|name| format!(" --without {}", shell_quoted(name))));
+    let (program, remark) =
+        system.program.map_or(("cargo run --", "  # needs System::main"), |program| (program, ""));
+    format!("Harm:    {program}{without} harm {}{remark}", path_argument(folder))
 }
 
 /// Shrinks a failure, and saves it as a regression test and as a page. Returns its explanation; `None` if it cannot be

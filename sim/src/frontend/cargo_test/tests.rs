@@ -52,6 +52,27 @@ fn a_failure_names_the_property_the_seed_and_the_command() {
 }
 
 #[test]
+fn a_broken_rule_names_the_command_that_follows_it_with_the_checks_of_the_test() {
+    let harm_line = |program| {
+        let mut system = crate::scenarios::SystemDescription { program, ..Default::default() };
+        system.declaration.unchecked.by_user.push(Property::custom("no debt"));
+        system.declaration.unchecked.rules.push(crate::base::property::rule::VOTE_STAYS);
+        let simulator = Simulator::new(system, |_, _, _| {
+            let mut report = sample(5, Verdict::Violation);
+            report.violation.iter_mut().for_each(|found| found.detail += " [election_safety.one_leader]");
+            (report, Recording::default())
+        });
+        let out = tempfile::tempdir().unwrap();
+        let failure = check(&simulator, &[batch(5..6)], out.path()).unwrap_err();
+        let line = failure.lines().find(|line| line.starts_with("Harm:")).expect(&failure);
+        line.replace(&*out.path().canonicalize().unwrap().to_string_lossy(), "OUT")
+    };
+    let arguments = "--without 'no debt' --without monotonicity.vote harm OUT/00c0ffee00000005";
+    assert_eq!(harm_line(Some("seaworthy")), format!("Harm:    seaworthy {arguments}"));
+    assert_eq!(harm_line(None), format!("Harm:    cargo run -- {arguments}  # needs System::main"));
+}
+
+#[test]
 fn the_verdict_is_announced_before_the_run_is_saved_and_explained() {
     let (out, source, mut announced) = (tempfile::tempdir().unwrap(), batch(0..1).source, Vec::new());
     let saved = || fs::read_dir(out.path()).unwrap().count();

@@ -33,7 +33,9 @@ use crate::base::program::{program, test_command};
 use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 pub use crate::base::safe_text::shell_quoted;
-use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
+use crate::engine::report::{
+    Fingerprint, FoundViolation, RunRecord, RunReport, VERSION, headline, run_identity,
+};
 use crate::engine::trace::Recording;
 use crate::output::explanation::explain;
 use crate::scenarios::{Diagnostics, Scenario};
@@ -305,11 +307,18 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
     let artifact = path_argument(artifact);
     let fails = report.violation.is_some() || report.missed.is_some();
     let shrink = fails.then(|| ("Shrink:", format!("{program} shrink {artifact}")));
+    let breaks_rule = report.violation.as_ref().is_some_and(FoundViolation::can_be_followed);
+    let harm = breaks_rule.then(|| ("Harm:", format!("{program} harm {artifact}")));
     let others = [
         ("View:", format!("{program} replay {artifact} --html run.html")),
         ("Keep:", format!("{program} keep {artifact}")),
     ];
-    [("Replay:", format!("{program} replay {artifact}"))].into_iter().chain(shrink).chain(others).collect()
+    [("Replay:", format!("{program} replay {artifact}"))]
+        .into_iter()
+        .chain(shrink)
+        .chain(harm)
+        .chain(others)
+        .collect()
 }
 
 #[cfg(test)]

@@ -46,6 +46,19 @@ const COMMANDS: [(&str, usize); 14] = [
 
 /// One move, a few, or a whole plot, for a run of `scenario`. Its commands are those of the key-value store.
 pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
+    let mut script = script_at(seed, system, scenario, aim);
+    script.plot_or_moves(aim.node, scenario.disk.files);
+    let (timeline, rules, end) = script.schedule.finish();
+    Moves { timeline, rules, end }
+}
+
+/// A script without moves, in the middle of a run of `scenario`.
+pub(super) fn script_at<'a>(
+    seed: u64,
+    system: &'a SystemDescription,
+    scenario: &Scenario,
+    aim: Aim,
+) -> Script<'a> {
     let mut script = Script::new(seed, system);
     let nodes = scenario.cluster.nodes;
     let other = (aim.leader + script.draw.below(nodes.max(2) - 1)) % nodes + 1;
@@ -54,15 +67,7 @@ pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, 
     script.leader = aim.leader;
     script.victim = if aim.node == aim.leader { other } else { aim.node };
     script.voters = voters_at(scenario, aim.at);
-    if script.draw.one_in(4) {
-        script.plot();
-    } else {
-        for _ in 0..script.draw.of(&[(1, 4), (2, 2), (3, 1)]) {
-            script.single_move(aim.node, scenario.disk.files);
-        }
-    }
-    let (timeline, rules, end) = script.schedule.finish();
-    Moves { timeline, rules, end }
+    script
 }
 
 /// A cluster that elects a leader and takes a write, without any fault.
@@ -92,6 +97,17 @@ fn voters_at(Scenario { cluster, timeline, .. }: &Scenario, at: Span) -> Vec<u64
 }
 
 impl Script<'_> {
+    /// A plot, or a few moves that mostly aim at `node`.
+    pub(super) fn plot_or_moves(&mut self, node: u64, has_files: bool) {
+        if self.draw.one_in(4) {
+            self.plot();
+        } else {
+            for _ in 0..self.draw.of(&[(1, 4), (2, 2), (3, 1)]) {
+                self.single_move(node, has_files);
+            }
+        }
+    }
+
     fn plot(&mut self) {
         let next = self.bystander();
         match self.draw.below(7) {

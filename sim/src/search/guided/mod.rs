@@ -3,7 +3,13 @@
 
 mod facets;
 mod continuation;
+#[cfg(feature = "system-cli")]
+mod danger;
+#[cfg(feature = "system-cli")]
+mod splits;
 mod mutation;
+#[cfg(feature = "system-cli")]
+pub(crate) mod harm;
 
 #[cfg(test)]
 mod tests;

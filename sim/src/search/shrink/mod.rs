@@ -215,12 +215,25 @@ pub(crate) fn shrink(
     seed: u64,
     options: &Options<'_>,
 ) -> Result<ShrunkScenario, ShrinkError> {
+    shrink_with_premise(scenario, seed, options, &|_, _| true)
+}
+
+/// Says whether the failure of a scenario with a seed counts.
+pub(crate) type Premise<'a> = &'a (dyn Fn(&Scenario, u64) -> bool + Sync);
+
+/// As [`shrink`], but each candidate must also meet a `premise`, as the given run does.
+pub(crate) fn shrink_with_premise(
+    scenario: &Scenario,
+    seed: u64,
+    options: &Options<'_>,
+    premise: Premise<'_>,
+) -> Result<ShrunkScenario, ShrinkError> {
     options
         .simulator
         .system()
         .validate_scenario(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
-    let mut search = Search::begin(scenario, seed, options)?;
+    let mut search = Search::begin(scenario, seed, options, premise)?;
     if let Failure::Misses(_) = search.failure() {
         search.effort.set_optional(true);
         simplify_scenario::drop_features(&mut search);

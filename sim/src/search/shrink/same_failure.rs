@@ -1,16 +1,17 @@
 //! Decides whether a candidate fails for the same reason as the run that is shrunk.
 
-use super::Failure;
 use super::candidate_runs::{CandidateRuns, without_bug};
 use super::missed_expectation::{Control, misses_alike};
+use super::{Failure, Premise};
 use crate::base::time::Time;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::scenarios::model::Scenario;
 
-pub(super) struct SameFailure {
+pub(super) struct SameFailure<'a> {
     /// How candidates must fail.
     pub(super) failure: Failure,
+    premise: Premise<'a>,
     /// The [cause](RunReport::cause) of the violation.
     cause: Option<String>,
     /// For a missed expectation, the change under which candidates must meet it, if there is one.
@@ -21,10 +22,11 @@ pub(super) struct SameFailure {
     max_steps_without_bug: u64,
 }
 
-impl SameFailure {
+impl<'a> SameFailure<'a> {
     /// The failure of the run `first` of `scenario`, which has no other expectation. `run` makes further runs.
     pub(super) fn new(
         failure: Failure,
+        premise: Premise<'a>,
         scenario: &Scenario,
         first: &RunReport,
         run: &dyn Fn(&Scenario, u64) -> RunReport,
@@ -38,6 +40,7 @@ impl SameFailure {
             needed_bugs: scenario.injected.iter().filter(is_needed).cloned().collect(),
             max_steps_without_bug: 20 * first.steps + 200_000,
             failure,
+            premise,
         }
     }
 
@@ -62,7 +65,8 @@ impl SameFailure {
             self.shows_in(report)
                 && (self.cause.is_some() || misses_alike(best, candidate, report, self.control, &run))
         });
-        (fails && self.needs_its_bugs(runs, candidate, seeds)).then_some(latest)
+        let counts = || seeds.iter().all(|seed| (self.premise)(candidate, *seed));
+        (fails && counts() && self.needs_its_bugs(runs, candidate, seeds)).then_some(latest)
     }
 
     /// Whether a scenario that violates the property passes without its injected bugs, and without each needed one.

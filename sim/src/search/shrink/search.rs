@@ -9,7 +9,7 @@ use super::name_and_claim::labelled;
 use super::raft_settings::without_raft_settings;
 use super::same_failure::SameFailure;
 use super::trials::{Outcome, Trial, outcomes};
-use super::{Failure, Options, Progress, ShrinkError, ShrunkScenario, Size};
+use super::{Failure, Options, Premise, Progress, ShrinkError, ShrunkScenario, Size};
 use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
@@ -51,7 +51,7 @@ pub(super) struct Search<'a> {
     short_wait: Option<(u64, u64)>,
     /// The most time for a candidate. A longer run might only fail by waiting for a rare random event.
     longest: Span,
-    same: SameFailure,
+    same: SameFailure<'a>,
     known: KnownRuns,
     recent: Mutex<KnownRuns>,
     options: &'a Options<'a>,
@@ -67,6 +67,7 @@ impl<'a> Search<'a> {
         scenario: &Scenario,
         seed: u64,
         options: &'a Options<'a>,
+        premise: Premise<'a>,
     ) -> Result<Self, ShrinkError> {
         let (simulator, panics) = (options.simulator, |panic| ShrinkError::Panics { seed, panic });
         let run = |scenario: &Scenario, seed| {
@@ -78,8 +79,9 @@ impl<'a> Search<'a> {
         let nothing = || if has_ended_a_run() { ShrinkError::Stopped } else { ShrinkError::Holds { seed } };
         let failure = first.violated().map(Failure::Violates).or(missed).ok_or_else(nothing)?;
         let whole = failure.alone_in(scenario);
-        let same =
-            catch_panic(|| SameFailure::new(failure, &whole, &first, &|other, seed| run(other, seed).0));
+        let same = catch_panic(|| {
+            SameFailure::new(failure, premise, &whole, &first, &|other, seed| run(other, seed).0)
+        });
         let same = same.map_err(panics)?;
         // What follows the failure should not matter, but there must be a result even if it does.
         let scenarios = [ending(simulator, whole.clone(), Time::ZERO + first.virtual_time), whole];

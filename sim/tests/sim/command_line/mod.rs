@@ -6,6 +6,7 @@ mod output_formats;
 mod replays;
 mod sweeps;
 mod shrink_and_keep;
+mod harm;
 mod habits;
 mod paths;
 mod starters;

@@ -6,6 +6,7 @@ mod batches;
 mod declarations;
 mod facts_and_properties;
 mod conformance;
+mod harm;
 mod known_causes;
 mod opaque_messages_and_stacks;
 mod odd_text;

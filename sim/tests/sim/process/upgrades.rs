@@ -110,3 +110,19 @@ fn two_rafts_keep_their_own_features_and_must_both_be_deterministic() {
         &["cannot be in one cluster", "`guarantee` is null"],
     );
 }
+
+#[test]
+fn a_rule_that_the_old_program_breaks_is_followed_to_its_harm() {
+    let Some(seaworthy) = Seaworthy::with_python() else { return };
+    let scenario = r#"{ "name": "mixed", "claim": "It holds.", "duration": "1s", "old_nodes": [2, 3] }"#;
+    std::fs::write(seaworthy.0.path().join("mixed.json"), scenario).unwrap();
+    let early = broken(
+        "[send.update(early=True) for send in output.get('sends', []) if send['type'] == 'AppendReply']",
+    );
+    let pair = [&*early, &broken("")];
+    let report = seaworthy.expect_of_pair(pair, "run mixed.json", 1, &["[persist_before_send.entries]"]);
+    let harm = report.lines().find_map(|line| line.strip_prefix("Harm:    ")).unwrap();
+    let command = format!("{harm} --runs 500 --candidates 3 --budget 10min");
+    let found = CommandResult::of(&mut shell(seaworthy.0.path(), &command)).expect(1, "HARM found in ");
+    assert!(found.stdout.contains("With the new version alone"), "{}", found.stdout);
+}

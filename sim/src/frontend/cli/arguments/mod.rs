@@ -3,6 +3,7 @@
 pub(crate) mod values;
 mod system_changes;
 mod shrink;
+mod harm;
 pub(crate) mod new;
 #[cfg(feature = "cli")]
 pub(crate) mod check;
@@ -14,6 +15,7 @@ use crate::output::artifact::DEFAULT_OUT;
 use crate::search::sweep::Shard;
 use clap::builder::styling::{AnsiColor, Styles};
 use clap::{Args, Parser, Subcommand, ValueEnum};
+pub(crate) use harm::HarmArguments;
 use seaworthy_core::types::NodeId;
 pub(crate) use shrink::{KeepArguments, ShrinkArguments, ShrinkLimits};
 use std::num::{NonZeroU64, NonZeroUsize};
@@ -129,9 +131,12 @@ With --study each search is made three times: with all checkers, without those
 that see disks, and with only those that see what clients see. It prints a table
 in Markdown, and exits with 1 if a run without an injected bug fails.
 
+With --harm, the first run that finds each bug is given to `harm`, if it breaks
+a rule. Each search gets 10s, or --for: CPU time, or real time with --system.
+
 Formats:
   human   a table, and details of the bugs that are named
-  json    one JSON object, of type \"bugs\" or \"study\"
+  json    one JSON object, of type \"bugs\", \"study\" or \"harms\"
 For a system of your own, the run that finds each bug is saved and comes first,
 in JSON as an object of type \"run\". A repeated command differs only in the CPU
 times.
@@ -190,6 +195,8 @@ pub(crate) enum Command {
     Replay(ReplayArguments),
     /// Reduce a failure to a small scenario
     Shrink(ShrinkArguments),
+    /// Follow a broken rule to its harm: a wrong answer, lost data or a standstill
+    Harm(HarmArguments),
     /// Keep a failure as a regression test: a scenario that fails until the bug is fixed
     Keep(KeepArguments),
     /// Check whether recorded histories of any system are linearizable
@@ -356,6 +363,9 @@ pub(crate) struct BugsArguments {
     /// Shrink the first run that finds each bug, and show how small it becomes
     #[arg(long, conflicts_with = "study")]
     pub(crate) shrink: bool,
+    /// Follow each broken rule to its harm, and compare with a sweep by harms alone
+    #[arg(long, conflicts_with_all = ["study", "shrink", "searches"])]
+    pub(crate) harm: bool,
     /// Time limit for shrinking each run
     #[arg(long, value_name = "T", default_value = "60s", requires = "shrink")]
     pub(crate) budget: Span,

@@ -60,6 +60,7 @@ fn all_names(system: &SystemDescription) -> [Names; 4] {
                 ("sweep", "scenarios"),
                 ("replay", "target"),
                 ("shrink", "target"),
+                ("harm", "target"),
                 ("keep", "target"),
             ],
             words: topics.iter().copied().chain(scenarios).collect(),

@@ -8,6 +8,7 @@ mod replay;
 mod replay_fuzz_input;
 mod replayed_run;
 mod shrink;
+mod harm;
 mod keep;
 #[cfg(feature = "cli")]
 mod check;
@@ -22,7 +23,7 @@ mod starter;
 mod go;
 mod completions;
 
-use super::arguments::{Arguments, Command, FailureArguments};
+use super::arguments::{Arguments, Command, FailureArguments, HarmArguments, ShrinkArguments};
 use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
@@ -55,6 +56,7 @@ pub(super) fn dispatch(simulator: &Simulator, arguments: Arguments) -> Result<Ex
             debugger::demand_stop(break_at, replay::replay(simulator, &arguments, &mut output)?)
         }
         Command::Shrink(arguments) => shrink::shrink(simulator, &arguments, &mut output),
+        Command::Harm(arguments) => harm::harm(simulator, &arguments, &mut output),
         Command::Keep(arguments) => keep::keep(simulator, &arguments, &mut output),
         #[cfg(feature = "cli")]
         Command::Check(arguments) => check::check(&arguments, &mut output),
@@ -84,15 +86,21 @@ fn check_output_file(command: &Command) -> Result<(), Error> {
         Command::Replay(replay) => (OutputKind::Page, replay.trace.html.as_ref(), inputs_of(&replay.failure)),
         #[cfg(feature = "cli")]
         Command::Check(check) => (OutputKind::Page, check.html.as_ref(), check.files.clone()),
-        Command::Shrink(shrink) => {
-            let path = shrink.output.as_ref().filter(|path| *path != "-");
-            if let Some(page) = &shrink.html {
+        Command::Harm(HarmArguments { output: Some(path), .. }) if path == "-" => {
+            return Err(Error::Input(
+                "standard output has the report: name a file, or use --format json".into(),
+            ));
+        }
+        Command::Shrink(ShrinkArguments { failure, output, html, .. })
+        | Command::Harm(HarmArguments { failure, output, html, .. }) => {
+            let path = output.as_ref().filter(|path| *path != "-");
+            if let Some(page) = html {
                 if path == Some(page) {
                     return Err(Error::Input("--html and --output name the same file".to_owned()));
                 }
-                OutputKind::Page.check(page, &inputs_of(&shrink.failure))?;
+                OutputKind::Page.check(page, &inputs_of(failure))?;
             }
-            (OutputKind::ShrunkScenario, path, inputs_of(&shrink.failure))
+            (OutputKind::ShrunkScenario, path, inputs_of(failure))
         }
         _ => return Ok(()),
     };

@@ -4,9 +4,9 @@ use super::run::write_page;
 use crate::base::catch_panic::catch_panic;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{Fingerprint, RunReport, Verdict};
+use crate::engine::report::{Fingerprint, FoundViolation, RunReport, Verdict};
 use crate::engine::run::Simulator;
-use crate::engine::trace::RecordingLimit;
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::frontend::cli::arguments::{HumanOrJson, ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::failure::print_explanation;
 use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
@@ -20,9 +20,10 @@ use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
-use crate::search::shrink::{Options, Progress, ShrinkError, ShrunkScenario, shrink as shrink_scenario};
+use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise};
 use crate::search::sweep::compare_with_one_version;
 use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -59,14 +60,25 @@ pub(crate) fn shrink_failure(
     limits: &ShrinkLimits,
     interrupted: &AtomicBool,
 ) -> Result<ShrunkScenario, ShrinkError> {
-    let started = Instant::now();
-    let budget = Duration::from(limits.budget);
     let without_bugs = without_needless_bugs(simulator, failure);
     if without_bugs.is_some() {
         stderr_line!(
             "{UNSURE}note:{UNSURE:#} the run fails in the same way without the injected bugs, so the result has none"
         );
     }
+    let scenario = without_bugs.unwrap_or_else(|| failure.scenario.clone());
+    shrink_within(simulator, &NamedRun { scenario, seed: failure.seed }, &|_, _| true, limits, interrupted)
+}
+
+/// The same with all injected bugs, among the scenarios that meet a `premise`.
+pub(super) fn shrink_within(
+    simulator: &Simulator,
+    failure: &NamedRun,
+    premise: Premise<'_>,
+    limits: &ShrinkLimits,
+    interrupted: &AtomicBool,
+) -> Result<ShrunkScenario, ShrinkError> {
+    let (started, budget) = (Instant::now(), Duration::from(limits.budget));
     let spinner = Mutex::new(Spinner::new());
     let options = Options {
         simulator,
@@ -75,7 +87,7 @@ pub(crate) fn shrink_failure(
         stop: &|| interrupted.load(Ordering::Relaxed) || budget <= started.elapsed(),
         progress: &|progress| spinner.lock().expect("no update panics").update(&line(progress)),
     };
-    let shrunk = shrink_scenario(without_bugs.as_ref().unwrap_or(&failure.scenario), failure.seed, &options);
+    let shrunk = shrink_with_premise(&failure.scenario, failure.seed, &options, premise);
     spinner.into_inner().expect("no update panics").finish();
     shrunk
 }
@@ -85,7 +97,10 @@ fn line(progress: &Progress) -> String {
 }
 
 /// The scenario without its injected bugs, if its violation needs none of them.
-fn without_needless_bugs(simulator: &Simulator, NamedRun { scenario, seed }: &NamedRun) -> Option<Scenario> {
+pub(super) fn without_needless_bugs(
+    simulator: &Simulator,
+    NamedRun { scenario, seed }: &NamedRun,
+) -> Option<Scenario> {
     let cause = |scenario| catch_panic(|| simulator.simulate(scenario, *seed)).ok()?.cause();
     let without = (!scenario.injected.is_empty()).then(|| scenario.without_bugs())?;
     (cause(&without)? == cause(scenario)?).then_some(without)
@@ -102,7 +117,7 @@ fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
 }
 
 /// Saves a scenario for a suggested command, or warns that it cannot.
-fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
+pub(super) fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
     let text = scenario.to_short_json();
     let path = out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
     if let Err(error) = fs::create_dir_all(out).and_then(|()| fs::write(&path, text)) {
@@ -131,37 +146,78 @@ fn write(
     output.flush()?;
     let file = named.cloned().or(saved).or_else(|| save_in(&arguments.failure.out, scenario));
     let file = file.as_deref().map(Path::to_string_lossy);
-    let (report, mut recording) = simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, *seed);
-    recording.is_shrunk = true;
-    compare_with_one_version(simulator, scenario, &report, &mut recording);
-    // The scenario expects the violation, but the reader is looking for it.
-    let verdict = if report.violation.is_some() { Verdict::Violation } else { report.verdict };
-    let failed = RunReport { verdict, ..report.clone() };
-    let explained = Explanation::new(&report, &recording);
-    let stderr = &mut Output::stderr();
-    stderr.line(summary(shrunk))?;
-    if let Some(reason) = reason_for_size(shrunk, &report, &recording) {
-        stderr.line(format_args!("{UNSURE}note:{UNSURE:#} {reason}"))?;
-    }
+    let (run, stderr) = (ShrunkRun::of(simulator, shrunk), &mut Output::stderr());
+    run.print_size(stderr)?;
     if is_json {
-        let has_failed = report.violation.is_some() || report.missed.is_some();
-        let run = RunObject::new(&failed, has_failed.then(|| explained.text_lines().join("\n")), None);
-        json_output::shrink(output, &ShrinkObject::new(shrunk, file.as_deref(), run))?;
-    } else if !report.is_interrupted() {
-        verdict_and_identity(stderr, &failed)?;
-        print_explanation(stderr, None, &explained, &recording)?;
+        json_output::shrink(output, &run.object(&run.as_failure(), file.as_deref()))?;
+    } else {
+        run.print_report(stderr)?;
     }
     stderr.flush()?;
-    write_page(arguments.html.as_deref(), scenario, &report, &recording)?;
+    write_page(arguments.html.as_deref(), scenario, &run.report, &run.recording)?;
     let Some(file) = file.as_deref().map(path_argument) else { return Ok(()) };
     let commands = if named.is_some() && !is_json { output } else { &mut *stderr };
-    let replay = format!("{} replay {file} --seed {seed}", program());
-    commands.line(format_args!("Replay:  {replay}"))?;
-    commands.line(format_args!("View:    {replay} --html run.html"))?;
-    commands.line(format_args!("Keep:    {} keep {file} --seed {seed}", program()))?;
+    next_commands(program(), &file, *seed).into_iter().try_for_each(|line| commands.line(line))?;
     commands.flush()?;
-    if let Some(line) = explained.debug_line(&replay) {
+    if run.report.violation.as_ref().is_some_and(FoundViolation::can_be_followed) {
+        stderr.line(format_args!("Harm:    {} harm {file} --seed {seed}", program()))?;
+    }
+    if let Some(line) = run.explained.debug_line(&format!("{} replay {file} --seed {seed}", program())) {
         stderr.line(line)?;
     }
     Ok(stderr.flush()?)
+}
+
+/// The commands for a shrunk scenario in a `file`.
+pub(super) fn next_commands(program: &str, file: &str, seed: u64) -> [String; 3] {
+    [
+        format!("Replay:  {program} replay {file} --seed {seed}"),
+        format!("View:    {program} replay {file} --seed {seed} --html run.html"),
+        format!("Keep:    {program} keep {file} --seed {seed}"),
+    ]
+}
+
+/// The recorded run of a shrunk scenario.
+pub(super) struct ShrunkRun<'a> {
+    shrunk: &'a ShrunkScenario,
+    pub(super) report: RunReport,
+    pub(super) recording: Recording,
+    pub(super) explained: Explanation,
+}
+
+impl<'a> ShrunkRun<'a> {
+    pub(super) fn of(simulator: &Simulator, shrunk: &'a ShrunkScenario) -> Self {
+        let (report, mut recording) =
+            simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
+        recording.is_shrunk = true;
+        compare_with_one_version(simulator, &shrunk.scenario, &report, &mut recording);
+        Self { shrunk, explained: Explanation::new(&report, &recording), report, recording }
+    }
+
+    /// The scenario expects the violation, but the reader is looking for it.
+    pub(super) fn as_failure(&self) -> RunReport {
+        let verdict = if self.report.violation.is_some() { Verdict::Violation } else { self.report.verdict };
+        RunReport { verdict, ..self.report.clone() }
+    }
+
+    pub(super) fn print_size(&self, output: &mut Output) -> io::Result<()> {
+        output.line(summary(self.shrunk))?;
+        let reason = reason_for_size(self.shrunk, &self.report, &self.recording);
+        reason.map_or(Ok(()), |reason| output.line(format_args!("{UNSURE}note:{UNSURE:#} {reason}")))
+    }
+
+    pub(super) fn print_report(&self, output: &mut Output) -> io::Result<()> {
+        if self.report.is_interrupted() {
+            return Ok(());
+        }
+        verdict_and_identity(output, &self.as_failure())?;
+        print_explanation(output, None, &self.explained, &self.recording)
+    }
+
+    /// `failed` is [`Self::as_failure`].
+    pub(super) fn object<'b>(&self, failed: &'b RunReport, file: Option<&'b str>) -> ShrinkObject<'b> {
+        let has_failed = failed.violation.is_some() || failed.missed.is_some();
+        let run = RunObject::new(failed, has_failed.then(|| self.explained.text_lines().join("\n")), None);
+        ShrinkObject::new(self.shrunk, file, run)
+    }
 }

@@ -3,7 +3,7 @@
 #[cfg(feature = "cli")]
 use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
-use crate::engine::report::{Reached, RunRecord, RunReport, SCHEMA_VERSION};
+use crate::engine::report::{FoundViolation, Reached, RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
@@ -28,6 +28,10 @@ enum Line<'a> {
     Run(&'a RunObject<'a>),
     /// The result of `seaworthy shrink`.
     Shrink(Versioned<&'a ShrinkObject<'a>>),
+    /// The result of `seaworthy harm`.
+    Harm(Versioned<&'a HarmObject<'a>>),
+    /// The results of `seaworthy bugs --harm`.
+    Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm] },
     /// A run that panicked or was not deterministic.
     Failure(Versioned<&'a Failure>),
     /// A whole sweep.
@@ -102,6 +106,37 @@ impl<'a> ShrinkObject<'a> {
     }
 }
 
+/// How a broken rule was followed.
+#[derive(Serialize)]
+pub(crate) struct HarmObject<'a> {
+    pub(crate) rule: &'static str,
+    /// Its violation in the run with the harm, or else in the given run.
+    pub(crate) broken: &'a FoundViolation,
+    /// All rules that the run with the harm breaks, in their order.
+    pub(crate) rules: Vec<&'static str>,
+    pub(crate) runs: u64,
+    /// Whether the search has ended without a harm before its last run.
+    pub(crate) stopped: bool,
+    pub(crate) harm: Option<ShrinkObject<'a>>,
+}
+
+/// The two searches for the harm of an injected bug.
+#[derive(Serialize)]
+pub(crate) struct BugHarm {
+    pub(crate) bug: &'static str,
+    pub(crate) rule: &'static str,
+    pub(crate) followed: HarmAttempt,
+    pub(crate) swept: HarmAttempt,
+}
+
+#[derive(Serialize)]
+pub(crate) struct HarmAttempt {
+    /// The name of its rule or property.
+    pub(crate) harm: Option<&'static str>,
+    pub(crate) runs: u64,
+    pub(crate) seconds: f64,
+}
+
 /// Adds the schema version to an object that has none.
 #[derive(Serialize)]
 struct Versioned<T> {
@@ -124,6 +159,16 @@ pub(crate) fn trace_line(output: &mut Output, line: &TraceLine) -> io::Result<()
 /// Prints the result of `seaworthy shrink`.
 pub(crate) fn shrink(output: &mut Output, result: &ShrinkObject<'_>) -> io::Result<()> {
     output.json(&Line::Shrink(Versioned::new(result)))
+}
+
+/// Prints the result of `seaworthy harm`.
+pub(crate) fn harm(output: &mut Output, result: &HarmObject<'_>) -> io::Result<()> {
+    output.json(&Line::Harm(Versioned::new(result)))
+}
+
+/// Prints the results of `seaworthy bugs --harm`.
+pub(crate) fn harms_of_bugs(output: &mut Output, bugs: &[BugHarm], interrupted: bool) -> io::Result<()> {
+    output.json(&Line::Harms { schema_version: SCHEMA_VERSION, interrupted, bugs })
 }
 
 /// Prints the outcome of a run.

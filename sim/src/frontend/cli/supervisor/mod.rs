@@ -56,6 +56,7 @@ fn destination(command: &Command) -> Option<(PathBuf, Option<Format>)> {
         Command::Sweep(sweep) => (sweep.outcome.out.clone(), Some(sweep.outcome.format)),
         Command::Replay(replay) => (replay.failure.out.clone(), Some(replay.format.into())),
         Command::Shrink(shrink) => (shrink.failure.out.clone(), None),
+        Command::Harm(harm) => (harm.failure.out.clone(), None),
         Command::Keep(keep) => (keep.failure.out.clone(), None),
         Command::Bugs(_) => (out_of_environment(), None),
         _ => return None,

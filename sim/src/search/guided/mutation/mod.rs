@@ -3,8 +3,12 @@
 
 mod times;
 mod events;
+#[cfg(feature = "system-cli")]
+mod ending;
 
 pub(crate) use super::continuation::{Aim, calm};
+#[cfg(feature = "system-cli")]
+pub(crate) use ending::continue_after;
 
 use super::continuation::{Moves, moves};
 use crate::base::fault::FaultKind;
@@ -13,6 +17,7 @@ use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, FaultPointRule, Rule, Verdict};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::draw::Draw;
+use crate::search::generators::language::schedule::FIRST_CLIENT;
 
 /// The most events on a timeline, so that inputs stay small and their runs short.
 const EVENTS_MAX: usize = 400;
@@ -34,7 +39,7 @@ pub(crate) struct Moment {
 pub(crate) struct Mutant {
     pub(crate) scenario: Scenario,
     /// The time before which both have the same run with the same seed.
-    #[cfg_attr(not(test), expect(dead_code, reason = "a test checks this promise"))]
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) differs_from: Span,
 }
 
@@ -143,16 +148,21 @@ impl Mutation<'_> {
         aim.at.0 += self.draw.of(&[(0, 1), (1_000, 3)]);
         aim.at = aim.at.min(self.scenario.duration);
         let seed = self.draw.below(u64::MAX);
-        let Moves { mut timeline, rules, end } = moves(seed, self.system, &self.scenario, aim);
+        let moves = moves(seed, self.system, &self.scenario, aim);
         match self.draw.below(4) {
             0 => times::cut(&mut self.scenario, aim.at),
-            1 => times::insert(&mut self.scenario, aim.at, Span(end.0 - aim.at.0)),
+            1 => times::insert(&mut self.scenario, aim.at, Span(moves.end.0 - aim.at.0)),
             _ => {}
         }
+        self.add_fitting(moves, aim.at, seed);
+        Some(aim.at)
+    }
+
+    /// Adds those of the moves, which begin `at` a time, that suit the scenario.
+    fn add_fitting(&mut self, Moves { mut timeline, rules, end }: Moves, at: Span, seed: u64) {
         // The moves know nothing of other changes of the membership that are still to come.
         let Scenario { timeline: present, nemesis, cluster, .. } = &self.scenario;
-        let changes_later =
-            present.iter().any(|event| aim.at <= event.at && events::changes_membership(event));
+        let changes_later = present.iter().any(|event| at <= event.at && events::changes_membership(event));
         let may_change_membership = nemesis.is_empty() && !changes_later;
         let may_add_clients = SESSIONS_MIN <= cluster.max_sessions;
         timeline.retain(|event| match event.action {
@@ -160,8 +170,13 @@ impl Mutation<'_> {
             Action::Invoke { .. } => may_add_clients,
             _ => true,
         });
+        let of_workload = self.scenario.workload.as_ref().map_or(0, |workload| workload.clients);
+        for event in &mut timeline {
+            if let Action::Invoke { client, .. } = &mut event.action {
+                *client += (of_workload + 1).saturating_sub(FIRST_CLIENT);
+            }
+        }
         self.system.adapt_commands(&mut timeline, seed);
         times::add(&mut self.scenario, Moves { timeline, rules, end });
-        Some(aim.at)
     }
 }

@@ -3,6 +3,7 @@
 mod parallel_bug_searches;
 mod bugs_shrink;
 mod bugs_detection_study;
+mod bugs_harms;
 
 use crate::base::program::program;
 use crate::base::property::Property;
@@ -51,6 +52,9 @@ pub(crate) fn bugs(
     }
     if arguments.study {
         return Ok(bugs_detection_study::study(simulator, arguments, &searches, &ranges, output)?);
+    }
+    if arguments.harm {
+        return Ok(bugs_harms::follow_all(simulator, arguments, &searches, &ranges[0], output)?);
     }
     let mut report = BugsReport::new(&ranges);
     let interrupt = interrupt::watch();

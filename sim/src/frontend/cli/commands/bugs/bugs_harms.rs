@@ -1,0 +1,89 @@
+//! `seaworthy bugs --harm`: how soon `harm` shows what each broken rule costs, and how soon a sweep by harms alone does.
+
+use crate::base::time::Span;
+use crate::engine::report::FoundViolation;
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
+use crate::frontend::cli::formats::human_output::{counted, grouped};
+use crate::frontend::cli::formats::json_output::{self, BugHarm, HarmAttempt};
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::{Exit, Output, threads};
+use crate::search::guided::harm::HarmSearch;
+use crate::search::injected_bug_search::{BugSearch, SearchEnd};
+use cpu_time::ProcessTime;
+use std::io;
+use std::ops::Range;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// The time of each search, unless `--for` sets it.
+const TIME: Span = Span::seconds(10);
+
+/// Prints a line for each bug whose first failure in `seeds` breaks a rule.
+pub(super) fn follow_all(
+    simulator: &Simulator,
+    arguments: &BugsArguments,
+    searches: &[BugSearch],
+    seeds: &Range<u64>,
+    output: &mut Output,
+) -> io::Result<Exit> {
+    let (interrupt, is_human) = (interrupt::watch(), arguments.format == HumanOrJson::Human);
+    let limit = Duration::from(arguments.time_limit.unwrap_or(TIME));
+    // The CPU time of another process is not known while it runs.
+    let is_linked = simulator.system().declaration.is_linked;
+    let stopwatch = || {
+        let (cpu, real) = (ProcessTime::now(), Instant::now());
+        move || if is_linked { cpu.elapsed() } else { real.elapsed() }
+    };
+    let mut bugs = Vec::new();
+    for search in searches {
+        let time = stopwatch();
+        let first = search.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
+        let SearchEnd::Violation { seed, .. } = first.end else { continue };
+        let scenario = search.scenario_of(&first.found_in, seed);
+        let Ok(harm_search) = HarmSearch::new(simulator, &scenario, seed) else { continue };
+        let time = stopwatch();
+        let goes_on = &mut |_| time() < limit && !interrupt.load(Ordering::Relaxed);
+        let followed = harm_search.run(threads(arguments.jobs), goes_on);
+        let followed = attempt(followed.harm.map(|(_, harm)| harm), followed.runs, time());
+        let time = stopwatch();
+        let by_harms = BugSearch::at_random(&simulator.clone().harms_only(), search.bug());
+        let swept = by_harms.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
+        let harm = if let SearchEnd::Violation { found, .. } = swept.end { Some(found) } else { None };
+        let swept = attempt(harm, swept.runs, time());
+        if interrupt.load(Ordering::Relaxed) {
+            break;
+        }
+        let bug = BugHarm { bug: search.bug().name, rule: harm_search.broken.rule(), followed, swept };
+        if is_human {
+            output.line(format_args!("{} breaks {}", bug.bug, bug.rule))?;
+            output.line(format_args!("  harm   {}\n  sweep  {}", text(&bug.followed), text(&bug.swept)))?;
+            output.flush()?;
+        }
+        bugs.push(bug);
+    }
+    let interrupted = interrupt.load(Ordering::Relaxed);
+    if is_human {
+        let followed = bugs.iter().filter(|bug| bug.followed.harm.is_some()).count();
+        let swept = bugs.iter().filter(|bug| bug.swept.harm.is_some()).count();
+        let all = counted(bugs.len() as u64, "bug");
+        output.line(format_args!(
+            "{all} broke a rule first: `harm` found a harm of {followed}, a sweep by harms alone of {swept}"
+        ))?;
+    } else {
+        json_output::harms_of_bugs(output, &bugs, interrupted)?;
+    }
+    output.flush()?;
+    Ok(if interrupted { Exit::Interrupted } else { Exit::Ok })
+}
+
+fn attempt(harm: Option<FoundViolation>, runs: u64, time: Duration) -> HarmAttempt {
+    HarmAttempt { harm: harm.map(|harm| harm.rule()), runs, seconds: time.as_secs_f64() }
+}
+
+fn text(HarmAttempt { harm, runs, seconds }: &HarmAttempt) -> String {
+    match harm {
+        Some(harm) => format!("{harm} in run {}, after {seconds:.1}s", grouped(*runs)),
+        None => format!("none in {} and {seconds:.1}s", counted(*runs, "run")),
+    }
+}

@@ -1,0 +1,164 @@
+//! `seaworthy harm`: follows a broken rule to a wrong answer, lost data or a standstill.
+
+use super::run::write_page;
+use super::shrink::{ShrunkRun, next_commands, save_in, shrink_within, without_needless_bugs};
+use crate::base::program::program;
+use crate::base::property::PropertyRule;
+use crate::base::safe_text::path_argument;
+use crate::engine::report::{FoundViolation, Verdict};
+use crate::engine::run::Simulator;
+use crate::frontend::cli::arguments::{HarmArguments, HumanOrJson, ShrinkLimits};
+use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::formats::json_output::{self, HarmObject};
+use crate::frontend::cli::formats::progress::Spinner;
+use crate::frontend::cli::inputs::{NamedRun, find_failure};
+use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::terminal::interrupt;
+use crate::frontend::cli::terminal::output::{BAD, UNSURE};
+use crate::frontend::cli::{Error, Exit, Output, threads};
+use crate::search::guided::harm::{Followed, HarmSearch, NoBrokenRule};
+use crate::search::shrink::{ShrinkError, ShrunkScenario};
+use std::path::Path;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// Searches the continuations of a failure for a harm, and shrinks the first that has one.
+pub(crate) fn harm(
+    simulator: &Simulator,
+    arguments: &HarmArguments,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    if simulator.system().declaration.unchecked.harms_only {
+        return Err(Error::Input("with --harms-only no rule is checked, so there is none to follow".into()));
+    }
+    let failure = find_failure(simulator, "harm", &arguments.failure)?;
+    let scenario = without_needless_bugs(simulator, &failure).unwrap_or(failure.scenario);
+    let seed = failure.seed;
+    let mut search = HarmSearch::new(simulator, &scenario, seed).map_err(|why| refusal(why, seed))?;
+    search.avoided =
+        arguments.avoid.iter().map(|name| avoided_rule(name, &search.broken)).collect::<Result<_, _>>()?;
+    let interrupted = interrupt::watch_and_end_long_runs();
+    let is_interrupted = || interrupted.load(Ordering::Relaxed);
+    let (started, mut spinner) = (Instant::now(), Spinner::new());
+    let Followed { runs, harm, .. } = search.run(threads(arguments.jobs), &mut |runs| {
+        spinner.update(&format!("no harm in {}", counted(runs, "run")));
+        runs < arguments.runs.get()
+            && started.elapsed() < Duration::from(arguments.budget)
+            && !is_interrupted()
+    });
+    spinner.finish();
+    let stopped = harm.is_none() && runs < arguments.runs.get();
+    let object = HarmObject {
+        rule: search.broken.rule(),
+        broken: &search.broken,
+        rules: Vec::new(),
+        runs,
+        stopped,
+        harm: None,
+    };
+    let exit = if let Some((scenario, _)) = harm {
+        let by_harms = simulator.clone().harms_only();
+        let HarmArguments { budget, candidates, jobs, .. } = *arguments;
+        let limits = ShrinkLimits { budget, candidates, jobs };
+        let premise = |scenario: &_, seed| search.may_be_cause_in(scenario, seed);
+        let shrunk =
+            match shrink_within(&by_harms, &NamedRun { scenario, seed }, &premise, &limits, interrupted) {
+                Ok(shrunk) => shrunk,
+                Err(ShrinkError::Stopped) if is_interrupted() => return Ok(Exit::Interrupted),
+                Err(error) => return Err(Error::Input(error.to_string())),
+            };
+        let broken = search.same_rule_in(&shrunk.scenario, shrunk.seed);
+        let rules = search.rules_in(&shrunk.scenario, shrunk.seed);
+        let object = HarmObject { broken: broken.as_ref().unwrap_or(object.broken), rules, ..object };
+        write_harm(&by_harms, arguments, &shrunk, object, output)?;
+        Exit::Failed
+    } else {
+        write_none(arguments.format, &object, output)?;
+        Exit::Undecided
+    };
+    output.flush()?;
+    Ok(if is_interrupted() { Exit::Interrupted } else { exit })
+}
+
+fn avoided_rule(name: &str, broken: &FoundViolation) -> Result<&'static str, Error> {
+    let rule = PropertyRule::named(name).map_err(Error::Input)?;
+    let why = match rule.can_be_followed() {
+        true if rule.name != broken.rule() => return Ok(rule.name),
+        true => "it is the rule that is followed",
+        false => "its violation ends a run; --without looks past a harm",
+    };
+    Err(Error::Input(format!("{name} cannot be avoided: {why}")))
+}
+
+fn refusal(why: NoBrokenRule, seed: u64) -> Error {
+    let nothing = |why: &str| format!("there is no broken rule to follow: the run with seed {seed} {why}");
+    Error::Input(match why {
+        NoBrokenRule::Passes(Verdict::Cutoff) => nothing("exceeds a limit"),
+        NoBrokenRule::Passes(_) => nothing("violates no property"),
+        NoBrokenRule::Panics(panic) => nothing(&format!("panics: {panic}")),
+        NoBrokenRule::IsHarm(found) => {
+            format!("this failure is a harm already: it violates {}; `shrink` makes it small", name(&found))
+        }
+        NoBrokenRule::EndsRun(rule) => {
+            format!("{} cannot be followed: a run cannot go on after its violation", rule.name)
+        }
+    })
+}
+
+/// That of the rule, or else that of the property, which is quoted if it is a custom one.
+fn name(found: &FoundViolation) -> String {
+    found.broken_rule().map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
+}
+
+fn write_none(format: HumanOrJson, object: &HarmObject<'_>, output: &mut Output) -> std::io::Result<()> {
+    if format == HumanOrJson::Json {
+        return json_output::harm(output, object);
+    }
+    let (runs, rule) = (counted(object.runs, "run"), object.rule);
+    output.line(format_args!("{UNSURE}no harm found{UNSURE:#} in {runs} that go on after {rule}"))?;
+    let risk =
+        object.broken.broken_rule().and_then(|rule| rule.risk).expect("only a rule with a risk is followed");
+    output.line(format_args!("This proves nothing: without this rule, {risk}."))?;
+    let more = if object.stopped { "a larger --budget" } else { "more --runs" };
+    output.line(format_args!(
+        "Try {more}, or another failure with this rule: a harm may need more nodes or other settings."
+    ))
+}
+
+/// Saves the scenario, and prints the report of its run.
+fn write_harm(
+    by_harms: &Simulator,
+    arguments: &HarmArguments,
+    shrunk: &ShrunkScenario,
+    object: HarmObject<'_>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    if let Some(path) = &arguments.output {
+        OutputKind::ShrunkScenario.write(path, &shrunk.scenario.to_short_json())?;
+    }
+    let file = arguments.output.clone().or_else(|| save_in(&arguments.failure.out, &shrunk.scenario));
+    let file = file.as_deref().map(Path::to_string_lossy);
+    let run = ShrunkRun::of(by_harms, shrunk);
+    write_page(arguments.html.as_deref(), &shrunk.scenario, &run.report, &run.recording)?;
+    if arguments.format == HumanOrJson::Json {
+        let failed = run.as_failure();
+        let harm = Some(run.object(&failed, file.as_deref()));
+        return Ok(json_output::harm(output, &HarmObject { harm, ..object })?);
+    }
+    let harm = run.report.violation.as_ref().map_or_else(|| "a harm".to_owned(), name);
+    let (rules, runs) = (object.rules.join(" → "), counted(object.runs, "run"));
+    output.line(format_args!("{BAD}HARM{BAD:#} found in {runs}: {rules} → {harm}"))?;
+    run.print_size(output)?;
+    output.line(format_args!("\nFirst the rule: {}\n", object.broken.to_string().replace('\n', "\n  ")))?;
+    run.print_report(output)?;
+    let Some(file) = file.as_deref().map(path_argument) else {
+        return Ok(output.text(shrunk.scenario.to_short_json().as_bytes())?);
+    };
+    // With all checks, the run would end at the rule.
+    let program = format!("{} --harms-only", program());
+    let debug = run.explained.debug_line(&format!("{program} replay {file} --seed {}", shrunk.seed));
+    for line in next_commands(&program, &file, shrunk.seed).into_iter().chain(debug) {
+        output.line(line)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,139 @@
+//! `harm` follows a broken rule to what it costs.
+
+use crate::test_directory::{TestDirectory, json};
+use serde_json::Value;
+
+/// The result of `harm` for a bundled scenario that shows an injected bug.
+fn harm_of(directory: &TestDirectory, scenario: &str, options: &str, code: i32) -> Value {
+    let command =
+        format!("harm injected/{scenario} --seed 0 --candidates 30 --budget 10min --format json {options}");
+    json(&directory.run(command.trim_end()).expect(code, r#""type":"harm""#).stdout)
+}
+
+#[test]
+fn a_broken_rule_leads_to_a_scenario_that_breaks_it_first_and_then_does_harm() {
+    let directory = TestDirectory::new();
+    for (scenario, rule) in [
+        ("vote-not-persisted", "persist_before_send.vote"),
+        ("acknowledged-before-durable", "persist_before_send.entries"),
+        ("figure-8-commits", "commit_justified.own_term"),
+        ("lease-without-grant", "lease_exclusivity.election"),
+    ] {
+        let result = harm_of(&directory, scenario, "--runs 1000", 1);
+        assert_eq!(
+            [&result["rule"], &result["broken"]["rule"], &result["rules"][0]],
+            [rule; 3],
+            "{scenario}"
+        );
+        let shrunk = &result["harm"];
+        assert_eq!(shrunk["run"]["violation"]["harm"], true, "{scenario}");
+        // Without its expectation, the scenario shows what each set of checks reports first.
+        let mut plain = shrunk["scenario"].clone();
+        plain["expect"] = Value::Array(Vec::new());
+        std::fs::write(directory.path("plain.json"), plain.to_string()).unwrap();
+        let first = |options: &str| {
+            let command = format!("run plain.json --seed {} --format json{options}", shrunk["seed"]);
+            json(&directory.run(&command).expect(1, "").stdout)["violation"].clone()
+        };
+        assert_eq!(first(""), result["broken"], "{scenario}");
+        assert_eq!(first(" --harms-only"), shrunk["run"]["violation"], "{scenario}");
+    }
+}
+
+#[test]
+fn the_result_does_not_depend_on_the_number_of_threads() {
+    let directory = TestDirectory::new();
+    let [one, three] =
+        ["--jobs 1", "--jobs 3"].map(|jobs| harm_of(&directory, "vote-not-persisted", jobs, 1));
+    assert!(one["runs"].as_u64() > Some(1), "the given run has no harm");
+    assert_eq!(one, three);
+}
+
+#[test]
+fn a_run_that_breaks_an_avoided_rule_does_not_count() {
+    let directory = TestDirectory::new();
+    let found = harm_of(&directory, "vote-not-persisted", "", 1);
+    assert!(found["rules"].as_array().unwrap().contains(&"vote_once.granted".into()), "{found}");
+    // A vote that is not stored does harm only through a second vote.
+    harm_of(
+        &directory,
+        "vote-not-persisted",
+        &format!("--avoid vote_once.granted --runs {}", found["runs"]),
+        3,
+    );
+    for (rule, reason) in [
+        ("persist_before_send.vote", "it is the rule that is followed"),
+        ("durability.committed", "--without looks past a harm"),
+        ("monotonicity.votes", "did you mean"),
+    ] {
+        directory.run(&format!("harm injected/vote-not-persisted --seed 0 --avoid {rule}")).expect(2, reason);
+    }
+}
+
+#[test]
+fn a_harmless_rule_gets_the_number_of_runs_and_no_verdict() {
+    let directory = TestDirectory::new();
+    let result = directory.run("harm injected/accepts-without-limit --seed 0 --runs 100");
+    insta::assert_snapshot!(result.expect(3, "").stdout, @"
+        no harm found in 100 runs that go on after bounded_resources.uncommitted
+        This proves nothing: without this rule, a node can run out of memory.
+        Try more --runs, or another failure with this rule: a harm may need more nodes or other settings.
+    ");
+    let result = harm_of(&directory, "accepts-without-limit", "--runs 2", 3);
+    assert_eq!(
+        (&result["runs"], &result["stopped"], &result["harm"]),
+        (&2.into(), &false.into(), &Value::Null)
+    );
+    directory
+        .run("harm injected/accepts-without-limit --seed 0 --budget 1us")
+        .expect(3, "Try a larger --budget");
+}
+
+#[cfg(unix)]
+#[test]
+fn the_report_of_a_broken_rule_suggests_commands_that_work() {
+    let directory = TestDirectory::new();
+    let command = |text: &str, label: &str| {
+        let line = text.lines().find_map(|line| line.strip_prefix(label));
+        line.unwrap_or_else(|| panic!("no {label} in {text}")).trim().to_owned()
+    };
+    let report =
+        directory.run("run calm.json --inject ack_not_gated --without liveness").expect(1, "").stdout;
+    let harm = command(&report, "Harm:");
+    assert_eq!(harm, format!("seaworthy --without liveness harm {}", directory.artifact().display()));
+    let found = directory
+        .shell(&format!("{harm} --candidates 30 -o harm.json --html harm.html"))
+        .expect(1, "HARM found in ");
+    assert!(found.stdout.contains("\nFirst the rule: persist_before_send at "), "{}", found.stdout);
+    assert!(directory.path("harm.html").is_file());
+    directory.shell(&command(&found.stdout, "Replay:")).expect(0, "can affect the users");
+    let kept = directory.shell(&command(&found.stdout, "Keep:")).expect(0, "already shrunk");
+    directory.shell(&command(&kept.stdout, "Run:")).expect(1, "can affect the users");
+    directory.run("shrink --candidates 5").expect(0, "\nHarm:    seaworthy harm ");
+}
+
+#[test]
+fn a_failure_without_a_broken_rule_is_refused_with_the_reason() {
+    let directory = TestDirectory::new();
+    directory.run("harm").expect(2, "there is no saved failure");
+    for scenario in ["calm.json", "failing.json"] {
+        directory
+            .run(&format!("harm {scenario} --seed 3"))
+            .expect(2, "the run with seed 3 violates no property");
+    }
+    let report =
+        directory.run("run staged --inject follower_reads_locally").expect(1, "VIOLATION linearizability");
+    assert!(!report.stdout.contains("Harm:"), "{}", report.stdout);
+    directory.run("harm").expect(2, "a harm already: it violates linearizability");
+    directory.run("harm --harms-only").expect(2, "no rule is checked");
+    directory.run("harm -o calm.json").expect(2, "was not changed");
+}
+
+#[test]
+fn bugs_compares_it_with_a_sweep_for_each_bug_that_breaks_a_rule() {
+    let command = "bugs --harm --for 10min applies_uncommitted follower_reads_locally --format json";
+    let result = json(&TestDirectory::new().run(command).expect(0, r#""type":"harms""#).stdout);
+    let [bug] = &result["bugs"].as_array().unwrap()[..] else { panic!("not one bug: {result}") };
+    assert_eq!([&bug["bug"], &bug["rule"]], ["applies_uncommitted", "order.indices"]);
+    assert!(bug["followed"]["harm"].is_string() && bug["swept"]["harm"].is_string(), "{bug}");
+}
