@@ -322,7 +322,7 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         self.count_fault_if(FaultKind::Restart, true);
-        self.boot(position(node), self.hosts[position(node)].incarnation == 0)
+        self.boot(position(node), false)
     }
 
     fn resume(&mut self, node: NodeId) {

@@ -49,10 +49,10 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Starts a node from its disk. If recovery refuses the disk, the node stays down.
-    pub(super) fn boot(&mut self, node: usize, initial: bool) -> Result<(), Stop> {
+    pub(super) fn boot(&mut self, node: usize, begins_run: bool) -> Result<(), Stop> {
         self.observers.steps += 1;
         self.observers.touch(self.hosts[node].id);
-        if !initial {
+        if !begins_run {
             match self.hosts[node].disk.recover() {
                 Ok(()) => {
                     let unneeded_files = &self.hosts[node].disk.unneeded_files();
@@ -97,6 +97,7 @@ impl<R: Replica> World<'_, R> {
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.on_boot(host, &mut self.observers);
         }
+        let initial = host.incarnation == 0;
         self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let local = host.clock.read(self.observers.now);
         if self.break_at <= self.observers.steps {
