@@ -6,7 +6,7 @@ use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::scenarios::model::{Action, CRASH_POINTS, Distribution};
 use crate::scenarios::scalar::Target;
-use crate::search::generators::language::draw::Odds::OneIn;
+use crate::search::generators::language::draw::Odds::AllButOneIn;
 use crate::search::generators::language::script::Script;
 use crate::search::generators::language::settings::Setting::SurvivingQuorum;
 
@@ -59,8 +59,8 @@ impl<'s, 'a> Rollout<'s, 'a> {
     /// Returns the time at which the workload must stop, if any.
     pub(super) fn write(mut self) -> Option<Span> {
         let plan = self.begin();
-        // Busy clients replace the old data before all nodes have had to read it. But without writes, no node falls behind.
-        if !matches!(plan, Plan::OldNodeLags | Plan::NewNodeLags) && self.script.draw.one_in(2) {
+        // Busy clients replace the old data before all nodes have had to read it. The other plans need writes.
+        if matches!(plan, Plan::Rolling | Plan::FullStop | Plan::NewMember) && self.script.draw.one_in(2) {
             self.quiet_since = Some(self.script.schedule.now);
             self.wait(2, 4);
         }
@@ -104,7 +104,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
         self.read_cold_data();
         if !self.old.is_empty() && !self.new.is_empty() {
             // A quorum may then need both versions.
-            self.script.choose(&[SurvivingQuorum(OneIn(2))]);
+            self.script.choose(&[SurvivingQuorum(AllButOneIn(4))]);
         }
         self.quiet_since
     }
