@@ -97,7 +97,7 @@ pub mod viewer {
 ///
 /// Programs construct [`Scenario`](crate::scenario::Scenario) and match on its actions, so these types get no more fields and
 /// variants. The command line and [`Sweep::file`](crate::Sweep::file) also run the files that they cannot express: those with
-/// the faults of a server, or with `faults_after_first_answer`.
+/// the faults of a server, with upgrades, or with `late_nodes` or `faults_after_first_answer`.
 pub mod scenario {
     pub use crate::released::scenario::{load, parse, parse_with_warnings, validate};
     pub use crate::scenarios::model::frozen::Scenario;

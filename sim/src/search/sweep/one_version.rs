@@ -8,7 +8,7 @@ use crate::engine::run::Simulator;
 use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 
-/// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless both versions have
+/// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless the old version has
 /// run.
 pub(crate) fn compare_with_one_version(
     simulator: &Simulator,
@@ -18,14 +18,14 @@ pub(crate) fn compare_with_one_version(
 ) {
     let has_run = |version| recording.starts.iter().any(|start| start.version == version);
     if has_run(Version::Old) && (report.violation.is_some() || report.missed.is_some()) {
-        // Until its first upgrade, the run is that of the old version alone.
-        let versions =
-            if has_run(Version::New) { &[Version::Old, Version::New][..] } else { &[Version::New] };
-        let result = |version: &Version| {
-            let result = result_of(simulator, &scenario.with_only(*version), report);
+        let result = |version: Version| {
+            if version == Version::Old && !has_run(Version::New) {
+                return "No node had run the new version, so the old version fails alone.".to_owned();
+            }
+            let result = result_of(simulator, &scenario.with_only(version), report);
             format!("With {version} alone and the same restarts, {result}.")
         };
-        recording.with_one_version = versions.iter().map(result).collect();
+        recording.with_one_version = [Version::Old, Version::New].map(result).into();
     }
 }
 
