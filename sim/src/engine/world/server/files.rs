@@ -26,10 +26,10 @@ impl<R: Replica> World<'_, R> {
         if self.stop_at(node, before)? == Flow::ProcessEnded {
             return Ok(Flow::ProcessEnded);
         }
-        if let Call::Write { data, .. } = &mut call {
+        if let Call::Write { data, offset, .. } = &mut call {
             self.observers.trace.note_bytes(data);
             if matches!(self.armed_point(node), Some(CrashPoint::MidAppend | CrashPoint::MidSegment)) {
-                data.truncate(data.len() / 2);
+                data.truncate(interrupted_length(*offset, data.len()));
             }
         }
         self.note_host(id, Description::File, |world| text(&call, &world.machine(node).files));
@@ -119,6 +119,14 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
+/// How much of a write is done if it stops in the middle. Linux copies page by page, and looks for a fatal signal only in between.
+fn interrupted_length(offset: u64, length: usize) -> usize {
+    const PAGE: u64 = 4_096;
+    let first = (offset + 1).next_multiple_of(PAGE);
+    let before_middle = (offset + length as u64 / 2) / PAGE * PAGE;
+    length.min((first.max(before_middle) - offset) as usize)
+}
+
 /// The crash points before a call, and those within or after it.
 fn points(call: &Call, files: &ServerFiles) -> (&'static [CrashPoint], &'static [CrashPoint]) {
     use CrashPoint::*;
@@ -160,4 +168,16 @@ fn text(call: &Call, files: &ServerFiles) -> String {
 
 fn synced(file: u64, files: &ServerFiles) -> String {
     if file == 0 { "all files".into() } else { files.path(file) }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_interrupted_write_ends_at_a_page() {
+        for (offset, length, done) in
+            [(0, 100, 100), (0, 4_096, 4_096), (4_000, 100, 96), (4_096, 5_000, 4_096), (10, 20_000, 8_182)]
+        {
+            assert_eq!(super::interrupted_length(offset, length), done, "{length} bytes at {offset}");
+        }
+    }
 }
