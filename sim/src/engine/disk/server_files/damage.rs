@@ -1,7 +1,7 @@
 //! The fault `corrupt_disk` on the files of a server.
 
-use super::ServerFiles;
 use super::content::SECTOR;
+use super::{Inode, ServerFiles};
 use crate::engine::disk::damage::{Damage, DamageKind};
 use crate::engine::disk::file_system::Draw;
 use crate::interface::host::FileKind;
@@ -15,7 +15,12 @@ impl ServerFiles {
                 && !inode.is_installed
                 && 0 < inode.durable.content.written_sectors().len()
         });
-        let files = Vec::from_iter(files.map(|(file, _)| *file));
+        // A disk is as likely to damage any sector as any other, but small files need their share of the runs, too.
+        let is_by_size = draw(2) == 1;
+        let chances =
+            |inode: &Inode| if is_by_size { inode.durable.content.written_sectors().len() } else { 1 };
+        let files =
+            Vec::from_iter(files.flat_map(|(file, inode)| std::iter::repeat_n(*file, chances(inode))));
         let file = *files.get(draw(files.len().max(1) as u64) as usize)?;
         let path = self.path(file);
         let inode = self.known(file);
