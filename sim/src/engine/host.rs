@@ -47,6 +47,8 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) held_replies: Vec<(Token, ReplyOf<R>)>,
     /// The last index of its log when it last became leader. Entries after it are of its own term.
     pub(crate) log_end_when_elected: LogIndex,
+    /// The number of that election among all of the run.
+    pub(crate) election: u64,
     /// When it last became a candidate.
     pub(crate) campaigned_at: Option<Time>,
     /// The replica's state after its last step.

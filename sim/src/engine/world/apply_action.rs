@@ -25,7 +25,7 @@ use crate::scenarios::scalar::Target;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
 impl<R: Replica> World<'_, R> {
     /// Applies an action of the timeline, unless all faults have ended.
@@ -103,7 +103,9 @@ impl<R: Replica> World<'_, R> {
         let nodes = self.hosts.iter().map(|host| {
             let up = host.replica.is_some();
             let stands_in = self.counts.elections == 0 && stand_in == Some(host.id);
-            let leads = (up && (host.view.role == Role::Leader || stands_in)).then_some(host.view.term);
+            // A server shows no term, so its newest leader counts.
+            let term = if self.servers.is_some() { Term(host.election) } else { host.view.term };
+            let leads = (up && (host.view.role == Role::Leader || stands_in)).then_some(term);
             NodeStatus { node: host.id, up, paused: host.paused, leads, unusable: host.is_unusable() }
         });
         let mut status = ClusterStatus { nodes: nodes.collect(), ..ClusterStatus::default() };

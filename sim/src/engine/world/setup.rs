@@ -58,6 +58,7 @@ pub(super) fn host<R: Replica>(
         held_replies: Vec::new(),
         campaigned_at: None,
         log_end_when_elected: LogIndex::ZERO,
+        election: 0,
         view: View::new(id, Arc::new(membership.clone())),
         pending_requests: SortedMap::new(),
         background_work: 0,

@@ -123,7 +123,7 @@ impl<R: Replica> World<'_, R> {
         if (role, term) != (before.0, before.1) {
             if role == Role::Leader {
                 self.counts.elections += 1;
-                host.log_end_when_elected = last.index;
+                (host.log_end_when_elected, host.election) = (last.index, self.counts.elections);
             } else if role == Role::Candidate {
                 host.campaigned_at = Some(self.observers.now);
             }
