@@ -46,6 +46,14 @@ pub(crate) fn printable(text: &str, length_max: usize) -> String {
     line
 }
 
+/// A server colors its log if it takes its output for a terminal.
+pub(crate) fn without_colors(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next();
+    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
+    first.into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
+}
+
 /// `character`, or a replacement if a terminal would not simply print it.
 pub(crate) fn printable_character(character: char) -> char {
     match character {

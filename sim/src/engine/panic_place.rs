@@ -15,9 +15,13 @@ const GO_PACKAGES: [&str; 7] = ["runtime", "internal", "log", "sync", "time", "r
 const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf _assert assert_that asserttrue must check \
     checkstate checkargument require ensure invariant";
 
+/// In the text of an exit, the words between its cause and what the process has printed before.
+pub(crate) const EARLIER_LINES: &str = "its lines before that:";
+
 /// `raft.py:12`: the place at the end of the message, or else in the innermost frame of the system's own code.
 pub(crate) fn place_of_panic(text: &str) -> Option<String> {
-    let stack = text.split("\n  input: ").next()?;
+    // The log before an exit names places that have nothing to do with it.
+    let stack = text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?;
     let ends = [stack, stack.lines().next()?].map(|text| text.strip_suffix(')')?.rsplit_once(" ("));
     let is_place = |place: &&str| place_in(place).is_some() && place.ends_with(|c: char| c.is_ascii_digit());
     let [of_rust, of_first_line] = ends.map(|end| end.map(|(_, place)| place).filter(is_place));
@@ -124,6 +128,7 @@ mod tests {
                 "log.go:12",
             ),
             ("no\nkv/src/runtime.Run()\n\t/a/src/runtime/run.go:8 +0x1", "run.go:8"),
+            ("exit code 1: no disk\n    its lines before that:\n    flags.go:93: starting", ""),
             ("no answer from example.org:80\n  input:  {\"file\":\"a.py:1\"}", ""),
         ] {
             assert_eq!(place_of_panic(text).unwrap_or_default(), place, "{text}");

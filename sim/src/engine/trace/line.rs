@@ -33,6 +33,8 @@ pub(crate) enum Description {
     End,
     /// A line of a server's own log.
     Print,
+    /// A line that the host of a client has printed about this node.
+    ClientPrint,
     /// A call on a file of a server, or the end of a sync.
     File,
     /// What a fault has done to the host of a server.
@@ -54,6 +56,7 @@ impl Description {
             Self::State => "state:",
             Self::End => "at the end:",
             Self::Print => "prints:",
+            Self::ClientPrint => "client prints:",
             Self::File => "files:",
             Self::Fault => "host:",
             Self::Loss => "loses",
@@ -78,7 +81,7 @@ impl TraceLine {
     pub(crate) fn description(&self) -> Option<(Description, &str)> {
         let (_, rest) = self.text.split_once(' ').filter(|_| self.node.is_some() && self.record.is_none())?;
         use Description::*;
-        let kinds = [Note, Write, State, End, Print, File, Fault, Loss, Asked, ClientPacket];
+        let kinds = [Note, Write, State, End, Print, ClientPrint, File, Fault, Loss, Asked, ClientPacket];
         kinds.into_iter().find_map(|kind| Some((kind, rest.strip_prefix(kind.words())?.trim_start())))
     }
 }

@@ -21,6 +21,7 @@ const NOTES_MAX: usize = 10;
 const YIELDS_MAX: usize = 3;
 const LEADERS_MAX: usize = 3;
 const PRINTS_PER_NODE: usize = 6;
+const PRINTS_OF_CLIENTS: usize = 2;
 
 /// The last power losses that destroyed something: their number, the most lines about what each destroyed, and the calls on files
 /// before it.
@@ -118,9 +119,16 @@ impl Story<'_> {
             let crash = self.trace.iter().rposition(
                 |line| matches!(line.record, Some(Record::Crashed { node: at, .. }) if at == node),
             );
-            self.last(crash.unwrap_or(self.trace.len()), NOTES_MAX, &|line| {
-                line.node == Some(node) && is_note(line)
-            });
+            let end = crash.unwrap_or(self.trace.len());
+            let mut notes = Vec::from_iter(
+                (0..end).filter(|line| self.trace[*line].node == Some(node) && is_note(&self.trace[*line])),
+            );
+            if crash.is_some() {
+                remove_ended_stalls(self.trace, &mut notes);
+            }
+            for line in notes.into_iter().rev().take(NOTES_MAX) {
+                self.chosen.entry(line).or_default();
+            }
         }
     }
 
@@ -149,7 +157,7 @@ impl Story<'_> {
         }
     }
 
-    /// The last lines of the nodes that the failure is about, or else a few of each node.
+    /// The last lines of the nodes that the failure is about, or else a few of each node, and those of the clients.
     fn add_logs(&mut self) {
         let count = if self.nodes.is_empty() { PRINTS_PER_NODE / 2 } else { PRINTS_PER_NODE };
         if self.nodes.is_empty() {
@@ -160,6 +168,7 @@ impl Story<'_> {
                 line.node == Some(node) && is_of_kind(line, Description::Print)
             });
         }
+        self.last(self.trace.len(), PRINTS_OF_CLIENTS, &|line| is_of_kind(line, Description::ClientPrint));
     }
 
     fn step(&self, line: usize, is_fact: bool) -> ShownStep {
@@ -183,9 +192,30 @@ fn is_of_kind(line: &TraceLine, wanted: Description) -> bool {
     line.description().is_some_and(|(kind, _)| kind == wanted)
 }
 
-/// Whether a line is the note of the Go runtime that it has changed the order of goroutines. Most steps can have several.
+/// The rest of a note that begins with these words.
+fn note_after<'a>(line: &'a TraceLine, words: &str) -> Option<&'a str> {
+    line.description().filter(|(kind, _)| *kind == Description::Note)?.1.strip_prefix(words)
+}
+
+/// Whether a line is the note of the Go runtime that it has changed the order of goroutines or of a map. A run can have thousands.
 fn is_yield(line: &TraceLine) -> bool {
-    matches!(line.description(), Some((Description::Note, text)) if text.starts_with("a goroutine lets others go first"))
+    ["a goroutine lets others go first", "from here on, the order of maps"]
+        .iter()
+        .any(|words| note_after(line, words).is_some())
+}
+
+/// Removes the notes of the beginning and the end of each stall that has both.
+fn remove_ended_stalls(trace: &[TraceLine], notes: &mut Vec<usize>) {
+    for line in std::mem::take(notes) {
+        let Some(place) = note_after(&trace[line], "the stalled goroutine goes on at ") else {
+            notes.push(line);
+            continue;
+        };
+        let is_start = |start: &usize| {
+            note_after(&trace[*start], "a goroutine stalls for ").is_some_and(|text| text.ends_with(place))
+        };
+        notes.iter().rposition(is_start).map(|start| notes.remove(start));
+    }
 }
 
 fn is_note(line: &TraceLine) -> bool {
@@ -244,4 +274,32 @@ fn actions(recording: &Recording) -> Vec<ShownStep> {
     });
     let mut steps = Vec::from_iter(steps);
     steps.split_off(steps.len().saturating_sub(FAULTS_MAX / 2))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::time::Time;
+
+    #[test]
+    fn a_stall_that_has_not_ended_stays() {
+        let notes = [
+            "a goroutine stalls for 1s at a.go:1",
+            "a goroutine stalls for 2ms at b.go:2",
+            "my own note",
+            "the stalled goroutine goes on at b.go:2",
+            "a goroutine stalls for 1s at b.go:2",
+        ];
+        let node = Some(NodeId::new(1));
+        let trace = notes.map(|note| TraceLine {
+            at: Time::ZERO,
+            step: 0,
+            node,
+            text: format!("n1 logs: {note}"),
+            record: None,
+        });
+        let mut lines = Vec::from_iter(0..trace.len());
+        remove_ended_stalls(&trace, &mut lines);
+        assert_eq!(lines, [0, 2, 4]);
+    }
 }

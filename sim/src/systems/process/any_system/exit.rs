@@ -1,6 +1,7 @@
 //! The fields of an output with which the process of a server ends.
 
-use crate::base::short_text::printable;
+use crate::base::short_text::{printable, without_colors};
+use crate::engine::panic_place::EARLIER_LINES;
 use crate::interface::host::Call;
 use crate::systems::process::line::message_and_stack;
 use crate::systems::process::shared_fields::or_default;
@@ -22,13 +23,26 @@ pub(super) fn last_call(
     exit: Option<ExitJson>,
 ) -> Option<Call> {
     let exit_text = |ExitJson { code, text }| {
+        let text = without_colors(&text);
         // The cause is in the last line.
         let (earlier, last) = text.trim_end().rsplit_once('\n').unwrap_or(("", text.trim_end()));
         let cause = if last.is_empty() { String::new() } else { format!(": {last}") };
         let earlier =
-            if earlier.is_empty() { String::new() } else { format!("\nits lines before that:\n{earlier}") };
+            if earlier.is_empty() { String::new() } else { format!("\n{EARLIER_LINES}\n{earlier}") };
         format!("exit code {code}{cause}{earlier}")
     };
     let unsupported = unsupported.map(|text| Call::Unsupported { text: printable(&text, 1_000) });
     unsupported.or_else(|| Some(Call::Exit { text: message_and_stack(&error.or(exit.map(exit_text))?) }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_exit_begins_with_the_last_line_without_its_colors() {
+        let exit = ExitJson { code: 1, text: "starting\n[\x1b[31mFTL\x1b[0m] no disk\n".into() };
+        let Some(Call::Exit { text }) = last_call(None, None, Some(exit)) else { panic!("it is an exit") };
+        assert_eq!(text.lines().next(), Some("exit code 1: [FTL] no disk"));
+    }
 }
