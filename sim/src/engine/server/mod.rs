@@ -1,5 +1,6 @@
 //! The state of the hosts of a server, as far as their operating system keeps it. `world/server` drives it.
 
+pub(crate) mod backlog;
 pub(crate) mod packet;
 pub(crate) mod streams;
 
@@ -51,6 +52,8 @@ pub(crate) struct Machine {
 pub(crate) struct Process {
     /// The events that it has not got yet.
     pub(crate) inbox: Vec<HostEvent>,
+    /// Whether they have waited during a pause.
+    pub(crate) has_backlog: bool,
     pub(crate) syncs: Vec<PendingSync>,
     /// A fault that it has met, and because of which it may exit.
     pub(crate) disk_fault: Option<DiskFailure>,

@@ -319,6 +319,11 @@ impl Streams {
         }
     }
 
+    /// The host at the other end of a stream that is open at `host`.
+    pub(crate) fn peer(&self, host: HostId, stream: u64) -> Option<HostId> {
+        self.open.get(&(host, stream)).map(|id| self.ends[id.peer().0].host)
+    }
+
     /// The host of the end that an alarm is for, and that of its peer.
     pub(crate) fn hosts_of(&self, alarm: Alarm) -> (HostId, HostId) {
         let (Alarm::Retry(id) | Alarm::KeepAlive(id)) = alarm;

@@ -18,18 +18,23 @@ use crate::base::fault::FaultKind;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Stream;
 use crate::base::server_design::ServerDesign;
+use crate::base::short_text::without_colors;
+use crate::base::time::Span;
 use crate::engine::breakpoint;
 use crate::engine::network::Owner;
 use crate::engine::report::Cutoff;
 use crate::engine::server::packet::Packet;
 use crate::engine::server::streams::Streams;
-use crate::engine::server::{Machine, ServerEvent};
+use crate::engine::server::{Machine, ServerEvent, backlog};
 use crate::engine::trace::Description;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use clients::ClientHost;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
+
+/// The time in which a process handles one part of its backlog.
+const BACKLOG_STEP: Span = Span::micros(20);
 
 /// The hosts of a server.
 pub(super) struct Servers<R: Replica> {
@@ -134,10 +139,14 @@ impl<R: Replica> World<'_, R> {
     /// A pause stops only the process. Its host still accepts connections and data.
     fn wake_node(&mut self, id: NodeId) -> Result<(), Stop> {
         let node = crate::engine::host::position(id);
-        if self.hosts[node].paused || self.machine(node).process.inbox.is_empty() {
+        if self.machine(node).process.inbox.is_empty() {
             return Ok(());
         }
-        let events = std::mem::take(&mut self.machine(node).process.inbox);
+        if self.hosts[node].paused {
+            self.machine(node).process.has_backlog = true;
+            return Ok(());
+        }
+        let events = self.take_events(id);
         self.observers.begin_step(id);
         self.begin_effects(node);
         let host = &mut self.hosts[node];
@@ -149,6 +158,24 @@ impl<R: Replica> World<'_, R> {
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)
+    }
+
+    /// The events for the next step of a node: all, or a part of its backlog.
+    fn take_events(&mut self, id: NodeId) -> Vec<HostEvent> {
+        let (servers, random) = (self.servers.as_mut().expect("the system is a server"), &mut *self.random);
+        let process = &mut servers.machines[crate::engine::host::position(id)].process;
+        if !process.has_backlog {
+            return std::mem::take(&mut process.inbox);
+        }
+        let is_of_client =
+            |stream| servers.streams.peer(id.into(), stream).is_some_and(|peer| peer.node().is_none());
+        let draw = &mut |bound| random.below(Stream::Disk(id), bound);
+        let events = backlog::take_part(&mut process.inbox, &is_of_client, draw);
+        process.has_backlog = !process.inbox.is_empty();
+        if process.has_backlog {
+            self.queue.schedule_for_server(self.observers.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));
+        }
+        events
     }
 
     /// Carries out the effects of a node's step. If `crash_mid_step` is set, its host loses power after some of them.
@@ -183,9 +210,12 @@ impl<R: Replica> World<'_, R> {
         for call in calls {
             let flow = match call {
                 Call::Print { line } => {
-                    let line = if host.node().is_some() { line } else { format!("({host}) {line}") };
+                    let (kind, line) = match host.node() {
+                        Some(_) => (Description::Print, line),
+                        None => (Description::ClientPrint, format!("({host}) {line}")),
+                    };
                     let (now, step) = (self.observers.now, self.observers.steps);
-                    self.observers.trace.note_text(now, step, at, Description::Print, &without_colors(&line));
+                    self.observers.trace.note_text(now, step, at, kind, &without_colors(&line));
                     Flow::GoesOn
                 }
                 Call::Exit { text } => self.on_exit(host, text).map(|()| Flow::ProcessEnded)?,
@@ -219,14 +249,6 @@ impl<R: Replica> World<'_, R> {
             self.observers.trace.note_text(now, step, node, kind, &text);
         }
     }
-}
-
-/// A server colors its log if it takes its output for a terminal.
-fn without_colors(line: &str) -> String {
-    let mut parts = line.split("\x1b[");
-    let first = parts.next();
-    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
-    first.into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
 }
 
 fn mistake(host: HostId, text: String) -> Stop {
