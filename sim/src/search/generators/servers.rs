@@ -4,6 +4,7 @@
 //! Their times are multiples of the election timeout that the server declares.
 
 mod faults;
+mod episodes;
 #[cfg(test)]
 mod tests;
 
@@ -34,7 +35,7 @@ const STALL: &str = "stall";
 pub(super) fn write(script: &mut Script<'_>) {
     script.server_cluster();
     let moves = script.choose_faults();
-    let units = START + script.draw.between(7, 11);
+    let units = START + script.draw.between(9, 15);
     let pause = if moves.contains(&faults::Move::LongPause) { script.long_pause() } else { Span::ZERO };
     script.end_at(Span(script.units(units).0 + pause.0));
     script.serve_until_the_end();
@@ -91,7 +92,7 @@ impl Script<'_> {
 
     /// Clients that would issue some hundred operations if there were no fault.
     fn busy_clients(&mut self) {
-        let (clients, operations) = (self.draw.between(3, 6), self.draw.between(400, 700));
+        let (clients, operations) = (self.draw.between(2, 4), self.draw.between(200, 450));
         let serving = self.scenario.duration.0 - self.units(1).0;
         let think_time = Distribution::Uniform {
             min: Span::ZERO,

@@ -230,6 +230,11 @@ impl<'a> Schedule<'a> {
         self.read_key("a0", node, mode);
     }
 
+    /// A read by a client that may have made others.
+    pub(crate) fn read_as(&mut self, client: u32, node: Target) {
+        self.invoke(client, "GET a0".into(), node, None);
+    }
+
     pub(crate) fn read_key(&mut self, key: &str, node: Target, mode: ReadModeName) {
         self.invoke(self.operations + 1, format!("GET {key}"), node, Some(mode));
     }

@@ -7,6 +7,7 @@ use crate::base::time::Span;
 use crate::engine::report::Verdict;
 use crate::in_tests::run;
 use crate::scenarios::model::{Action, Scenario};
+use crate::scenarios::scalar::Target;
 use crate::scenarios::{SystemDescription, bundled};
 use crate::search::generators::language::draw::Draw;
 use crate::search::generators::tests::{any_design, systems};
@@ -77,6 +78,7 @@ fn every_fault_occurs_and_a_run_has_few() {
     let expected = "crash crash_leader crash_majority crash_all kill kill_leader kill_all stop crash_at kill_at fail_sync \
         fill_disk slow_disk slow_leader_disk partition isolate_leader isolate_any one_way sever bridge clog loss_burst \
         latency_burst duplicate_burst pause pause_leader reset_connections cut_client jump_clock operate timeline:crash \
+        timeline:stop timeline:isolate timeline:partition timeline:heal timeline:slow_disk timeline:latency timeline:operate \
         timeline:kill timeline:restart timeline:pause timeline:loss timeline:corrupt_disk stall:before_a_crash \
         stall:at_random yield:at_random";
     assert_eq!(names, expected.split(' ').map(str::to_owned).collect());
@@ -87,11 +89,28 @@ fn most_clusters_have_three_nodes_and_a_damaged_disk_is_that_of_a_minority() {
     let mut sizes = BTreeMap::<u64, u32>::new();
     for scenario in scenarios(&server()) {
         *sizes.entry(scenario.cluster.nodes).or_default() += 1;
-        let damaged = scenario.timeline.iter().filter(|event| matches!(event.action, Action::CorruptDisk(_)));
-        assert!(2 * (damaged.count() as u64) < scenario.cluster.nodes);
+        let damaged = BTreeSet::from_iter(scenario.timeline.iter().filter_map(|event| match event.action {
+            Action::CorruptDisk(Target::Node(node)) => Some(node),
+            Action::CorruptDisk(role) => panic!("{role:?} may stand for another node each time"),
+            _ => None,
+        }));
+        assert!(2 * (damaged.len() as u64) < scenario.cluster.nodes);
     }
     assert_eq!(Vec::from_iter(sizes.keys().copied()), [1, 3, 5]);
     assert!(700 < sizes[&3], "{sizes:?}");
+}
+
+#[test]
+fn most_runs_have_faults_that_strike_during_a_burst_of_operations() {
+    let strikes_in_burst = |scenario: &&Scenario| {
+        scenario.timeline.windows(8).any(|events| {
+            let asks = events.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
+            let is_strike =
+                matches!(events[7].action, Action::Crash(_) | Action::Kill(_) | Action::PauseFor { .. });
+            is_strike && 6 <= asks && events[7].at.0 - events[0].at.0 < Span::millis(350).0
+        })
+    };
+    assert!(500 < scenarios(&server()).iter().filter(strikes_in_burst).count());
 }
 
 #[test]

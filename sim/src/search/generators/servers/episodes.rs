@@ -1,0 +1,254 @@
+//! Faults at moments at which a server has much in progress.
+//!
+//! Most bugs need a fault between two steps that are a millisecond apart. So an episode first widens such windows: clients send a
+//! burst, and threads, disks or links are slow, or an operator gives a command. Then the fault strikes, the nodes return, and clients
+//! read from each.
+
+use super::{STALL, START};
+use crate::base::fault::FaultKind;
+use crate::base::quorums::Quorum;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, Distribution, FaultPointRule};
+use crate::scenarios::scalar::{Ppm, Target};
+use crate::search::generators::language::draw::whole_micros;
+use crate::search::generators::language::script::Script;
+
+/// The fault of an episode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Strike {
+    PowerLoss,
+    Kill,
+    Stop,
+    Pause,
+    Isolation,
+}
+
+/// How the episodes of a run widen their windows. Each way is on or off for the whole run, because they mask each other.
+#[derive(Clone, Copy)]
+struct Prelude {
+    /// The probability of a stall in each step.
+    stalls: Option<Ppm>,
+    slow_disks: bool,
+    slow_links: bool,
+    operates: bool,
+}
+
+/// The clients that send the bursts. Each is a process, which is expensive.
+const BURST_CLIENTS: u32 = 3;
+
+impl Strike {
+    const ALL: [Self; 5] = [Self::PowerLoss, Self::Kill, Self::Stop, Self::Pause, Self::Isolation];
+
+    fn action(self, victim: Target, length: Span) -> Action {
+        match self {
+            Self::PowerLoss => Action::Crash(vec![victim]),
+            Self::Kill => Action::Kill(vec![victim]),
+            Self::Stop => Action::Stop(victim),
+            Self::Pause => Action::PauseFor { node: victim, duration: length },
+            Self::Isolation => Action::Isolate(victim),
+        }
+    }
+
+    fn ends_process(self) -> bool {
+        matches!(self, Self::PowerLoss | Self::Kill | Self::Stop)
+    }
+}
+
+impl Script<'_> {
+    pub(super) fn allows_strike(&self, strike: Strike) -> bool {
+        self.system.declaration.supports_action(&strike.action(Target::Any, Span::ZERO))
+            && (strike.ends_process() || 1 < self.scenario.cluster.nodes)
+    }
+
+    /// Whether the others are a quorum without one node, and have all that it has acknowledged.
+    pub(super) fn can_spare_a_node(&self) -> bool {
+        let (system, nodes) = (&self.system.declaration, self.scenario.cluster.nodes as usize);
+        !system.converges
+            && system.roles.0.is_empty()
+            && 1 < system.design.quorums.size(Quorum::Commit, nodes)
+            && system.design.quorums.size(Quorum::Both, nodes) < nodes
+    }
+
+    /// One strike after the other, each at nodes of its own.
+    pub(super) fn strikes(&mut self, strike: Strike) {
+        self.episodes(strike, &|script, prelude| {
+            let one = Target::Node(script.any_node());
+            let victim = if strike.ends_process() {
+                script.draw.of(&[(Target::Leader, 2), (one, 3), (Target::AMajority, 1), (Target::All, 3)])
+            } else {
+                script.draw.of(&[(Target::Leader, 4), (one, 1)])
+            };
+            let is_long = script.draw.one_in(6) == strike.ends_process();
+            script.strike_busy_nodes(strike, victim, prelude, is_long);
+            if strike.ends_process() && script.draw.one_in(5) {
+                // The start is under way, or just over.
+                let start = script.fraction_of_election();
+                let delay = script.any_span(Span::ZERO, start);
+                script.schedule.wait(delay);
+                script.strike(strike, victim, start);
+            }
+        });
+    }
+
+    /// A minority lags while one node of the majority is struck. Then that node and the minority are the only quorum, so that
+    /// all depends on its disk.
+    pub(super) fn bare_quorums(&mut self, strike: Strike) {
+        self.episodes(strike, &|script, prelude| {
+            let (nodes, first) = (script.scenario.cluster.nodes, script.any_node());
+            let quorum = Vec::from_iter((0..=nodes / 2).map(|next| Target::Node((first + next) % nodes + 1)));
+            script.schedule.act(Action::Partition { groups: vec![quorum[1..].to_vec()] });
+            let lag = script.any_span(Span::ZERO, script.time_to_elect());
+            script.schedule.wait(lag);
+            script.widen_windows(quorum[0], prelude, &|script| {
+                script.schedule.act(Action::Heal {});
+                script.schedule.act(Action::Partition { groups: vec![quorum.clone()] });
+                script.schedule.act(strike.action(quorum[0], Span::ZERO));
+            });
+            script.schedule.act(Action::Restart(vec![quorum[0]]));
+            script.schedule.wait(script.time_to_elect());
+            script.burst(script.units(1), 2);
+            script.schedule.act(Action::Heal {});
+        });
+    }
+
+    /// Damages the files of one node again and again, and gives it chances to become the leader.
+    pub(super) fn damaged_disk(&mut self) {
+        // A node that refuses its disk stays down, so that the cluster need not converge.
+        self.scenario.liveness.check = false;
+        let victim = Target::Node(self.any_node());
+        self.episodes(Strike::PowerLoss, &|script, _| {
+            // An orderly stop leaves other files than a power loss.
+            if script.draw.one_in(2) {
+                script.schedule.act(Action::Stop(victim));
+                script.schedule.wait(Span(script.units(1).0 / 4));
+            }
+            (0..script.draw.between(1, 3)).for_each(|_| script.schedule.act(Action::CorruptDisk(victim)));
+            script.schedule.wait(script.units(1));
+            let strikes = Vec::from_iter(Strike::ALL.into_iter().filter(|one| script.allows_strike(*one)));
+            if !strikes.is_empty() {
+                let strike = script.draw.any_of(&strikes);
+                script.strike(strike, Target::Leader, script.units(1));
+            }
+        });
+    }
+
+    /// Repeats an episode until the faults end, with time for an election and some operations in between.
+    fn episodes(&mut self, strike: Strike, episode: &dyn Fn(&mut Self, Prelude)) {
+        let prelude = self.prelude(strike);
+        self.schedule.now = self.any_span(self.units(START), self.units(START + 1));
+        while self.schedule.now.0 + self.units(1).0 < self.scenario.duration.0 {
+            episode(self, prelude);
+            let calm = self.any_span(self.units(1), self.units(2));
+            self.schedule.wait(calm);
+        }
+    }
+
+    /// What is half done in a process matters most if it ends, and what is on its way if it goes on.
+    fn prelude(&mut self, strike: Strike) -> Prelude {
+        let inside = if strike.ends_process() { 2 } else { 5 };
+        let stalls = Ppm::new(self.draw.any_of(&[30_000, 100_000, 300_000]));
+        Prelude {
+            stalls: (self.draw.one_in(inside) && self.system.fault_points.contains(&STALL)).then_some(stalls),
+            slow_disks: self.draw.one_in(inside + 1),
+            slow_links: self.draw.one_in(4) == strike.ends_process(),
+            operates: self.draw.one_in(3) && self.system.supports(FaultKind::Operate),
+        }
+    }
+
+    fn strike_busy_nodes(&mut self, strike: Strike, victim: Target, prelude: Prelude, is_long: bool) {
+        let length = match is_long {
+            true => self.any_span(self.time_to_elect(), Span(self.time_to_elect().0 + self.units(1).0)),
+            false => self.fraction_of_election(),
+        };
+        self.widen_windows(victim, prelude, &|script| script.schedule.act(strike.action(victim, length)));
+        self.end_strike(strike, length);
+    }
+
+    fn strike(&mut self, strike: Strike, victim: Target, length: Span) {
+        self.schedule.act(strike.action(victim, length));
+        self.end_strike(strike, length);
+    }
+
+    /// A node that returns may still believe what it did before. So clients write elsewhere, and read from each node just then.
+    fn end_strike(&mut self, strike: Strike, length: Span) {
+        let end = Span(self.schedule.now.0 + length.0);
+        let before_end = |early: Span| whole_micros(Span(end.0 - early.0.min(length.0)));
+        let first = self.any_node();
+        for client in 0..BURST_CLIENTS {
+            if self.time_to_elect() <= length {
+                self.schedule.now = before_end(Span(self.units(1).0 / 10));
+                self.schedule.write_as(client, Target::Leader);
+            }
+            self.schedule.now = before_end(Span::millis(5));
+            let node = (first + u64::from(client)) % self.scenario.cluster.nodes + 1;
+            self.schedule.read_as(client, Target::Node(node));
+        }
+        self.schedule.now = end;
+        match strike {
+            Strike::Pause => {}
+            Strike::Isolation => self.schedule.act(Action::Heal {}),
+            // Which nodes a role stood for is not known here.
+            _ => self.schedule.act(Action::Restart(vec![Target::All])),
+        }
+    }
+
+    /// Makes the prelude of a fault, and the fault itself at its end.
+    fn widen_windows(&mut self, victim: Target, prelude: Prelude, fault: &dyn Fn(&mut Self)) {
+        let (after, window) = (self.schedule.now, self.fraction_of_election());
+        let slow = |part: u64| Distribution::Uniform {
+            min: whole_micros(Span(window.0 / part / 4)),
+            max: whole_micros(Span(window.0 / part)),
+        };
+        // The role may stand for other nodes at the end of the window.
+        let node = if let Target::Node(node) = victim { Some(node) } else { None };
+        let nodes = node.map_or(Target::All, Target::Node);
+        let mut repairs = Vec::new();
+        if prelude.slow_disks {
+            self.schedule.act(Action::SlowDisk { node: nodes, sync: slow(2) });
+            repairs.push(Action::SlowDisk { node: nodes, sync: self.scenario.disk.sync.clone() });
+        }
+        if prelude.slow_links {
+            self.schedule.act(Action::Latency(slow(4)));
+            repairs.push(Action::Latency(self.scenario.network.latency.clone()));
+        }
+        if prelude.operates {
+            let commands = self.system.declaration.operator_commands();
+            let command = commands[self.draw.below(commands.len() as u64) as usize].clone();
+            self.schedule.now.0 += self.draw.below(window.0) / 1_000 * 1_000;
+            self.schedule.act(Action::Operate { command, node: victim });
+            self.schedule.now = after;
+        }
+        self.burst(window, 5);
+        if let Some(probability) = prelude.stalls {
+            let (after, before, probability) = (Some(after), Some(self.schedule.now), Some(probability));
+            let rule = FaultPointRule { node, after, before, probability, ..FaultPointRule::named(STALL) };
+            self.scenario.fault_points.push(rule);
+        }
+        fault(self);
+        repairs.into_iter().for_each(|repair| self.schedule.act(repair));
+    }
+
+    /// Each client of the bursts begins `count` operations within `window`, at any nodes.
+    fn burst(&mut self, window: Span, count: u64) {
+        let start = self.schedule.now;
+        for client in (0..count).flat_map(|_| 0..BURST_CLIENTS) {
+            self.schedule.now = whole_micros(Span(start.0 + self.draw.below(window.0)));
+            match self.draw.one_in(2) {
+                true => self.schedule.read_as(client, Target::Any),
+                false => self.schedule.write_as(client, Target::Any),
+            }
+        }
+        self.schedule.now = Span(start.0 + window.0);
+    }
+
+    /// So short that no node misses the leader.
+    fn fraction_of_election(&mut self) -> Span {
+        let part = self.draw.of(&[(3, 2), (8, 2), (25, 1)]);
+        whole_micros(Span(self.scenario.cluster.election_timeout_min.0 / part)).max(Span::millis(1))
+    }
+
+    /// Enough for the others to miss a leader, to elect another, and to answer clients.
+    fn time_to_elect(&self) -> Span {
+        Span(self.units(5).0 / 4)
+    }
+}
