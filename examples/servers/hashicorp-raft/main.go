@@ -20,6 +20,7 @@ func main() {
 			Timeouts: seaworthy.Timeouts{
 				HeartbeatInterval: 100 * time.Millisecond, ElectionTimeoutMin: time.Second, ElectionTimeoutMax: 2 * time.Second,
 			},
+			Features: []string{"minority_down"},
 			// bbolt has no checksums for its data.
 			UnsupportedFaults: []string{"corrupt_disk"},
 		},

@@ -8,8 +8,10 @@ mod episodes;
 #[cfg(test)]
 mod tests;
 
+use super::language::draw::Odds::OneIn;
 use super::language::draw::whole_micros;
 use super::language::script::Script;
+use super::language::settings::Setting::SurvivingQuorum;
 use crate::base::capabilities::Feature;
 use crate::base::design::Timeouts;
 use crate::base::time::Span;
@@ -42,6 +44,8 @@ pub(super) fn write(script: &mut Script<'_>) {
     for chosen in &moves {
         script.add_fault(*chosen, moves.len() as u64, pause);
     }
+    // Any node may serve a client, so one that is stuck shows only if the quorum needs it.
+    script.choose(&[SurvivingQuorum(OneIn(2).only_if(script.scenario.liveness.check))]);
 }
 
 impl Script<'_> {

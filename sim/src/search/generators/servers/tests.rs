@@ -1,4 +1,4 @@
-use crate::base::capabilities::{Capabilities, Shows};
+use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::Design;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::serialized_name::serialized_name;
@@ -111,6 +111,16 @@ fn most_runs_have_faults_that_strike_during_a_burst_of_operations() {
         })
     };
     assert!(500 < scenarios(&server()).iter().filter(strikes_in_burst).count());
+}
+
+#[test]
+fn only_a_server_that_survives_it_must_recover_with_a_bare_quorum() {
+    let count =
+        |system| scenarios(system).iter().filter(|scenario| scenario.liveness.surviving_quorum).count();
+    let (plain, mut tolerant) = (server(), server());
+    tolerant.declaration.capabilities.features = &[Feature::MinorityDown];
+    assert_eq!(count(&plain), 0);
+    assert!(400 < count(&tolerant));
 }
 
 #[test]
