@@ -3,20 +3,24 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	metrics "github.com/prometheus/client_model/go"
+	"go.etcd.io/etcd/api/v3/version"
 	etcd "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdmain"
 	"seaworthy/go/seaworthy"
 	"seaworthy/go/server"
 )
 
-const flags = `etcd --name {name} --data-dir /data/etcd --snapshot-count 100
+const flags = `etcd --name {name} --data-dir /data/etcd --snapshot-count 100 --strict-reconfig-check=false
 	--listen-peer-urls http://{ip}:2380 --initial-advertise-peer-urls http://{ip}:2380
-	--listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379 --initial-cluster `
+	--listen-client-urls http://{ip}:2379 --advertise-client-urls http://{ip}:2379`
 
 func main() {
 	server.Serve(server.Server{
@@ -28,10 +32,7 @@ func main() {
 			// etcd leaves a damaged member to its operator.
 			UnsupportedFaults: []string{"corrupt_disk"},
 		},
-		Start: func(h *server.Host) {
-			os.Args = strings.Fields(h.Expand(flags) + strings.Join(h.Nodes.Expand("{name}=http://{ip}:2380"), ","))
-			etcdmain.Main(os.Args)
-		},
+		Start: start,
 		Perform: func(c *server.Client, op server.Operation) (answer any, err error) {
 			err = at(op.Node, func(ctx context.Context, client *etcd.Client) error {
 				answer, err = perform(ctx, client, c, op)
@@ -40,10 +41,36 @@ func main() {
 			return answer, err
 		},
 		OperatorCommands: map[string]func(*server.Client, server.Node) error{
-			"compact":    func(_ *server.Client, node server.Node) error { return at(node, compact) },
-			"defragment": func(_ *server.Client, node server.Node) error { return at(node, defragment) },
+			"compact": command(compact), "defragment": command(defragment),
+			"move_leader": moveLeader, "add_or_remove_learner": command(addOrRemoveLearner),
 		},
 	})
+}
+
+func start(h *server.Host) {
+	// A member that lags gets a snapshot. A version that lacks the setting ignores the variable.
+	setting := "ETCD_SNAPSHOT_CATCHUP_ENTRIES"
+	if version.Version < "3.6" {
+		setting = "ETCD_EXPERIMENTAL_SNAPSHOT_CATCHUP_ENTRIES"
+	}
+	_ = os.Setenv(setting, "10") // It fails only for an invalid name.
+	h.WatchLeader(leads())
+	os.Args = append(strings.Fields(h.Expand(flags)), foundOrJoin(h)...)
+	etcdmain.Main(os.Args)
+}
+
+// leads reads a metric of etcd, which the registry hands to a caller that registers the same one.
+func leads() func() bool {
+	var known prometheus.AlreadyRegisteredError
+	if err := prometheus.Register(prometheus.NewGauge(prometheus.GaugeOpts{
+		Name: "etcd_server_is_leader", Help: "Whether or not this member is a leader. 1 if is, 0 otherwise.",
+	})); !errors.As(err, &known) {
+		panic(fmt.Sprint("etcd lacks the metric of its leader: ", err))
+	}
+	var metric metrics.Metric
+	return func() bool {
+		return known.ExistingCollector.(prometheus.Gauge).Write(&metric) == nil && metric.GetGauge().GetValue() == 1
+	}
 }
 
 var connect = server.PerNode(func(node server.Node) (*etcd.Client, error) {
@@ -62,6 +89,9 @@ func at(node server.Node, call func(context.Context, *etcd.Client) error) error 
 
 // perform also states what each revision is, so that members which differ show it at once.
 func perform(ctx context.Context, client *etcd.Client, c *server.Client, op server.Operation) (any, error) {
+	if err := awaitMembers(ctx, client, len(c.Nodes)); err != nil {
+		return nil, server.Refused(err)
+	}
 	if op.Type == "write" {
 		put, err := client.Put(ctx, op.Key, op.Value)
 		if err == nil {
@@ -75,17 +105,4 @@ func perform(ctx context.Context, client *etcd.Client, c *server.Client, op serv
 	}
 	c.Fact(fmt.Sprint("revision ", got.Kvs[0].ModRevision), op.Key+"="+string(got.Kvs[0].Value))
 	return got.Kvs[0].Value, nil
-}
-
-func compact(ctx context.Context, client *etcd.Client) error {
-	got, err := client.Get(ctx, "a")
-	if err == nil {
-		_, err = client.Compact(ctx, got.Header.Revision)
-	}
-	return err
-}
-
-func defragment(ctx context.Context, client *etcd.Client) error {
-	_, err := client.Defragment(ctx, client.Endpoints()[0])
-	return err
 }
