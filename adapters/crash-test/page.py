@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from rediscovery import cause, recorded
-from systems import COLUMNS, ROOT, SYSTEMS
+from systems import COLUMNS, ROOT, SERVERS, SYSTEMS, System
 
 FILE = ROOT / "docs/crash-test.md"
 
@@ -68,8 +68,7 @@ class Row:
         return [*cells, f"{self.total('ok'):,} of {self.total('runs'):,}"]
 
     def reference(self, finding: Finding, page: Path) -> str:
-        text = f"**{label(finding)}**" if finding.get("status") == "new" else label(finding)
-        return f"[{text}]({link(self.file, page) if page != self.file else ''}#finding-{finding['number']})"
+        return f"[{mark(finding)}]({link(self.file, page) if page != self.file else ''}#finding-{finding['number']})"
 
     def verdict(self, column):
         held = "–"
@@ -102,7 +101,6 @@ class Row:
 
     def finding(self, finding):
         is_defect = finding["kind"] == "defect"
-        report = "draft of a report" if finding["report"].startswith("docs/") else "report"
         # A library's users do not read its sources.
         is_comment = "/blob/" in finding["report"] and ".md" not in finding["report"]
         source, status = ("comment in the source", "stated only in a comment") if is_comment else DOCUMENTED
@@ -110,18 +108,15 @@ class Row:
             "scenario": finding["scenario"],
             "picture": self.system.picture(finding),
             "with the library alone": finding["reproduction"],
-            report if is_defect else source: finding["report"],
+            report_words(finding) if is_defect else source: finding["report"],
         }
         return [
-            anchor(f"finding-{finding['number']}"),
-            f"### {label(finding)} {Path(finding['scenario']).stem}",
-            finding["summary"],
-            f"- At stake: {STAKES[finding['stake']]}.",
+            *heading(finding),
             f"- Status: {STATUSES[finding['status']] if is_defect else status}.",
             f"- Search: {self.search(finding) if is_defect else 'not measured for a documented limit'}.",
             f"- Checker: `` {self.results['findings'][finding['scenario']]} ``",
             f"- Workaround: {finding['workaround'] or 'none.'}",
-            "- " + " · ".join(f"[{words}]({link(target, self.file)})" for words, target in links.items() if target),
+            links_line(links, self.file),
             "",
         ]
 
@@ -133,6 +128,52 @@ class Row:
             return "not measured"
         text = outcome(time) + (f"; one longer search: {outcome(time['long'])}" if "long" in time else "")
         return text + (f" (for {' or '.join(map(label, sharing))}, which share a workaround)" if sharing[1:] else "")
+
+
+class ServerRow:
+    """A whole server. Its sweeps take too long for this script, so its notes have their commands and results."""
+
+    def __init__(self, name: str) -> None:
+        self.name, self.notes = name, System(name).notes()
+        self.findings: list[Finding] = self.notes["findings"]
+        self.file = FILE.with_suffix("") / f"{name}.md"
+
+    def overview(self) -> list[str]:
+        page = link(self.file, FILE)
+        findings = " ".join(f"[{mark(each)}]({page}#finding-{each['number']})" for each in self.findings)
+        ok, runs = (sum(sweep[key] for sweep in self.notes["sweeps"]) for key in ("ok", "runs"))
+        return [f"[{self.notes['server']}]({page})", findings, f"{ok:,} of {runs:,}"]
+
+    def page(self) -> str:
+        lines = [f"<!-- Made from adapters/findings/{self.name}.json by adapters/crash-test/run. -->"]
+        lines += [f"# {self.notes['server']}", ""]
+        lines += [f"A part of [the crash test]({link(FILE, self.file)}), which explains the marks."]
+        lines += [f"[Source]({self.notes['link']}). It runs unchanged, with [this glue]({link(self.notes['glue'], self.file)}).", ""]
+        lines += ["## Findings", *([] if self.findings else ["None.", ""])]
+        for finding in self.findings:
+            links = {"scenario": finding["scenario"], "with the server alone": finding["reproduction"]}
+            links[report_words(finding)] = finding["report"]
+            lines += [*heading(finding), f"- Status: {STATUSES[finding['status']]}.", links_line(links, self.file), ""]
+        sweeps = [
+            [each["what"], f"`{each['command']}`", f"{each['ok']:,} of {each['runs']:,}", each["failures"]]
+            for each in self.notes["sweeps"]
+        ]
+        lines += ["## Sweeps", "Each is the default search, with one job, until it has used 15 CPU-minutes.", ""]
+        lines += [table(["", "command", "runs that hold", "the others"], sweeps), ""]
+        return "\n".join([*lines, "## Limits of this test", *(f"- {limit}" for limit in self.notes["limits"]), ""])
+
+
+def heading(finding: Finding) -> list[str]:
+    title = f"### {label(finding)} {Path(finding['scenario']).stem}"
+    return [anchor(f"finding-{finding['number']}"), title, finding["summary"], f"- At stake: {STAKES[finding['stake']]}."]
+
+
+def report_words(finding: Finding) -> str:
+    return "draft of a report" if finding["report"].startswith("docs/") else "report"
+
+
+def links_line(links: dict[str, str | None], page: Path) -> str:
+    return "- " + " · ".join(f"[{words}]({link(target, page)})" for words, target in links.items() if target)
 
 
 def outcome(time: dict[str, Any]) -> str:
@@ -148,6 +189,10 @@ def anchor(name: str) -> str:
 
 def label(finding):
     return {"defect": "✗", "documented_limit": "△"}[finding["kind"]] + str(finding["number"])
+
+
+def mark(finding: Finding) -> str:
+    return f"**{label(finding)}**" if finding.get("status") == "new" else label(finding)
 
 
 def column_of(finding):
@@ -184,9 +229,11 @@ def check_findings(findings: list[Finding]) -> None:
 def render():
     """The text of each page, by its file."""
     rows = [Row(system) for system in SYSTEMS]
-    check_findings([finding for row in rows for finding in row.findings])
+    servers = [ServerRow(name) for name in SERVERS]
+    check_findings([finding for row in rows + servers for finding in row.findings])
     overview = Path(__file__).with_name("template.md").read_text().format(
         findings=table(["", *STAKES.values(), "runs that hold"], map(Row.overview, rows)),
+        servers=table(["", "findings", "runs that hold"], map(ServerRow.overview, servers)),
         coverage=table(["", *COVERAGE.values()], map(Row.coverage, rows)),
     )
-    return {FILE: overview} | {row.file: row.page() for row in rows}
+    return {FILE: overview} | {row.file: row.page() for row in rows + servers}

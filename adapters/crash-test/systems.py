@@ -116,3 +116,6 @@ SYSTEMS = [
     System("python", "examples/python"),
     System("seaworthy"),
 ]
+
+# Whole servers, which have only a page. examples/servers/test repeats their findings.
+SERVERS = ["etcd-server", "nats-server"]
