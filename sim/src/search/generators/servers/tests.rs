@@ -102,12 +102,13 @@ fn most_clusters_have_three_nodes_and_a_damaged_disk_is_that_of_a_minority() {
 
 #[test]
 fn most_runs_have_faults_that_strike_during_a_burst_of_operations() {
+    use Action::{Crash, Invoke, Isolate, Kill, PauseFor, Stop};
     let strikes_in_burst = |scenario: &&Scenario| {
-        scenario.timeline.windows(8).any(|events| {
-            let asks = events.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
+        scenario.timeline.windows(10).any(|events| {
+            let asks = events.iter().filter(|event| matches!(event.action, Invoke { .. })).count();
             let is_strike =
-                matches!(events[7].action, Action::Crash(_) | Action::Kill(_) | Action::PauseFor { .. });
-            is_strike && 6 <= asks && events[7].at.0 - events[0].at.0 < Span::millis(350).0
+                matches!(events[9].action, Crash(_) | Kill(_) | Stop(_) | Isolate(_) | PauseFor { .. });
+            is_strike && 6 <= asks && events[9].at.0 - events[0].at.0 < Span::millis(350).0
         })
     };
     assert!(500 < scenarios(&server()).iter().filter(strikes_in_burst).count());
