@@ -13,6 +13,8 @@ pub mod primary_backup;
 pub mod gossip_counter;
 pub mod optimized_log;
 pub mod viewstamped;
+pub mod chain_replication;
+pub mod opaque_raft;
 
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::specification::TestedApplication;

@@ -84,7 +84,7 @@ fn a_report_names_a_node_that_has_applied_nothing() {
 
 #[test]
 fn writes_and_disks_are_shown_by_their_debug_forms() {
-    assert!(!include_str!("../../src/bin/chain_replication.rs").contains("_text"));
+    assert!(!include_str!("../../src/chain_replication.rs").contains("_text"));
     let folder = folder_with("chain_replication/chain-announced-early");
     let report = run(&folder, CHAIN, "run a.json --inject chain_announced_early --html run.html", 1);
     assert_contains(
