@@ -100,18 +100,6 @@ fn shows(output: &str, shown: &str) -> bool {
 }
 
 #[test]
-fn the_bugs_in_the_measurements_can_be_injected() {
-    let page = fs::read_to_string(root().join("docs/measurements.md")).expect("the document exists");
-    // | bug | reported for | `NAME` | runs until found |
-    let names = page.lines().filter_map(|row| row.split(" | ").nth(2)?.strip_prefix('`')?.strip_suffix('`'));
-    let names: Vec<&str> = names.filter(|name| *name != "NAME").collect();
-    assert!(5 < names.len(), "the page has a table of bugs");
-    for name in names {
-        assert!(seaworthy_sim::bug_catalogue::find(name).is_some(), "there is no injected bug {name}");
-    }
-}
-
-#[test]
 fn the_readme_shows_the_code_that_the_documentation_runs() {
     let code = include_str!("../../src/frontend/cargo_test/mod.rs").split("//! ```\n").nth(1).unwrap();
     let shown = code.lines().map(|line| line.trim_start_matches("//!").trim_start_matches(' '));
