@@ -166,22 +166,28 @@ fn each_guarantee_of_the_gossiped_set_finds_its_bug_and_nothing_without_it() {
     }
 }
 
+/// The bugs of `opaque_raft` that a short search finds. Each of its others has a scenario.
+const SOON_FOUND_IN_RAFT: [&str; 3] =
+    ["learner_confirms_read", "truncates_always", "half_elects_and_commits"];
+
 #[test]
 fn each_mistake_of_a_protocol_has_a_scenario_that_fails_only_with_it() {
     for (protocol, program) in [
         ("viewstamped", env!("CARGO_BIN_EXE_viewstamped")),
         ("chain_replication", env!("CARGO_BIN_EXE_chain_replication")),
+        ("opaque_raft", env!("CARGO_BIN_EXE_opaque_raft")),
     ] {
         let folder = tempfile::tempdir().unwrap();
-        let names = run(&folder, program, "list bugs --quiet", 0);
-        assert_eq!(names.lines().count(), 5, "{names}");
-        for name in names.lines() {
+        let list = run(&folder, program, "list bugs --quiet", 0);
+        let names = Vec::from_iter(list.lines().filter(|name| !SOON_FOUND_IN_RAFT.contains(name)));
+        assert_eq!(names.len(), fs::read_dir(format!("scenarios/{protocol}")).unwrap().count(), "{list}");
+        for name in names {
             let scenario = format!("scenarios/{protocol}/{}.json", name.replace('_', "-"));
             fs::copy(scenario, folder.path().join("a.json")).unwrap();
-            run(&folder, program, "sweep a.json --seeds 5", 0);
-            assert!(
-                run(&folder, program, &format!("run a.json --inject {name}"), 1).starts_with("VIOLATION")
-            );
+            // Some need a crash that loses a write, which depends on the seed.
+            let sweep = "sweep a.json --seeds 20 --max-failures 1";
+            run(&folder, program, sweep, 0);
+            assert!(run(&folder, program, &format!("{sweep} --inject {name}"), 1).contains("VIOLATION"));
         }
     }
 }
@@ -189,6 +195,7 @@ fn each_mistake_of_a_protocol_has_a_scenario_that_fails_only_with_it() {
 #[test]
 fn answers_and_applied_entries_suffice_to_find_the_bugs_of_a_raft() {
     let (folder, program) = (tempfile::tempdir().unwrap(), env!("CARGO_BIN_EXE_opaque_raft"));
-    assert!(run(&folder, program, "bugs --searches 1 --seeds 100", 0).contains("3 of 3 bugs found"));
+    let search = format!("bugs {} --searches 1 --seeds 100", SOON_FOUND_IN_RAFT.join(" "));
+    assert!(run(&folder, program, &search, 0).contains("3 of 3 bugs found"));
     run(&folder, program, "sweep --seeds 0..0 --swarm-seeds 10", 0);
 }
