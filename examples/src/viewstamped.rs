@@ -1,5 +1,5 @@
 //! Viewstamped Replication (Liskov and Cowling, 2012) as a system under test: a protocol that is not Raft. The argument
-//! `bugs` searches for five deliberate mistakes.
+//! `bugs` searches for its deliberate mistakes.
 //!
 //! The primary of a view is the node at that position. View and log are on the disk, so there is no recovery protocol.
 
@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Each mistake by its name, with what a node does wrong.
-const MISTAKES: [(&str, &str); 5] = [
+const MISTAKES: [(&str, &str); 9] = [
     (
         "truncates_before_state_transfer",
         "a backup that learns of a later view drops its uncommitted entries at once",
@@ -18,6 +18,16 @@ const MISTAKES: [(&str, &str); 5] = [
     ("view_change_not_durable", "a node forgets in a crash that it has left its view"),
     ("old_acknowledgement_counts", "a primary counts acknowledgements from an earlier view"),
     ("view_started_again", "a backup takes the log of a late StartView for the view that it is in"),
+    (
+        "old_lengths_kept",
+        "a node that is primary again counts what its backups had stored in the earlier view",
+    ),
+    ("old_state_request_answered", "a node answers a GetState of an earlier view with the state of its own"),
+    ("state_ends_view_change", "a node that has left a view returns to it for a late NewState"),
+    (
+        "state_enters_view_early",
+        "a backup whose log does not grow by a state transfer acknowledges it before the sync",
+    ),
 ];
 
 /// A request, and the token by which its client gets the answer.
@@ -190,7 +200,9 @@ impl Viewstamped {
         effects: &mut Effects<Self>,
     ) {
         self.write(Write::Log { view, start, entries }, effects);
-        self.stored.clear();
+        if !self.has_bug("old_lengths_kept") {
+            self.stored.clear();
+        }
         self.deadline = now + if self.is_primary() { self.heartbeat } else { self.timeout };
     }
 
@@ -235,6 +247,40 @@ impl Viewstamped {
         if let Some(commit) = lengths.into_iter().rev().nth(self.quorum() - 2) {
             self.apply(commit, effects);
         }
+    }
+
+    fn send_state(&self, asked: u64, to: NodeId, start: usize, effects: &mut Effects<Self>) {
+        let State { view, ref log, .. } = self.state;
+        let is_current = asked == view || (asked < view && self.has_bug("old_state_request_answered"));
+        if is_current && self.is_normal() && start <= log.len() {
+            let entries = log[start..].to_vec();
+            effects.send(to, Message::NewState { view, start, entries, commit: self.service.applied() });
+        }
+    }
+
+    fn take_state(
+        &mut self,
+        now: Instant,
+        view: u64,
+        start: usize,
+        entries: Vec<Entry>,
+        commit: usize,
+        effects: &mut Effects<Self>,
+    ) {
+        let is_new_view = self.state.normal_view < view;
+        if view < self.state.view && !(is_new_view && self.has_bug("state_ends_view_change")) {
+            return;
+        }
+        let length = start + entries.len();
+        if is_new_view {
+            if length <= self.state.log.len() && self.has_bug("state_enters_view_early") {
+                effects.send_now(self.primary_of(view), Message::PrepareOk { view, from: self.id, length });
+            }
+            self.enter_view(now, view, start, entries, effects);
+        } else {
+            self.extend(start, entries, effects);
+        }
+        self.acknowledge(commit, effects);
     }
 
     fn receive(&mut self, now: Instant, message: Message, effects: &mut Effects<Self>) {
@@ -283,18 +329,9 @@ impl Viewstamped {
                 self.enter_view(now, view, 0, log, effects);
                 self.acknowledge(commit, effects);
             }
-            Message::GetState { view, from, start } if view == own && self.is_normal() && start <= length => {
-                let entries = self.state.log[start..].to_vec();
-                effects
-                    .send(from, Message::NewState { view, start, entries, commit: self.service.applied() });
-            }
-            Message::NewState { view, start, entries, commit } if own <= view && start <= length => {
-                if normal_view < view {
-                    self.enter_view(now, view, start, entries, effects);
-                } else {
-                    self.extend(start, entries, effects);
-                }
-                self.acknowledge(commit, effects);
+            Message::GetState { view, from, start } => self.send_state(view, from, start, effects),
+            Message::NewState { view, start, entries, commit } if start <= length => {
+                self.take_state(now, view, start, entries, commit, effects);
             }
             _ => {}
         }
