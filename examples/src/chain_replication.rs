@@ -1,4 +1,4 @@
-//! Chain replication (van Renesse and Schneider, 2004) as a system under test. The argument `bugs` searches for five
+//! Chain replication (van Renesse and Schneider, 2004) as a system under test. The argument `bugs` searches for its
 //! deliberate mistakes.
 //!
 //! Node 1 is the master, and the others are servers. The master orders the servers into a chain, removes silent ones, and
@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 /// Each mistake by its name, with what a node does wrong.
-const MISTAKES: [(&str, &str); 5] = [
+const MISTAKES: [(&str, &str); 8] = [
     // The paper's reads, without its assumption that failures are detected reliably.
     ("removed_tail_reads", "a tail answers reads without asking the master whether it still is the tail"),
     // The paper, on extending a chain.
@@ -25,9 +25,28 @@ const MISTAKES: [(&str, &str); 5] = [
     ("old_report_counts", "the master believes a server that had caught up in an earlier epoch"),
     // As a vote of Paxos or Raft that is sent before it is durable.
     ("chain_announced_early", "the master announces a chain before it is on its disk"),
+    // As the reused read context of etcd#20418.
+    ("check_before_start_is_stored", "a tail asks about a read before the number of its start is durable"),
+    (
+        "window_follows_predecessor",
+        "a server drops the entries after a gap only when its predecessor changes",
+    ),
+    (
+        "recovery_ends_join_first",
+        "a start that finds an unfinished join marks it as done before it cuts the log",
+    ),
 ];
 
 const MASTER: NodeId = NodeId::new(1);
+
+/// The most messages that a server keeps after a gap, and the most reads that wait for the master.
+const WAITING_MAX: usize = 64;
+
+/// The number of entries in one file of the log.
+const SEGMENT: usize = 16;
+
+/// The number of a server's start, and a count of its reads since then.
+type CheckNumber = (u64, u64);
 
 /// A request, and the token by which its client gets the answer.
 type Entry = (Token, Request<kv::Command>);
@@ -46,9 +65,9 @@ pub enum Message {
     /// From the tail to the master, which keeps a copy of the data because the checkers expect that of every node.
     Committed { start: usize, entries: Vec<Entry> },
     /// From the tail to the master.
-    CheckRead { from: NodeId, read: Entry },
+    CheckRead { from: NodeId, number: CheckNumber },
     /// The master's epoch at a time after the read began.
-    ReadChecked { epoch: u64, read: Entry },
+    ReadChecked { epoch: u64, number: CheckNumber },
 }
 
 /// Invariant: the log of each server is a prefix of the log of its predecessor.
@@ -67,6 +86,11 @@ pub enum Write {
     Chain(Chain),
     /// The node joins a chain, and keeps only so many entries.
     Join(Chain, usize),
+    /// A join that must delete files of the log, which is not atomic. `Cut` and `EndJoin` follow.
+    BeginJoin(Chain, usize),
+    Cut(usize),
+    EndJoin,
+    Start,
     Append(Vec<Entry>),
 }
 
@@ -75,6 +99,9 @@ pub enum Write {
 pub struct State {
     chain: Chain,
     log: Vec<Entry>,
+    /// The length of a `BeginJoin` that no `EndJoin` has followed.
+    unfinished_join: Option<usize>,
+    starts: u64,
 }
 
 /// The master or a server.
@@ -89,6 +116,11 @@ pub struct Node {
     /// The length of the successor's log, if it has told it in this epoch.
     forwarded: Option<usize>,
     has_caught_up: bool,
+    /// The entries that came after a gap, by the position of the first.
+    window: BTreeMap<usize, Vec<Entry>>,
+    /// The reads that wait for the master.
+    reads: BTreeMap<CheckNumber, Entry>,
+    checks: u64,
     /// At the master: when each server has last reported.
     heard: BTreeMap<NodeId, Instant>,
     heartbeat: Duration,
@@ -153,12 +185,20 @@ impl Node {
         } else if self.has_bug("removed_tail_reads") {
             self.answer_read(chain.epoch, (token, request), effects);
         } else {
-            effects.send_now(MASTER, Message::CheckRead { from: self.id, read: (token, request) });
+            self.checks += 1;
+            let number = (self.state.starts, self.checks);
+            self.reads.insert(number, (token, request));
+            if WAITING_MAX < self.reads.len() {
+                self.reads.pop_first();
+            }
+            let send =
+                if self.has_bug("check_before_start_is_stored") { Effects::send_now } else { Effects::send };
+            send(effects, MASTER, Message::CheckRead { from: self.id, number });
         }
     }
 
     fn receive(&mut self, now: Instant, message: Message, effects: &mut Effects<Self>) {
-        let (own, length, applied) = (self.state.chain.epoch, self.state.log.len(), self.service.applied());
+        let (own, applied) = (self.state.chain.epoch, self.service.applied());
         match message {
             Message::Report { epoch, from, has_caught_up } => {
                 self.heard.insert(from, now);
@@ -174,12 +214,8 @@ impl Node {
                     effects.send(MASTER, Message::Committed { start, entries });
                 }
             }
-            // Entries after a gap are ignored. A heartbeat brings them again.
-            Message::Forward { epoch, start, entries } if epoch == own && start <= length => {
-                self.append(entries.into_iter().skip(length - start).collect(), effects);
-                if !std::mem::replace(&mut self.has_caught_up, true) {
-                    self.report(effects);
-                }
+            Message::Forward { epoch, start, entries } if epoch == own => {
+                self.on_forward(start, entries, effects)
             }
             Message::Acknowledge { epoch, length, commit } if epoch == own => {
                 if self.forwarded.replace(length.max(self.forwarded.unwrap_or(0))).is_none() {
@@ -192,10 +228,14 @@ impl Node {
                     self.service.apply(*token, request, effects);
                 }
             }
-            Message::CheckRead { from, read } => {
-                effects.send(from, Message::ReadChecked { epoch: own, read })
+            Message::CheckRead { from, number } => {
+                effects.send(from, Message::ReadChecked { epoch: own, number })
             }
-            Message::ReadChecked { epoch, read } => self.answer_read(epoch, read, effects),
+            Message::ReadChecked { epoch, number } => {
+                if let Some(read) = self.reads.remove(&number) {
+                    self.answer_read(epoch, read, effects);
+                }
+            }
             _ => {}
         }
     }
@@ -242,18 +282,50 @@ impl Node {
 /// What a server does.
 impl Node {
     fn enter(&mut self, chain: Chain, effects: &mut Effects<Self>) {
+        let is_same_link = chain.predecessor(self.id) == self.state.chain.predecessor(self.id);
+        if !(is_same_link && self.has_bug("window_follows_predecessor")) {
+            self.window.clear();
+        }
         if chain.joining() == Some(self.id) && !self.has_bug("keeps_uncommitted_entries") {
             // The chain may have gone on without this server, and put other entries in the place of its last ones.
             let length = self.service.applied();
-            self.write(Write::Join(chain, length), effects);
-            self.durable = length;
-            self.unsynced.clear();
+            if self.state.log.len().div_ceil(SEGMENT) == length.div_ceil(SEGMENT) {
+                self.cut_log([Write::Join(chain, length)], effects);
+            } else {
+                self.cut_log([Write::BeginJoin(chain, length), Write::Cut(length), Write::EndJoin], effects);
+            }
         } else {
             self.write(Write::Chain(chain), effects);
         }
         (self.forwarded, self.has_caught_up) = (None, false);
         self.commit_if_tail(effects);
         self.acknowledge(effects);
+    }
+
+    fn cut_log(&mut self, writes: impl IntoIterator<Item = Write>, effects: &mut Effects<Self>) {
+        for write in writes {
+            self.write(write, effects);
+        }
+        self.durable = self.state.log.len();
+        self.unsynced.clear();
+    }
+
+    fn on_forward(&mut self, start: usize, entries: Vec<Entry>, effects: &mut Effects<Self>) {
+        if self.state.log.len() < start {
+            if !entries.is_empty() && self.window.len() < WAITING_MAX {
+                self.window.insert(start, entries);
+            }
+            return;
+        }
+        let mut next = Some((start, entries));
+        while let Some((start, entries)) = next {
+            self.append(entries.into_iter().skip(self.state.log.len() - start).collect(), effects);
+            let first = self.window.first_entry().filter(|first| *first.key() <= self.state.log.len());
+            next = first.map(|first| first.remove_entry());
+        }
+        if !std::mem::replace(&mut self.has_caught_up, true) {
+            self.report(effects);
+        }
     }
 
     fn append(&mut self, entries: Vec<Entry>, effects: &mut Effects<Self>) {
@@ -342,6 +414,9 @@ impl Replica for Node {
             unsynced: VecDeque::new(),
             forwarded: None,
             has_caught_up: false,
+            window: BTreeMap::new(),
+            reads: BTreeMap::new(),
+            checks: 0,
             heard: servers().map(|server| (server, now)).collect(),
             heartbeat: boot.config.heartbeat_interval,
             timeout: boot.config.election_timeout_max,
@@ -350,6 +425,16 @@ impl Replica for Node {
         };
         if state.chain.epoch == 0 {
             node.state.chain.servers = servers().collect();
+        }
+        if let Some(length) = state.unfinished_join {
+            let mut writes = [Write::Cut(length), Write::EndJoin];
+            if boot.has_bug("recovery_ends_join_first") {
+                writes.reverse();
+            }
+            node.cut_log(writes, effects);
+        }
+        if node.id != MASTER {
+            node.write(Write::Start, effects);
         }
         node.commit_if_tail(effects);
         node
@@ -386,6 +471,10 @@ impl Replica for Node {
                 state.chain = chain;
                 state.log.truncate(length);
             }
+            Write::BeginJoin(chain, length) => (state.chain, state.unfinished_join) = (chain, Some(length)),
+            Write::Cut(length) => state.log.truncate(length),
+            Write::EndJoin => state.unfinished_join = None,
+            Write::Start => state.starts += 1,
             Write::Append(entries) => state.log.extend(entries),
         }
     }

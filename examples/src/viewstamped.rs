@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Each mistake by its name, with what a node does wrong.
-const MISTAKES: [(&str, &str); 9] = [
+const MISTAKES: [(&str, &str); 12] = [
     (
         "truncates_before_state_transfer",
         "a backup that learns of a later view drops its uncommitted entries at once",
@@ -28,7 +28,16 @@ const MISTAKES: [(&str, &str); 9] = [
         "state_enters_view_early",
         "a backup whose log does not grow by a state transfer acknowledges it before the sync",
     ),
+    (
+        "transfer_resumed_in_later_view",
+        "a backup resumes a state transfer with the pieces of an earlier view",
+    ),
+    ("late_piece_spliced", "a backup with no transfer under way puts a last piece on top of its own log"),
+    ("view_write_skipped", "a node does not write a view while its write of another is not durable"),
 ];
+
+/// The most entries in one piece of a state transfer.
+const PIECE: usize = 32;
 
 /// A request, and the token by which its client gets the answer.
 type Entry = (Token, Request<kv::Command>);
@@ -65,13 +74,26 @@ pub enum Message {
         view: u64,
         from: NodeId,
         start: usize,
+        offset: usize,
     },
-    NewState {
-        view: u64,
-        start: usize,
-        entries: Vec<Entry>,
-        commit: usize,
-    },
+    NewState(Piece),
+}
+
+/// The entries of a state transfer that follow its first `offset` ones.
+#[derive(Clone, Debug)]
+pub struct Piece {
+    part: Transfer,
+    offset: usize,
+    is_last: bool,
+    commit: usize,
+}
+
+/// A state transfer of the log of `view` from position `start` on, with some of its entries.
+#[derive(Clone, Debug, Default)]
+pub struct Transfer {
+    view: u64,
+    start: usize,
+    entries: Vec<Entry>,
 }
 
 /// What a node brings into a view change.
@@ -112,6 +134,10 @@ pub struct Viewstamped {
     /// The nodes that want to change to the present view.
     changing: BTreeSet<NodeId>,
     offers: BTreeMap<NodeId, Offer>,
+    /// The pieces that have arrived so far.
+    transfer: Transfer,
+    /// The last write of a view, until it is durable.
+    view_write: Option<WriteSeq>,
     heartbeat: Duration,
     timeout: Duration,
     deadline: Instant,
@@ -152,9 +178,9 @@ impl Viewstamped {
     }
 
     /// Changes the state. Each later message leaves only when the change is durable.
-    fn write(&mut self, write: Write, effects: &mut Effects<Self>) {
+    fn write(&mut self, write: Write, effects: &mut Effects<Self>) -> WriteSeq {
         Self::persist(&mut self.state, write.clone());
-        effects.write(write);
+        effects.write(write)
     }
 
     fn apply(&mut self, commit: usize, effects: &mut Effects<Self>) {
@@ -211,10 +237,11 @@ impl Viewstamped {
         if view <= self.state.view {
             return;
         }
-        if self.has_bug("view_change_not_durable") {
+        let is_skipped = self.view_write.is_some() && self.has_bug("view_write_skipped");
+        if is_skipped || self.has_bug("view_change_not_durable") {
             self.state.view = view;
         } else {
-            self.write(Write::View(view), effects);
+            self.view_write = Some(self.write(Write::View(view), effects));
         }
         self.changing = BTreeSet::from([self.id]);
         self.offers.clear();
@@ -249,24 +276,50 @@ impl Viewstamped {
         }
     }
 
-    fn send_state(&self, asked: u64, to: NodeId, start: usize, effects: &mut Effects<Self>) {
+    /// Begins a state transfer, or resumes it.
+    fn ask_for_state(&mut self, view: u64, start: usize, effects: &mut Effects<Self>) {
+        let is_same_view = self.transfer.view == view || self.has_bug("transfer_resumed_in_later_view");
+        if !is_same_view || self.transfer.start != start {
+            self.transfer.entries.clear();
+        }
+        (self.transfer.view, self.transfer.start) = (view, start);
+        let offset = self.transfer.entries.len();
+        effects.send(self.primary_of(view), Message::GetState { view, from: self.id, start, offset });
+    }
+
+    fn send_state(&self, asked: u64, to: NodeId, start: usize, offset: usize, effects: &mut Effects<Self>) {
         let State { view, ref log, .. } = self.state;
         let is_current = asked == view || (asked < view && self.has_bug("old_state_request_answered"));
-        if is_current && self.is_normal() && start <= log.len() {
-            let entries = log[start..].to_vec();
-            effects.send(to, Message::NewState { view, start, entries, commit: self.service.applied() });
+        if is_current
+            && self.is_normal()
+            && let Some(rest) = log.get(start + offset..)
+        {
+            let part = Transfer { view, start, entries: rest.iter().take(PIECE).cloned().collect() };
+            let (is_last, commit) = (rest.len() <= PIECE, self.service.applied());
+            effects.send(to, Message::NewState(Piece { part, offset, is_last, commit }));
         }
     }
 
-    fn take_state(
-        &mut self,
-        now: Instant,
-        view: u64,
-        start: usize,
-        entries: Vec<Entry>,
-        commit: usize,
-        effects: &mut Effects<Self>,
-    ) {
+    /// Returns the whole state with its last piece, and asks for the next one after any other.
+    fn collect(&mut self, piece: Piece, effects: &mut Effects<Self>) -> Option<Transfer> {
+        let Piece { part, offset, is_last, .. } = piece;
+        let Transfer { view, start, ref mut entries } = self.transfer;
+        if (view, start, entries.len()) != (part.view, part.start, offset) {
+            let start = part.start + offset;
+            let splices =
+                entries.is_empty() && start <= self.state.log.len() && self.has_bug("late_piece_spliced");
+            return (is_last && (offset == 0 || splices)).then_some(Transfer { start, ..part });
+        }
+        entries.extend(part.entries);
+        if is_last {
+            return Some(std::mem::take(&mut self.transfer));
+        }
+        self.ask_for_state(view, start, effects);
+        None
+    }
+
+    fn take_state(&mut self, now: Instant, state: Transfer, commit: usize, effects: &mut Effects<Self>) {
+        let Transfer { view, start, entries } = state;
         let is_new_view = self.state.normal_view < view;
         if view < self.state.view && !(is_new_view && self.has_bug("state_ends_view_change")) {
             return;
@@ -287,16 +340,15 @@ impl Viewstamped {
         let (own, normal_view, length) = (self.state.view, self.state.normal_view, self.state.log.len());
         match message {
             Message::Prepare { view, start, entries, commit } if own <= view => {
-                let get_state = |start| Message::GetState { view, from: self.id, start };
                 if normal_view < view {
                     // Only the committed entries are known to be in the log of that view. The others must stay until
                     // the state has arrived: one of them may be committed, and the next view change may need this copy.
-                    effects.send(self.primary_of(view), get_state(self.service.applied()));
+                    self.ask_for_state(view, self.service.applied(), effects);
                     if self.has_bug("truncates_before_state_transfer") {
                         self.enter_view(now, view, self.service.applied(), Vec::new(), effects);
                     }
                 } else if length < start {
-                    effects.send(self.primary_of(view), get_state(length));
+                    self.ask_for_state(view, length, effects);
                 } else {
                     self.extend(start, entries, effects);
                     self.acknowledge(commit, effects);
@@ -329,9 +381,13 @@ impl Viewstamped {
                 self.enter_view(now, view, 0, log, effects);
                 self.acknowledge(commit, effects);
             }
-            Message::GetState { view, from, start } => self.send_state(view, from, start, effects),
-            Message::NewState { view, start, entries, commit } if start <= length => {
-                self.take_state(now, view, start, entries, commit, effects);
+            Message::GetState { view, from, start, offset } => {
+                self.send_state(view, from, start, offset, effects)
+            }
+            Message::NewState(piece @ Piece { commit, .. }) if piece.part.start <= length => {
+                if let Some(state) = self.collect(piece, effects) {
+                    self.take_state(now, state, commit, effects);
+                }
             }
             _ => {}
         }
@@ -362,6 +418,8 @@ impl Replica for Viewstamped {
             stored: BTreeMap::new(),
             changing: BTreeSet::new(),
             offers: BTreeMap::new(),
+            transfer: Transfer::default(),
+            view_write: None,
             heartbeat: boot.config.heartbeat_interval,
             timeout: boot.config.election_timeout_max,
             deadline: now,
@@ -391,6 +449,7 @@ impl Replica for Viewstamped {
                 }
             }
             Input::Timeout => self.change_view(now, view + 1, effects),
+            Input::Persisted { seq } => self.view_write = self.view_write.filter(|write| seq < *write),
             Input::Message(message) => self.receive(now, message, effects),
             _ => {}
         }
