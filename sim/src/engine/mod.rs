@@ -20,6 +20,7 @@ pub(crate) mod trace;
 pub(crate) mod panic_place;
 pub(crate) mod report;
 pub(crate) mod breakpoint;
+pub(crate) mod call_watcher;
 pub(crate) mod interleaving;
 pub(crate) mod journal;
 pub(crate) mod run;

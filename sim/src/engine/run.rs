@@ -5,6 +5,7 @@ use crate::base::declaration::Declaration;
 use crate::base::property::{Property, broken_rules::BrokenRules};
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
+use crate::engine::call_watcher::CallWatcher;
 use crate::engine::journal::{self, NotedRun};
 use crate::engine::report::RunReport;
 use crate::engine::specification::Specification;
@@ -28,6 +29,7 @@ pub(crate) struct Settings<'a> {
     pub(crate) visibility: Visibility,
     pub(crate) declaration: &'a Declaration,
     pub(crate) keeps_records: bool,
+    pub(crate) watcher: Option<&'a dyn CallWatcher>,
     pub(crate) limit: Option<RecordingLimit>,
     #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes read it"))]
     pub(crate) process_use: ProcessUse,
@@ -55,6 +57,7 @@ impl<'a> Settings<'a> {
             visibility: Visibility::All,
             declaration: &system.declaration,
             keeps_records: false,
+            watcher: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,
         }
@@ -205,9 +208,10 @@ impl Simulator {
         scenario: &Scenario,
         seed: u64,
         max_steps: u64,
+        watcher: Option<&dyn CallWatcher>,
     ) -> (RunReport, Recording) {
-        let settings =
-            Settings { keeps_records: true, ..self.settings(Options { max_steps, ..Options::default() }) };
+        let options = Options { max_steps, ..Options::default() };
+        let settings = Settings { keeps_records: true, watcher, ..self.settings(options) };
         self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
     }
 
@@ -248,7 +252,7 @@ pub(crate) fn run_world<R: Replica>(
     specification: &Specification<R::Application>,
     scenario: &Scenario,
     random: &mut Randomness,
-    Settings { options, visibility, declaration, keeps_records, limit, .. }: Settings<'_>,
+    Settings { options, visibility, declaration, keeps_records, watcher, limit, .. }: Settings<'_>,
 ) -> (RunReport, Recording) {
     let scenario = declaration.design.in_force(scenario);
     let mut world =
@@ -256,6 +260,7 @@ pub(crate) fn run_world<R: Replica>(
     if keeps_records {
         world.keep_records();
     }
+    world.watcher = watcher;
     world.limit_recording(limit);
     world.with_visibility(visibility).run()
 }

@@ -95,6 +95,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // Let the runs of a thread share a process. A test shows that no result depends on it.
         "sim/src/engine/interleaving.rs: thread_local!",
         "sim/src/systems/process/batch.rs: thread_local!",
+        // The length of a section of the fuzzer. No run sees it.
+        "sim/src/frontend/fuzz/fuzz_target/counters.rs: addr()",
         // Only tests count with it.
         "sim/src/base/work_counter.rs: thread_local!",
         // Names the application in reports. No run sees it.

@@ -103,7 +103,9 @@ impl<R: Replica> World<'_, R> {
         if self.break_at <= self.observers.steps {
             breakpoint::before_step(self.observers.steps, host.id, host.disk.durable(), &boot);
         }
+        self.watcher.inspect(|watcher| watcher.before_call());
         host.replica = Some(R::boot(&boot, local, host.disk.durable(), &mut self.effects));
+        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, host.id));
         if host.cpu.takes_time() {
             let takes = host.cpu.state_duration(R::state_size(host.disk.durable()));
             host.busy_until = self.observers.now + takes;

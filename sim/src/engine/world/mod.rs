@@ -47,6 +47,7 @@ use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::checking::Visibility;
 use crate::engine::agenda::{Agenda, AnyEvent};
+use crate::engine::call_watcher::CallWatcher;
 use crate::engine::counts::Counts;
 use crate::engine::event::Event;
 use crate::engine::host::{Host, position};
@@ -115,6 +116,7 @@ pub struct World<'a, R: Replica> {
     start: Option<StartOfRun<R::Application>>,
     /// The step of the breakpoint; `u64::MAX` without one.
     break_at: u64,
+    pub(super) watcher: Option<&'a dyn CallWatcher>,
     founders: Membership,
     /// Whether any node runs the old version at some time.
     has_old_version: bool,
@@ -186,6 +188,7 @@ impl<'a, R: Replica> World<'a, R> {
             context,
             bugs,
             break_at: crate::engine::breakpoint::begin_run(),
+            watcher: None,
             start: StartOfRun::of(scenario, &declaration, specification, random),
             random,
             options,

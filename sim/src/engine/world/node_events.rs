@@ -172,13 +172,15 @@ impl<R: Replica> World<'_, R> {
         if self.break_at <= self.observers.steps {
             breakpoint::before_step(self.observers.steps, host.id, replica, &input);
         }
-        if host.cpu.takes_time() {
-            let received =
-                if let Input::Message(message) = &input { R::message_work(message) } else { Work::default() };
-            replica.step(local, input, &mut self.effects);
+        let received = host.cpu.takes_time().then(|| match &input {
+            Input::Message(message) => R::message_work(message),
+            _ => Work::default(),
+        });
+        self.watcher.inspect(|watcher| watcher.before_call());
+        replica.step(local, input, &mut self.effects);
+        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, host.id));
+        if let Some(received) = received {
             self.work(node, received);
-        } else {
-            replica.step(local, input, &mut self.effects);
         }
         if self.observers.judge.scenario_use.watches_snapshots {
             let (judge, run) = self.judge();

@@ -2,13 +2,17 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, CRASH_POINTS, Rule, TimelineEvent};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, Rule, TimelineEvent};
+use crate::scenarios::scalar::{Ppm, Target};
 use crate::scenarios::{Scenario, SystemDescription};
+use crate::search::generators::language::draw::Draw;
 use crate::search::generators::language::moves::Act;
-use crate::search::generators::language::schedule::{Impairment, Messages, Schedule};
-use crate::search::generators::language::script::{ROUNDS, Script};
+use crate::search::generators::language::schedule::{Impairment, Messages, SYNC, Schedule};
+use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
 use crate::search::generators::leader_changes::BY_CAMPAIGN;
+
+/// An action comes before a step at the same time, so it follows a step only after this.
+pub(super) const AT_ONCE: Span = Span::micros(1);
 
 /// Where moves begin.
 #[derive(Clone, Copy, Debug)]
@@ -48,8 +52,31 @@ const COMMANDS: [(&str, usize); 14] = [
 pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
     let mut script = script_at(seed, system, scenario, aim);
     script.plot_or_moves(aim.node, scenario.disk.files);
-    let (timeline, rules, end) = script.schedule.finish();
-    Moves { timeline, rules, end }
+    script.into_moves()
+}
+
+/// A node, or all of them, crash once or twice soon after a step, and restart. Then a client writes.
+pub(super) fn crashes(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
+    let mut script = script_at(seed, system, scenario, aim);
+    let any = script.any_node();
+    let node = script.draw.of(&[(aim.node, 4), (aim.leader, 1), (any, 1)]);
+    for _ in 0..script.draw.of(&[(1, 3), (2, 1)]) {
+        script.crash_soon(node);
+    }
+    script.write();
+    script.wait_one_of(&[ROUNDS, script.heartbeat()]);
+    script.into_moves()
+}
+
+/// After a step, a minority fails for as long as it takes to notice that the cluster stands still.
+pub(super) fn lasting_fault(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
+    let mut script = script_at(seed, system, scenario, aim);
+    script.variations = Some(Draw::seeded(!seed));
+    script.begin_after(aim.node, false);
+    script.lasting_fault_of_leader();
+    script.write();
+    script.schedule.wait(script.time_to_notice(4));
+    script.into_moves()
 }
 
 /// A script without moves, in the middle of a run of `scenario`.
@@ -96,7 +123,81 @@ fn voters_at(Scenario { cluster, timeline, .. }: &Scenario, at: Span) -> Vec<u64
     voters
 }
 
+/// A command of the key-value store, for one of so many `keys` of its type.
+pub(super) fn any_command(draw: &mut Draw, keys: u64) -> String {
+    let (beginning, arguments) = draw.any_of(&COMMANDS);
+    let mut command = format!("{beginning}{}", draw.below(keys));
+    for _ in 0..arguments {
+        let length = if draw.one_in(3) { draw.any_magnitude(10) } else { 1 };
+        command = format!("{command} {}", draw.any_of(&["x", "y"]).repeat(length as usize));
+    }
+    command
+}
+
 impl Script<'_> {
+    pub(super) fn into_moves(self) -> Moves {
+        let (timeline, rules, end) = self.schedule.finish();
+        Moves { timeline, rules, end }
+    }
+
+    /// The `node` may restart, or its disk `stalls` until the next release.
+    /// The earlier faults mostly end, so that the next moves have their effect.
+    pub(super) fn begin_after(&mut self, node: u64, stalls: bool) {
+        if stalls {
+            self.schedule.impair(&[Impairment::LoseWrites(node)]);
+        }
+        self.schedule.wait(AT_ONCE);
+        match self.draw.below(8) {
+            0 | 1 if !stalls => self.restart(Target::Node(node)),
+            2 if !stalls => self.restart(Target::All),
+            _ => {}
+        }
+        if self.draw.one_in(8) {
+            return;
+        }
+        let repairs = [
+            Action::Heal {},
+            Action::Unclog {},
+            Action::Resume(Target::All),
+            Action::Restart(vec![Target::All]),
+            Action::Loss(Ppm::ZERO),
+            Action::Latency(Distribution::Constant(LATENCY)),
+        ];
+        repairs.into_iter().for_each(|repair| self.schedule.act(repair));
+        for other in (1..=self.scenario.cluster.servers()).filter(|other| !stalls || *other != node) {
+            self.schedule
+                .act(Action::SlowDisk { node: Target::Node(other), sync: Distribution::Constant(SYNC) });
+        }
+    }
+
+    /// The `node` crashes before or after its writes are durable, or all nodes do.
+    fn crash_soon(&mut self, node: u64) {
+        let stalls = self.draw.one_in(3);
+        if stalls {
+            self.schedule.impair(&[Impairment::LoseWrites(node)]);
+        }
+        self.schedule.wait(AT_ONCE);
+        match self.draw.below(4) {
+            0 if !stalls => {}
+            0..3 => self.wait_up_to(3),
+            _ => self.wait_one_of(&[ROUNDS, self.heartbeat()]),
+        }
+        if stalls {
+            self.release(100);
+        }
+        match self.draw.below(4) {
+            0 => self.restart(Target::All),
+            1 => {
+                self.schedule.impair(&[Impairment::Down(node)]);
+                self.wait_one_of(&[ROUNDS, self.timeouts(3)]);
+                self.release(100);
+            }
+            _ if stalls => {}
+            _ => self.restart(Target::Node(node)),
+        }
+        self.wait_one_of(&[Span::ZERO, ROUNDS]);
+    }
+
     /// A plot, or a few moves that mostly aim at `node`.
     pub(super) fn plot_or_moves(&mut self, node: u64, has_files: bool) {
         if self.draw.one_in(4) {
@@ -150,7 +251,7 @@ impl Script<'_> {
                 self.probe(old);
             }
             10 | 11 => self.many_writes(),
-            12 => self.any_command(),
+            12 => self.ask_anything(),
             13 => self.act(Act::Read),
             _ => self.acts(1, 2),
         }
@@ -193,13 +294,8 @@ impl Script<'_> {
         }
     }
 
-    fn any_command(&mut self) {
-        let (beginning, arguments) = self.draw.any_of(&COMMANDS);
-        let mut command = format!("{beginning}{}", self.draw.below(2));
-        for _ in 0..arguments {
-            let length = if self.draw.one_in(3) { self.draw.any_magnitude(10) } else { 1 };
-            command = format!("{command} {}", self.draw.any_of(&["x", "y"]).repeat(length as usize));
-        }
+    fn ask_anything(&mut self) {
+        let command = any_command(&mut self.draw, 2);
         let any = self.any_node();
         let node = self.draw.any_of(&[self.leader, any]);
         self.schedule.ask(command, Target::Node(node));

@@ -1,4 +1,4 @@
-//! The state of a cluster at a moment when a rule is broken or a leader is elected, as far as the records of its run show it.
+//! The state of a cluster at the moment from which mutants begin, as far as the records of its run show it.
 
 use super::continuation::Aim;
 use crate::base::shared_sort::SharedSort;
@@ -10,13 +10,14 @@ use seaworthy_core::types::{EntryId, NodeId};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Danger {
-    /// Its node is the one that has broken the rule, or was elected.
+    /// Its node is the one that has broken a rule, was elected or has reached a goal.
     pub(crate) aim: Aim,
     /// The nodes that take themselves for leaders or candidates.
     pub(crate) contenders: Vec<u64>,
     /// All nodes, those with the oldest logs first. They would vote for the most candidates.
     pub(crate) by_log: Vec<u64>,
     /// Equal for moments whose nodes stand alike to the highest term, to the last applied entry and to the log of that node.
+    #[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `harm` reads it"))]
     pub(crate) kind: u128,
     /// The number of records until then: the cost of getting there.
     pub(crate) records: usize,

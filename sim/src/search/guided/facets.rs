@@ -2,9 +2,9 @@
 //!
 //! Each is counted on its own. Their product would make nearly every run a new one.
 
-use super::mutation::{Aim, Moment};
 use crate::base::time::Time;
 use crate::engine::host::position;
+use crate::engine::report::RunReport;
 use crate::engine::trace::Record;
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::role::Role;
@@ -85,45 +85,42 @@ struct Step {
     applied: u64,
 }
 
-struct Reader<'a> {
+struct Reader<F> {
     nodes: Vec<Node>,
     links: Vec<Link>,
-    /// The node that was last elected or, in a system without roles, the first to apply the newest entry.
-    leader: u64,
-    has_roles: bool,
     highest_term: u64,
     highest_applied: u64,
     step: Option<Step>,
-    /// The facets of that step.
-    facets: Vec<usize>,
-    visit: &'a mut dyn FnMut(&[usize]) -> u32,
-    /// `None` unless they are wanted.
-    moments: Option<&'a mut Vec<Moment>>,
-    /// The position of the first moment of that step.
-    first_moment: usize,
+    /// The time and the node of the last step or crash.
+    moment: Option<(Time, NodeId)>,
+    visit: F,
 }
 
-/// Calls `visit` with the facets of each step, in a run of so many `nodes`. It returns their [`Moment::frequency`].
+/// Calls `visit` with each facet in a run of so many `nodes`, and with the time and the node of its step. Marks have no step.
 pub(super) fn read(
+    report: &RunReport,
     records: &[(Time, Record)],
-    nodes: usize,
-    visit: &mut dyn FnMut(&[usize]) -> u32,
-    moments: Option<&mut Vec<Moment>>,
+    nodes: u64,
+    mut visit: impl FnMut(usize, Option<(Time, NodeId)>),
 ) {
+    report.reached.marks.iter().for_each(|(name, count)| visit(of_mark(name, *count), None));
+    let nodes = nodes as usize;
     let mut reader = Reader {
         nodes: vec![Node::default(); nodes],
         links: vec![Link::default(); nodes * nodes],
-        leader: 1,
-        has_roles: false,
         highest_term: 0,
         highest_applied: 0,
         step: None,
-        facets: Vec::new(),
+        moment: None,
         visit,
-        moments,
-        first_moment: 0,
     };
-    records.iter().for_each(|(at, record)| reader.read(*at, record));
+    for (at, record) in records {
+        if record.is_input() || matches!(record, Record::Booted { .. } | Record::Crashed { .. }) {
+            reader.end_step();
+            reader.moment = record.node().map(|node| (*at, node));
+        }
+        reader.read(*at, record);
+    }
     reader.end_step();
 }
 
@@ -137,23 +134,23 @@ fn number(role: Option<Role>) -> u64 {
     role.unwrap_or(Role::Follower) as u64
 }
 
-impl Reader<'_> {
+impl<F: FnMut(usize, Option<(Time, NodeId)>)> Reader<F> {
     fn read(&mut self, at: Time, record: &Record) {
         match *record {
             Record::Delivered { ref message } => self.deliver(at, message),
-            Record::Timeout { node } => self.begin_step(at, node, Input::Timeout as u64),
-            Record::Campaign { node } => self.begin_step(at, node, Input::Campaign as u64),
-            Record::RequestDelivered { node, .. } => self.begin_step(at, node, Input::Request as u64),
+            Record::Timeout { node } => self.begin_step(node, Input::Timeout as u64),
+            Record::Campaign { node } => self.begin_step(node, Input::Campaign as u64),
+            Record::RequestDelivered { node, .. } => self.begin_step(node, Input::Request as u64),
             Record::Instructed { node, instruction } => {
-                self.begin_step(at, node, Input::Instruction as u64 | (instruction as u64) << 8);
+                self.begin_step(node, Input::Instruction as u64 | (instruction as u64) << 8);
             }
             Record::Synced { node, seq } => {
-                self.begin_step(at, node, Input::Synced as u64);
+                self.begin_step(node, Input::Synced as u64);
                 let before = std::mem::replace(&mut self.nodes[position(node)].synced, seq.0);
                 self.size(Facet::WritesSynced, 0, seq.0.saturating_sub(before));
             }
             Record::Booted { node, last, .. } => {
-                self.begin_step(at, node, Input::Start as u64);
+                self.begin_step(node, Input::Start as u64);
                 let node = &mut self.nodes[position(node)];
                 let (starts, last) = (node.starts + 1, last.index.0);
                 *node = Node { starts, last, started_at: at, input: node.input, ..Node::default() };
@@ -169,17 +166,11 @@ impl Reader<'_> {
                 let node = &mut self.nodes[position(id)];
                 (node.role, node.term, node.changed_at) = (Some(role), term.0, at);
                 self.highest_term = self.highest_term.max(term.0);
-                if role == Role::Leader {
-                    (self.leader, self.has_roles) = (id.get(), true);
-                }
             }
             Record::Applied { node, id, .. } => {
                 self.nodes[position(node)].applied = id.index.0;
                 self.step.iter_mut().for_each(|step| step.applied += 1);
-                if self.highest_applied < id.index.0 {
-                    self.highest_applied = id.index.0;
-                    self.leader = if self.has_roles { self.leader } else { node.get() };
-                }
+                self.highest_applied = self.highest_applied.max(id.index.0);
             }
             Record::Stepped { node, last, .. } => self.nodes[position(node)].last = last.index.0,
             _ => {}
@@ -189,7 +180,7 @@ impl Reader<'_> {
     fn deliver(&mut self, at: Time, message: &MessageFacts) {
         let kind = u64::from(message.kind.number());
         let input = kind | u64::from(message.granted) << 8 | u64::from(0 < message.entries) << 9;
-        self.begin_step(at, message.to, input);
+        self.begin_step(message.to, input);
         self.size(Facet::EntriesInMessage, 0, u64::from(message.entries));
         let link = self.link(message);
         // A message that is not due now has waited at its receiver.
@@ -209,14 +200,9 @@ impl Reader<'_> {
     fn send(&mut self, at: Time, message: &MessageFacts, arrival: Time) {
         self.link(message).messages.push((at, arrival));
         self.step.iter_mut().for_each(|step| step.sent |= 1 << (message.kind.number() % 64));
-        if let Some(moments) = &mut self.moments {
-            let aim = Aim { at: at.since_start(), leader: self.leader, node: message.from.get() };
-            moments.push(Moment { aim, sent: Some((message.to.get(), message.kind)), frequency: 0 });
-        }
     }
 
-    fn begin_step(&mut self, at: Time, id: NodeId, input: u64) {
-        self.end_step();
+    fn begin_step(&mut self, id: NodeId, input: u64) {
         let node = &mut self.nodes[position(id)];
         let before = std::mem::replace(&mut node.input, input);
         node.equal_inputs = if before == input { node.equal_inputs + 1 } else { 1 };
@@ -232,10 +218,6 @@ impl Reader<'_> {
         self.size(Facet::EqualInputs, u64::from(input == Input::Request as u64), equal_inputs);
         self.size(Facet::Lag, 0, lag);
         self.step = Some(Step { node: position(id), role, sent: 0, applied: 0 });
-        if let Some(moments) = &mut self.moments {
-            let aim = Aim { at: at.since_start(), leader: self.leader, node: id.get() };
-            moments.push(Moment { aim, sent: None, frequency: 0 });
-        }
     }
 
     fn end_step(&mut self) {
@@ -243,12 +225,6 @@ impl Reader<'_> {
         let roles = number(role) << 8 | number(self.nodes[node].role);
         self.facet(Facet::Reaction, [self.nodes[node].input, roles, sent]);
         self.size(Facet::EntriesApplied, 0, applied);
-        let frequency = (self.visit)(&self.facets);
-        self.facets.clear();
-        if let Some(moments) = &mut self.moments {
-            moments[self.first_moment..].iter_mut().for_each(|moment| moment.frequency = frequency);
-            self.first_moment = moments.len();
-        }
     }
 
     fn link(&mut self, message: &MessageFacts) -> &mut Link {
@@ -263,6 +239,6 @@ impl Reader<'_> {
     fn facet(&mut self, facet: Facet, parts: [u64; 3]) {
         let mix = |hash: u64, part: u64| (hash.rotate_left(29) ^ part).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         let hash = parts.into_iter().fold(mix(1, facet as u64), mix);
-        self.facets.push((hash >> (u64::BITS - FACETS.ilog2())) as usize);
+        (self.visit)((hash >> (u64::BITS - FACETS.ilog2())) as usize, self.moment);
     }
 }

@@ -1,11 +1,14 @@
-//! The search of a coverage-guided fuzzer. The fuzzer keeps the inputs that have reached something new, and offers them in
-//! turn. This module runs an input, and makes the next one: a mutant of the offered one, or a new random scenario.
+//! The search of a coverage-guided fuzzer. It runs new scenarios, and notes the [goals](goals) that each reaches: branches of the
+//! system's code, and facets of its steps. In between, it [returns](turn) to the moment of a rare goal, and tries mutants from there.
+//!
+//! The fuzzer only stores the inputs that reach something new. Running them teaches this search their goals again.
 
+mod branches;
 mod facets;
-mod continuation;
-#[cfg(feature = "system-cli")]
+mod goals;
+mod turn;
 mod danger;
-#[cfg(feature = "system-cli")]
+mod continuation;
 mod splits;
 mod mutation;
 #[cfg(feature = "system-cli")]
@@ -16,36 +19,37 @@ mod tests;
 
 pub(crate) use facets::FACETS;
 
-use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::report::RunReport;
+use crate::engine::call_watcher::CallWatcher;
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Simulator;
 use crate::engine::trace::Record;
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::Diagnostics;
+use crate::search::generators::language::draw::Draw;
 use crate::search::sweep::Mix;
-use mutation::{Moment, calm, is_mutable, mutate};
-use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+use branches::Branches;
+use continuation::calm;
+use goals::{Goals, Passed};
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use turn::Turn;
 
 /// The step limit of a run. Hardly any random scenario reaches it.
 const STEPS_MAX: u64 = 300_000;
 
 /// The work of making an input and of judging its coverage, in steps.
-const STEPS_PER_INPUT: u64 = 200;
+const STEPS_PER_INPUT: u64 = 100;
 
-/// A run with n times as many steps is mutated n times less often.
-const STEPS_OF_A_SHORT_RUN: u64 = 1_500;
+/// So many steps of new scenarios come before any other work, because they find most bugs.
+const FIRST_STEPS: u64 = 100_000;
 
-/// The share of mutants rises from none to half of all steps, which it reaches after so many steps of new scenarios. Those find
-/// most bugs sooner, and mutants need a corpus first.
-const STEPS_UNTIL_HALF: u64 = 10_000_000;
+/// The steps of mutants per step of new scenarios rise from none to this number, by one in [`STEPS_PER_RISE`].
+const MUTANT_STEPS_PER_STEP: u64 = 2;
+const STEPS_PER_RISE: u64 = 500_000;
 
 /// The steps of mutants per step of calm scenarios, which differ only in their settings.
 const MUTANT_STEPS_PER_CALM_STEP: u64 = 20;
-
-/// The most runs that are kept for further mutations, and the most moments of each.
-const PARENTS_MAX: usize = 4_000;
-const MOMENTS_MAX: usize = 400;
 
 /// How often an input is drawn until it is valid and short enough.
 const ATTEMPTS: u64 = 20;
@@ -65,37 +69,34 @@ pub(crate) struct GuidedSearch {
     mix: Mix,
     /// The first seed of the mix, from the fuzzer's first random number, and the number of scenarios drawn since.
     drawn: Option<(u64, u64)>,
-    /// For each facet, the number of runs that have reached it, and the last of them.
-    reached: Vec<(u32, u32)>,
-    runs: u32,
-    /// The inputs that the fuzzer has offered, by their hash; `None` for one that is not mutated.
-    parents: SortedMap<u64, Option<Box<Parent>>>,
-    /// The hash of the input of which mutants are being made; `None` while new scenarios are.
-    parent: Option<u64>,
+    branches: Branches,
+    branch_goals: Goals,
+    facet_goals: Goals,
+    /// The number of runs that have passed.
+    runs: u64,
+    /// `None` while new scenarios are made.
+    turn: Option<Turn>,
     /// The input that was made last, with its bytes.
-    made: Option<(Vec<u8>, FuzzInput)>,
+    made: Option<(Vec<u8>, Arc<FuzzInput>)>,
     steps_of_new: u64,
+    /// With those of the runs that are repeated to learn something.
     steps_of_mutants: u64,
 }
 
-struct Parent {
-    input: FuzzInput,
-    steps: u64,
-    /// Those before the faults end.
-    moments: Vec<Moment>,
-}
-
 impl GuidedSearch {
-    pub(crate) fn new(simulator: Simulator, options: Options) -> Self {
+    /// `counters` are the fuzzer's counters of branches. Without them, only facets are goals.
+    pub(crate) fn new(simulator: Simulator, options: Options, counters: &'static [AtomicU64]) -> Self {
+        let branches = Branches::new(counters);
         Self {
             mix: Mix::random(simulator.system()),
             simulator,
             options,
             drawn: None,
-            reached: vec![(0, 0); FACETS],
+            branch_goals: Goals::new(branches.count()),
+            facet_goals: Goals::new(FACETS),
+            branches,
             runs: 0,
-            parents: SortedMap::new(),
-            parent: None,
+            turn: None,
             made: None,
             steps_of_new: 0,
             steps_of_mutants: 0,
@@ -103,119 +104,88 @@ impl GuidedSearch {
     }
 
     /// The run that these bytes stand for.
-    pub(crate) fn decode(&self, bytes: &[u8]) -> Result<FuzzInput, Diagnostics> {
+    pub(crate) fn decode(&self, bytes: &[u8]) -> Result<Arc<FuzzInput>, Diagnostics> {
         match &self.made {
-            Some((made, input)) if made == bytes => Ok(input.clone()),
-            _ => FuzzInput::decode("input", bytes, self.simulator.system()),
+            Some((made, input)) if made == bytes => Ok(Arc::clone(input)),
+            _ => FuzzInput::decode("input", bytes, self.simulator.system()).map(Arc::new),
         }
     }
 
-    /// Runs an input. Calls `reach` with each of its facets, and with one for each of its marks.
-    pub(crate) fn run(&mut self, input: &FuzzInput, reach: &mut dyn FnMut(usize)) -> RunReport {
-        let (report, records) = self.run_with_records(input);
-        self.runs = self.runs.wrapping_add(1);
-        let steps = if self.parent.is_some() { &mut self.steps_of_mutants } else { &mut self.steps_of_new };
-        *steps += report.steps + STEPS_PER_INPUT;
-        let mut visit = |facets: &[usize]| {
-            for facet in facets {
-                let (runs, last) = &mut self.reached[*facet];
-                if std::mem::replace(last, self.runs) != self.runs {
-                    *runs = runs.saturating_add(1);
-                    reach(*facet);
-                }
+    /// Runs an input. If it passes, calls `reach` with each of its facets, and leaves only the system's branches in the counters.
+    pub(crate) fn run(&mut self, input: &Arc<FuzzInput>, reach: &mut dyn FnMut(usize)) -> RunReport {
+        let (report, records) = run_with_records(&self.simulator, input, None);
+        let mut taken = self.branches.take();
+        let is_made = self.made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
+        let (turn, steps) =
+            (self.turn.as_ref().filter(|_| is_made).map(|turn| turn.number), report.steps + STEPS_PER_INPUT);
+        *if turn.is_some() { &mut self.steps_of_mutants } else { &mut self.steps_of_new } += steps;
+        if report.verdict != Verdict::Ok {
+            return report;
+        }
+        // The coverage of a stored input decides whether `cargo fuzz cmin` keeps it.
+        if (!is_made || 0 < self.steps_for_mutants())
+            && let Some(unknown) = self.branches.worth_watching(&taken)
+        {
+            self.branches.watch(&unknown, |watch| run_with_records(&self.simulator, input, Some(watch)));
+            self.steps_of_mutants += steps;
+        }
+        taken.retain(|branch| self.branches.is_own(*branch));
+        self.runs += 1;
+        let run = Passed { number: self.runs, input, steps, turn };
+        taken.iter().for_each(|branch| _ = self.branch_goals.reach(*branch, &run));
+        facets::read(&report, &records, input.scenario.cluster.servers(), |facet, _| {
+            if self.facet_goals.reach(facet, &run) {
+                reach(facet);
             }
-            0
-        };
-        facets::read(&records, input.scenario.cluster.servers() as usize, &mut visit, None);
-        report.reached.marks.iter().for_each(|(name, count)| reach(facets::of_mark(name, *count)));
+        });
+        self.branches.show(&taken);
         report
     }
 
     /// The bytes of the next input, at most `length_max` of them; `None` if there is none so short. `seed` is a random number.
-    pub(crate) fn next_input(&mut self, offered: &[u8], length_max: usize, seed: u64) -> Option<&[u8]> {
-        // libFuzzer offers a new input up to four times more, although it has reached nothing new.
-        if self.made.as_ref().is_none_or(|(made, _)| made != offered) {
-            self.parent = self.choose_parent(offered, seed);
+    pub(crate) fn next_input(&mut self, length_max: usize, seed: u64) -> Option<&[u8]> {
+        let mut draw = Draw::seeded(seed);
+        if self.turn.as_ref().is_none_or(|turn| turn.end <= self.steps_of_mutants) {
+            let is_due = self.steps_of_mutants < self.steps_for_mutants();
+            self.turn = if is_due { self.begin_turn(&mut draw) } else { None };
         }
         self.made = (0..2 * ATTEMPTS).find_map(|attempt| {
-            self.parent = self.parent.filter(|_| attempt < ATTEMPTS);
-            let seed = xxh3_64_with_seed(&attempt.to_le_bytes(), seed);
-            let mut input = match self.parent {
-                Some(hash) => self.mutant(self.parents[&hash].as_ref()?, seed)?,
-                None => self.new_input(seed)?,
+            self.turn.take_if(|_| ATTEMPTS <= attempt);
+            let mut input = match &self.turn {
+                Some(turn) => turn.mutant(self.simulator.system(), &mut draw)?,
+                None => self.new_input(draw.below(1 << 32)),
             };
             input.scenario.injected = self.options.injected.iter().cloned().collect();
-            Some((input.encode(), input)).filter(|(bytes, _)| bytes.len() <= length_max)
+            let bytes = input.encode();
+            (bytes.len() <= length_max).then(|| (bytes, Arc::new(input)))
         });
         self.made.as_ref().map(|(bytes, _)| &bytes[..])
     }
 
-    /// The hash of the offered input, if it is the turn of mutants and that input is worth it.
-    fn choose_parent(&mut self, offered: &[u8], seed: u64) -> Option<u64> {
-        if self.steps_for_mutants() <= self.steps_of_mutants {
-            return None;
-        }
-        let hash = xxh3_64(offered);
-        if !self.parents.contains_key(&hash) {
-            if self.parents.len() == PARENTS_MAX {
-                self.parents.clear();
-            }
-            let parent = self.decode(offered).ok().filter(|input| is_mutable(&input.scenario));
-            let parent = parent.map(|input| Box::new(self.examine(input)));
-            self.steps_of_mutants += parent.as_ref().map_or(0, |parent| parent.steps);
-            self.parents.insert(hash, parent);
-        }
-        let steps = self.parents[&hash].as_ref()?.steps;
-        (seed % steps.max(1) < STEPS_OF_A_SHORT_RUN).then_some(hash)
-    }
-
     fn steps_for_mutants(&self) -> u64 {
-        let steps = self.steps_of_new;
-        match self.options.starts_calm {
-            true => MUTANT_STEPS_PER_CALM_STEP * steps,
-            false if steps < STEPS_UNTIL_HALF => steps * steps / STEPS_UNTIL_HALF,
-            false => steps,
-        }
-    }
-
-    /// Repeats a run to learn its moments. Of many, it keeps the rarest and some of all others.
-    fn examine(&self, input: FuzzInput) -> Parent {
-        let (report, records) = self.run_with_records(&input);
-        let mut moments = Vec::new();
-        let mut frequency =
-            |facets: &[usize]| facets.iter().map(|facet| self.reached[*facet].0).min().unwrap_or(0);
-        facets::read(&records, input.scenario.cluster.servers() as usize, &mut frequency, Some(&mut moments));
-        moments.retain(|moment| moment.aim.at <= input.scenario.duration);
-        let stride = moments.len().div_ceil(MOMENTS_MAX).max(1);
-        let rarest = |moments: &[Moment]| moments.iter().min_by_key(|moment| moment.frequency).copied();
-        let moments = moments.chunks(stride).filter_map(rarest).collect();
-        Parent { input, steps: report.steps, moments }
-    }
-
-    fn mutant(&self, Parent { input, moments, .. }: &Parent, seed: u64) -> Option<FuzzInput> {
-        // Another seed changes the run from its start.
-        if seed.is_multiple_of(32) {
-            return Some(FuzzInput { scenario: input.scenario.clone(), seed: seed >> 32 });
-        }
-        let mut scenario = mutate(&input.scenario, moments, self.simulator.system(), seed)?.scenario;
-        (scenario.name, scenario.claim) = ("fuzzed".into(), "All properties hold.".into());
-        Some(FuzzInput { scenario, seed: input.seed })
-    }
-
-    fn new_input(&mut self, seed: u64) -> Option<FuzzInput> {
-        let system = self.simulator.system();
         if self.options.starts_calm {
-            let seed = seed >> 32;
-            return Some(FuzzInput { scenario: calm(seed, system), seed });
+            return MUTANT_STEPS_PER_CALM_STEP * self.steps_of_new;
         }
-        let (first_seed, number) = self.drawn.get_or_insert((seed >> 32, 0));
+        let steps = self.steps_of_new.saturating_sub(FIRST_STEPS);
+        steps * steps.min(MUTANT_STEPS_PER_STEP * STEPS_PER_RISE) / STEPS_PER_RISE
+    }
+
+    fn new_input(&mut self, seed: u64) -> FuzzInput {
+        if self.options.starts_calm {
+            return FuzzInput { scenario: calm(seed, self.simulator.system()), seed };
+        }
+        let (first_seed, number) = self.drawn.get_or_insert((seed, 0));
         let (source, seed) = self.mix.locate(*first_seed, *number);
         *number += 1;
-        Some(FuzzInput { scenario: source.scenario(seed).into_owned(), seed })
+        FuzzInput { scenario: source.scenario(seed).into_owned(), seed }
     }
+}
 
-    fn run_with_records(&self, input: &FuzzInput) -> (RunReport, Vec<(Time, Record)>) {
-        let (report, recording) = self.simulator.run_with_records(&input.scenario, input.seed, STEPS_MAX);
-        (report, recording.records)
-    }
+fn run_with_records(
+    simulator: &Simulator,
+    FuzzInput { scenario, seed }: &FuzzInput,
+    watcher: Option<&dyn CallWatcher>,
+) -> (RunReport, Vec<(Time, Record)>) {
+    let (report, recording) = simulator.run_with_records(scenario, *seed, STEPS_MAX, watcher);
+    (report, recording.records)
 }

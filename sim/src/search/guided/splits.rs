@@ -1,4 +1,4 @@
-//! Moves that put a cluster to the test after a node has broken a rule.
+//! Moves that put a cluster to the test after a node has broken a rule, or has done something rare.
 //!
 //! Most rules make sure that a later quorum knows what an earlier one has decided. So the cluster is split again and again,
 //! mostly with a bare quorum on one side. Its members may restart, one of them campaigns, and clients ask both sides. The
@@ -10,15 +10,12 @@ use crate::base::capabilities::Feature;
 use crate::base::quorums::Quorum;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Distribution, ReadModeName};
-use crate::scenarios::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, ReadModeName};
+use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::moves::Act;
-use crate::search::generators::language::schedule::{Impairment, Messages, SYNC};
+use crate::search::generators::language::schedule::{Impairment, Messages};
 use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
-
-/// An action comes before a step at the same time, so it follows a step only after this.
-pub(super) const AT_ONCE: Span = Span::micros(1);
 
 /// What goes wrong on the side of the leader. A continuation mostly has one kind, but may have it in several splits.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -65,12 +62,7 @@ struct Splits<'a> {
 }
 
 /// Moves for a run of `scenario`, from the moment of the `danger` on.
-pub(super) fn moves_after(
-    seed: u64,
-    system: &SystemDescription,
-    scenario: &Scenario,
-    danger: &Danger,
-) -> Moves {
+pub(super) fn splits(seed: u64, system: &SystemDescription, scenario: &Scenario, danger: &Danger) -> Moves {
     let mut script = script_at(seed, system, scenario, danger.aim);
     let stalls = script.draw.one_in(4);
     script.begin_after(danger.aim.node, stalls);
@@ -94,8 +86,7 @@ pub(super) fn moves_after(
         }
     }
     script.reunite();
-    let (timeline, rules, end) = script.schedule.finish();
-    Moves { timeline, rules, end }
+    script.into_moves()
 }
 
 fn targets(nodes: &[u64]) -> Vec<Target> {
@@ -103,35 +94,6 @@ fn targets(nodes: &[u64]) -> Vec<Target> {
 }
 
 impl Script<'_> {
-    /// The `node` may restart, or its disk `stalls` until the first split ends. The earlier faults mostly end, so that the next moves have their effect.
-    fn begin_after(&mut self, node: u64, stalls: bool) {
-        if stalls {
-            self.schedule.impair(&[Impairment::LoseWrites(node)]);
-        }
-        self.schedule.wait(AT_ONCE);
-        match self.draw.below(8) {
-            0 | 1 if !stalls => self.restart(Target::Node(node)),
-            2 if !stalls => self.restart(Target::All),
-            _ => {}
-        }
-        if self.draw.one_in(8) {
-            return;
-        }
-        let repairs = [
-            Action::Heal {},
-            Action::Unclog {},
-            Action::Resume(Target::All),
-            Action::Restart(vec![Target::All]),
-            Action::Loss(Ppm::ZERO),
-            Action::Latency(Distribution::Constant(LATENCY)),
-        ];
-        repairs.into_iter().for_each(|repair| self.schedule.act(repair));
-        for other in (1..=self.scenario.cluster.servers()).filter(|other| !stalls || *other != node) {
-            self.schedule
-                .act(Action::SlowDisk { node: Target::Node(other), sync: Distribution::Constant(SYNC) });
-        }
-    }
-
     fn split(&mut self, splits: &mut Splits<'_>, trouble: Trouble) {
         let (old, leader) = (self.leader, self.next_leader(splits));
         let (side, outsiders) = self.side_of(leader, splits);

@@ -1,70 +1,126 @@
-use super::mutation::Mutant;
+use super::danger::DangerReader;
+use super::mutation::{Change, Mutant, Start, mutate};
 use super::*;
 use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::engine::report::Verdict;
-use crate::scenarios::SystemDescription;
+use crate::scenarios::model::{Action, TimelineEvent, Verdict as RuleVerdict};
+use crate::scenarios::{Scenario, SystemDescription};
+
+const CHANGES: [Change; 8] = [
+    Change::Splits,
+    Change::Crashes,
+    Change::LastingFault,
+    Change::Moves,
+    Change::Messages,
+    Change::OldMessages,
+    Change::Events,
+    Change::FaultPoint,
+];
 
 fn search(injected: Option<&str>, starts_calm: bool) -> GuidedSearch {
-    GuidedSearch::new(Simulator::default(), Options { injected: injected.map(Into::into), starts_calm })
+    GuidedSearch::new(Simulator::default(), Options { injected: injected.map(Into::into), starts_calm }, &[])
 }
 
 /// Does what libFuzzer does, with facets as the only coverage. Returns the inputs that reached new ones, and the first failure.
 fn fuzz(search: &mut GuidedSearch, runs: u64) -> (Vec<Vec<u8>>, Option<(FuzzInput, RunReport)>) {
-    let (mut corpus, mut reached) = (vec![b"\n".to_vec()], vec![false; FACETS]);
+    let (mut corpus, mut reached) = (Vec::new(), vec![false; FACETS]);
     for seed in 0..runs {
-        let offered = &corpus[xxh3_64(&seed.to_le_bytes()) as usize % corpus.len()];
-        let bytes = search.next_input(offered, 4_096, seed).expect("an input fits").to_vec();
-        let (input, mut is_new) =
-            (FuzzInput::decode("input", &bytes, search.simulator.system()).unwrap(), false);
-        assert_eq!(search.decode(&bytes).unwrap(), input, "the bytes stand for the run that was made");
+        let bytes = search.next_input(4_096, seed).expect("an input fits").to_vec();
+        let (input, mut is_new) = (search.decode(&bytes).unwrap(), false);
+        let decoded = FuzzInput::decode("input", &bytes, search.simulator.system()).unwrap();
+        assert_eq!(*input, decoded, "the bytes stand for the run that was made");
         let report = search.run(&input, &mut |facet| is_new |= !std::mem::replace(&mut reached[facet], true));
         if report.verdict == Verdict::Violation {
-            return (corpus, Some((input, report)));
+            return (corpus, Some((decoded, report)));
         }
         corpus.extend(is_new.then_some(bytes));
     }
     (corpus, None)
 }
 
-/// The short runs among the first of the mix.
-fn parents(search: &GuidedSearch) -> Vec<Parent> {
-    let scenarios = Mix::random(search.simulator.system()).into_scenarios(0..1).step_by(3);
-    let mutable =
-        scenarios.filter(|(scenario, _)| is_mutable(scenario) && scenario.duration < Span::seconds(3));
-    mutable.map(|(scenario, seed)| search.examine(FuzzInput { scenario, seed })).collect()
+fn records(scenario: &Scenario, seed: u64) -> Vec<(Time, Record)> {
+    run_with_records(&Simulator::default(), &FuzzInput { scenario: scenario.clone(), seed }, None).1
+}
+
+/// The middle of the time with faults.
+fn start(scenario: &Scenario, seed: u64) -> Start {
+    let (records, middle) = (records(scenario, seed), Time(scenario.duration.0 / 2));
+    let at = records.iter().map(|(at, _)| *at).rfind(|at| *at <= middle).unwrap();
+    Start::new(
+        scenario.clone(),
+        DangerReader::new(&records, scenario.cluster.servers()).danger(at, None),
+        &records,
+    )
 }
 
 #[test]
 fn a_mutant_has_the_run_of_its_parent_until_the_change_and_mostly_another_one_after_it() {
-    let search = search(None, false);
-    let (mut mutants, mut different, mut kept) = (0, 0, 0);
-    for (number, Parent { input, moments, .. }) in (0..).zip(parents(&search)) {
-        let (_, of_parent) = search.run_with_records(&input);
-        let mutant = |seed| mutate(&input.scenario, &moments, search.simulator.system(), seed);
-        for Mutant { scenario, differs_from } in (number * 10..number * 10 + 10).filter_map(mutant) {
-            let (_, of_mutant) =
-                search.run_with_records(&FuzzInput { scenario: scenario.clone(), seed: input.seed });
+    let system = SystemDescription::default();
+    let (mut mutants, mut different, mut kept) = ([0; CHANGES.len()], 0, 0);
+    let parents = Mix::random(&system).into_scenarios(0..1).step_by(3);
+    for (number, (parent, seed)) in
+        (0..).zip(parents.filter(|(parent, _)| parent.duration < Span::seconds(3)))
+    {
+        let (start, of_parent) = (start(&parent, seed), records(&parent, seed));
+        for (change, count) in CHANGES.into_iter().zip(&mut mutants) {
+            let Some(Mutant { scenario, differs_from }) = mutate(&start, change, &system, number) else {
+                continue;
+            };
+            let of_mutant = records(&scenario, seed);
             let until = |records: &[(Time, Record)]| {
                 records.partition_point(|(at, _)| at.since_start() < differs_from)
             };
             let (one, other) = (&of_parent[..until(&of_parent)], &of_mutant[..until(&of_mutant)]);
-            assert!(one == other, "{} differs before {differs_from} from\n{scenario}", input.scenario);
-            (mutants, different, kept) =
-                (mutants + 1, different + u32::from(of_parent != of_mutant), kept + one.len());
+            assert!(one == other, "{change:?}: {parent} differs before {differs_from} from\n{scenario}");
+            (*count, different, kept) =
+                (*count + 1, different + usize::from(of_parent != of_mutant), kept + one.len());
         }
     }
-    assert!(
-        150 < mutants && mutants * 3 < different * 4 && 20 * (mutants as usize) < kept,
-        "{mutants} {different} {kept}"
-    );
+    let all: usize = mutants.iter().sum();
+    assert!(mutants.iter().all(|count| 5 < *count), "{mutants:?}");
+    assert!(all * 3 < different * 4 && 20 * all < kept, "{all} {different} {kept}");
+}
+
+#[test]
+fn an_old_message_arrives_again_around_the_start() {
+    let (system, mut arrived) = (SystemDescription::default(), 0);
+    let parent = calm(1, &system);
+    let start = start(&parent, 1);
+    for Mutant { scenario, .. } in
+        (0..20).filter_map(|seed| mutate(&start, Change::OldMessages, &system, seed))
+    {
+        let records = records(&scenario, 1);
+        for rule in &scenario.rules {
+            let RuleVerdict::Duplicate(delay) = rule.verdict else { continue };
+            let due = Time(rule.after.unwrap().0 + delay.0);
+            let is_it = |record: &Record| matches!(record, Record::Delivered { message } if Some(message.kind) == rule.kind);
+            arrived += usize::from(records.iter().any(|(at, record)| *at == due && is_it(record)));
+        }
+    }
+    assert!(20 < arrived, "{arrived}");
+}
+
+#[test]
+fn a_mutant_of_a_run_that_loses_a_disk_loses_no_other_and_need_not_recover() {
+    let system = SystemDescription::default();
+    let is_loss = |event: &&TimelineEvent| matches!(event.action, Action::Wipe(_));
+    let losses = |scenario: &Scenario| Vec::from_iter(scenario.timeline.iter().filter(is_loss).cloned());
+    let mut parent = calm(1, &system);
+    let wipe = Action::Wipe(crate::scenarios::scalar::Target::Node(2));
+    parent.timeline.insert(1, TimelineEvent { at: parent.timeline[0].at, action: wipe });
+    let start = start(&parent, 1);
+    let mutants =
+        Vec::from_iter((0..80).filter_map(|seed| mutate(&start, CHANGES[seed % 8], &system, seed as u64)));
+    assert!(parent.liveness.check && 40 < mutants.len(), "{}", mutants.len());
+    for Mutant { scenario, .. } in mutants {
+        assert!(losses(&scenario).len() <= 1 && !scenario.liveness.check, "{scenario}");
+    }
 }
 
 #[test]
 fn most_mutations_suit_a_system_that_supports_little() {
-    let search = search(None, false);
     let capabilities = Capabilities {
         assumes_ordered_links: true,
         assumes_no_duplicates: true,
@@ -73,10 +129,9 @@ fn most_mutations_suit_a_system_that_supports_little() {
     };
     let system =
         SystemDescription { declaration: Declaration::new(capabilities), ..SystemDescription::default() };
-    let scenario = calm(1, &system);
-    let Parent { input, moments, .. } = search.examine(FuzzInput { scenario, seed: 1 });
+    let start = start(&calm(1, &system), 1);
     let mutants =
-        Vec::from_iter((0..300).filter_map(|seed| mutate(&input.scenario, &moments, &system, seed)));
+        Vec::from_iter((0..320).filter_map(|seed| mutate(&start, CHANGES[seed % 8], &system, seed as u64)));
     assert!(200 < mutants.len(), "{}", mutants.len());
     assert!(mutants.iter().any(|mutant| mutant.scenario.rules.iter().any(|rule| rule.nth.is_some())));
 }
@@ -100,9 +155,11 @@ fn a_bug_that_only_stops_progress_is_found() {
 #[test]
 fn correct_code_passes_and_the_same_random_numbers_give_the_same_inputs() {
     let mut mutating = search(None, false);
-    (mutating.steps_of_new, mutating.steps_of_mutants) = (STEPS_UNTIL_HALF, STEPS_UNTIL_HALF);
+    mutating.steps_of_new = 10 * STEPS_PER_RISE;
+    let before = mutating.steps_for_mutants();
+    mutating.steps_of_mutants = before;
     assert_eq!(fuzz(&mut mutating, 300).1, None);
-    assert!(20 < mutating.parents.len(), "{}", mutating.parents.len());
+    assert!(before + 50_000 < mutating.steps_of_mutants, "{before} {}", mutating.steps_of_mutants);
     let (corpus, _) = fuzz(&mut search(None, true), 150);
     assert!(50 < corpus.len(), "{}", corpus.len());
     assert!(corpus.starts_with(&fuzz(&mut search(None, true), 40).0));
@@ -110,7 +167,8 @@ fn correct_code_passes_and_the_same_random_numbers_give_the_same_inputs() {
 
 #[test]
 fn each_mark_of_a_run_is_a_facet() {
-    let (input, mut reached) = (FuzzInput { scenario: crate::in_tests::generate(3), seed: 3 }, Vec::new());
+    let (input, mut reached) =
+        (Arc::new(FuzzInput { scenario: crate::in_tests::generate(3), seed: 3 }), Vec::new());
     let marks = search(None, false).run(&input, &mut |facet| reached.push(facet)).reached.marks;
     assert!(!marks.is_empty());
     assert!(marks.iter().all(|(name, count)| reached.contains(&facets::of_mark(name, *count))));
@@ -119,8 +177,8 @@ fn each_mark_of_a_run_is_a_facet() {
 #[test]
 fn no_input_is_longer_than_the_fuzzer_allows() {
     let mut search = search(None, false);
-    assert_eq!(search.next_input(b"anything", 100, 1), None);
+    assert_eq!(search.next_input(100, 1), None);
     for seed in 0..20 {
-        assert!(search.next_input(b"anything", 1_000, seed).is_some_and(|bytes| bytes.len() <= 1_000));
+        assert!(search.next_input(1_000, seed).is_some_and(|bytes| bytes.len() <= 1_000));
     }
 }

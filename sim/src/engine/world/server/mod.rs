@@ -154,7 +154,10 @@ impl<R: Replica> World<'_, R> {
         if self.break_at <= self.observers.steps {
             breakpoint::before_step(self.observers.steps, id, replica, &events);
         }
-        replica.on_host_events(host.clock.read(self.observers.now), events, &mut self.effects);
+        let local = host.clock.read(self.observers.now);
+        self.watcher.inspect(|watcher| watcher.before_call());
+        replica.on_host_events(local, events, &mut self.effects);
+        self.watcher.inspect(|watcher| watcher.after_call(self.observers.now, id));
         self.observe_marks_and_firings();
         self.observe_step(node)?;
         self.apply_effects(node)

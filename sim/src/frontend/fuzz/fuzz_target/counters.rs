@@ -1,4 +1,4 @@
-//! The adapter to libFuzzer's extra counters, by which it treats a new situation like a new branch in the code.
+//! The adapter to libFuzzer's counters: those of branches, and the extra ones by which it treats a new situation like a new branch.
 
 use crate::search::guided::FACETS;
 use std::sync::atomic::{AtomicU8, Ordering};
@@ -13,6 +13,37 @@ macro_rules! libfuzzer_counters {
         #[cfg_attr(target_os = "linux", unsafe(link_section = "__libfuzzer_extra_counters"))]
         static $name: $crate::fuzz_target::Counters = $crate::fuzz_target::Counters::zeros();
     };
+}
+
+/// libFuzzer's counters of branches, as whole words; none outside of Linux.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! libfuzzer_branch_counters {
+    () => {{
+        use ::std::sync::atomic::AtomicU64;
+        #[cfg(not(target_os = "linux"))]
+        let counters: &'static [AtomicU64] = &[];
+        #[cfg(target_os = "linux")]
+        let counters: &'static [AtomicU64] = {
+            use ::std::sync::atomic::AtomicU8;
+            // SAFETY: it adds no byte. A build without coverage would lack the section, and could not be linked.
+            #[unsafe(link_section = "__sancov_cntrs")]
+            #[used]
+            static NO_COUNTERS: [AtomicU8; 0] = [];
+            // SAFETY: the linker defines these two for each section whose name is an identifier. Without the
+            // first character, LLVM would rename its own references to them.
+            unsafe extern "C" {
+                #[link_name = "\u{1}__start___sancov_cntrs"]
+                static START: AtomicU8;
+                #[link_name = "\u{1}__stop___sancov_cntrs"]
+                static STOP: AtomicU8;
+            }
+            let (start, stop) = (&raw const START, &raw const STOP);
+            // SAFETY: the section is writable, lives as long as the program, and holds only counts, which may have any value.
+            unsafe { ::std::slice::from_raw_parts(start, stop.addr() - start.addr()).align_to().1 }
+        };
+        counters
+    }};
 }
 
 /// How often a run has reached each situation.

@@ -2,8 +2,8 @@
 
 use std::ffi::OsString;
 
-/// A run passes thousands of branches, most of them in the simulator and its checkers. If their counts were coverage too, every
-/// third run would be a new one. Weighing the rare ones would take more time than the runs.
+/// A run passes thousands of branches. If their counts were coverage too, every third run would be a new one. Weighing the rare
+/// ones takes much time, and the search does not use libFuzzer's choice of inputs.
 const FLAGS: [(&str, &str); 2] = [("-use_counters=", "0"), ("-entropic=", "0")];
 
 /// Replaces the process by one with those of the flags that the user has not set: libFuzzer reads them from its arguments only.

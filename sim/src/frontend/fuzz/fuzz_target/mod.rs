@@ -20,11 +20,12 @@ use crate::search::sweep::{ExaminedRun, Outcome, Source};
 use arbitrary::{Arbitrary, Unstructured};
 use std::fmt;
 use std::path::Path;
+use std::sync::atomic::AtomicU64;
 
 /// The whole of a target for `cargo fuzz`, in a file that begins with `#![no_main]`. Its crate needs `libfuzzer-sys`.
 ///
 /// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer decides the order, loss and
-/// duplication of single messages and the faults between them. It is guided by the coverage of the code, the system's marks, and
+/// duplication of single messages and the faults between them. It is guided by the branches of the system's code, its marks, and
 /// the situations that the cluster reaches. `docs/fuzzing.md` in the repository is the guide.
 ///
 /// ```text
@@ -37,7 +38,10 @@ macro_rules! fuzz_message_orders {
         $crate::libfuzzer_counters!(SEAWORTHY_COUNTERS);
 
         static SEAWORTHY_FUZZER: ::std::sync::LazyLock<::std::sync::Mutex<$crate::fuzz_target::MessageOrders>> =
-            ::std::sync::LazyLock::new(|| $crate::fuzz_target::MessageOrders::new($system.into()).into());
+            ::std::sync::LazyLock::new(|| {
+                let counters = $crate::libfuzzer_branch_counters!();
+                $crate::fuzz_target::MessageOrders::with_counters($system.into(), counters).into()
+            });
 
         ::libfuzzer_sys::fuzz_target!(
             init: {
@@ -49,7 +53,7 @@ macro_rules! fuzz_message_orders {
                 // On macOS, libFuzzer finds these two by their names, and the linker removes what no code refers to.
                 ::std::hint::black_box([rust_fuzzer_custom_mutator as *const (), LLVMFuzzerInitialize as *const ()]);
                 let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
-                match fuzzer.run(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
+                match fuzzer.run_or_abort(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
                     true => ::libfuzzer_sys::Corpus::Keep,
                     false => ::libfuzzer_sys::Corpus::Reject,
                 }
@@ -79,11 +83,16 @@ pub struct InputBytes(Vec<u8>);
 impl MessageOrders {
     /// The target for a system, with the options in the environment. Ends the process if they are wrong.
     pub fn new(simulator: Simulator) -> Self {
+        Self::with_counters(simulator, &[])
+    }
+
+    /// The same with libFuzzer's counters of branches, which then guide the search.
+    pub fn with_counters(simulator: Simulator, counters: &'static [AtomicU64]) -> Self {
         set_program(program_of(simulator.system()).to_owned());
         let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         match options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START")) {
             Ok(options) => Self {
-                search: GuidedSearch::new(simulator, options),
+                search: GuidedSearch::new(simulator, options, counters),
                 has_warned_of_length: false,
                 invalid_inputs: Some(0),
             },
@@ -99,7 +108,23 @@ impl MessageOrders {
     /// # Panics
     /// If a property is violated. The failure is saved first. Also if the fuzzer makes its inputs without
     /// [`Self::mutate`], so that none is valid.
-    pub fn run(&mut self, InputBytes(bytes): &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
+    pub fn run(&mut self, bytes: &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
+        self.try_run(bytes, reach).unwrap_or_else(|failure| panic!("{failure}"))
+    }
+
+    /// The same, but a violation ends the process without a panic, whose backtrace would say nothing about it.
+    pub fn run_or_abort(&mut self, bytes: &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
+        self.try_run(bytes, reach).unwrap_or_else(|failure| {
+            eprintln!("\n{failure}\n");
+            std::process::abort()
+        })
+    }
+
+    fn try_run(
+        &mut self,
+        InputBytes(bytes): &InputBytes,
+        reach: &mut dyn FnMut(usize),
+    ) -> Result<bool, String> {
         let decoded = self.search.decode(bytes);
         self.invalid_inputs = self.invalid_inputs.map(|count| if decoded.is_ok() { 0 } else { count + 1 });
         assert!(
@@ -110,24 +135,27 @@ impl MessageOrders {
         let input = match decoded {
             Ok(input) => input,
             // libFuzzer begins with these.
-            Err(_) if bytes.trim_ascii().is_empty() => return false,
+            Err(_) if bytes.trim_ascii().is_empty() => return Ok(false),
             Err(error) => {
                 let reason = safe_text(error.problems.first().map_or("", |problem| &problem.message));
                 eprintln!("warning: an input of {} bytes is skipped: {reason}", bytes.len());
-                return false;
+                return Ok(false);
             }
         };
         let report = self.search.run(&input, reach);
-        if report.verdict == Verdict::Violation {
-            panic!("{}", save(&self.search.simulator, input, report, &out_of_environment()));
+        match report.verdict {
+            Verdict::Violation => {
+                Err(save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment()))
+            }
+            verdict => Ok(verdict == Verdict::Ok),
         }
-        report.verdict == Verdict::Ok
     }
 
-    /// Replaces the first `length` bytes of `buffer` by the next input, and returns its length; 0 if none is short enough.
-    pub fn mutate(&mut self, buffer: &mut [u8], length: usize, length_max: usize, seed: u32) -> usize {
+    /// Writes the next input to `buffer`, and returns its length; 0 if none is short enough. The search chooses its own parents,
+    /// so it ignores the input of `_length` bytes that the fuzzer offers there.
+    pub fn mutate(&mut self, buffer: &mut [u8], _length: usize, length_max: usize, seed: u32) -> usize {
         self.invalid_inputs = None;
-        let next = self.search.next_input(&buffer[..length], length_max, seed.into()).unwrap_or_default();
+        let next = self.search.next_input(length_max, seed.into()).unwrap_or_default();
         if next.is_empty() && !std::mem::replace(&mut self.has_warned_of_length, true) {
             eprintln!(
                 "warning: no scenario fits into {length_max} bytes, so nothing is tested: leave out -max_len"
@@ -195,7 +223,8 @@ mod tests {
     use super::*;
 
     fn run_invalid_inputs(is_mutated: bool) -> bool {
-        let search = GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true });
+        let search =
+            GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true }, &[]);
         let mut target = MessageOrders { search, has_warned_of_length: false, invalid_inputs: Some(0) };
         if is_mutated {
             target.mutate(&mut [0; 4096], 0, 4096, 1);

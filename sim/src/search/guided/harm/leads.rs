@@ -1,8 +1,8 @@
 //! The moments from which continuations begin. For each rule and kind of danger, it keeps the one that a run reaches soonest.
 
+use super::super::ATTEMPTS;
 use super::super::danger::{Danger, DangerReader};
-use super::super::mutation::{Moment, continue_after, mutate};
-use super::super::{ATTEMPTS, facets};
+use super::super::mutation::{Change, Start, mutate};
 use crate::base::property::broken_rules::BrokenRule;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::{Span, Time};
@@ -16,8 +16,13 @@ use std::sync::Arc;
 /// The most records by which a lead is later than the first. Each continuation has to repeat them.
 const FURTHER_RECORDS_MAX: usize = 4_000;
 
-/// So many records before and after a lead are near it.
-const NEAR: usize = 150;
+const CHANGES: [(Change, u32); 5] = [
+    (Change::Splits, 28),
+    (Change::Moves, 2),
+    (Change::Messages, 1),
+    (Change::OldMessages, 1),
+    (Change::Events, 1),
+];
 
 /// Stands for the rule of a lead at which none is broken. Most harms need a few elections first, each in the right state.
 const ELECTION: &str = "an election";
@@ -28,13 +33,7 @@ pub(super) struct Lead {
     rule: &'static str,
     danger: Danger,
     /// `None` if a lead of its kind is known that comes no later.
-    run: Option<Arc<Run>>,
-}
-
-struct Run {
-    scenario: Scenario,
-    /// Those near the lead.
-    moments: Vec<Moment>,
+    start: Option<Arc<Start>>,
 }
 
 pub(super) struct Leads {
@@ -48,35 +47,22 @@ impl Lead {
     pub(super) fn first(scenario: &Scenario, broken: &FoundViolation, records: &[(Time, Record)]) -> Self {
         let at = broken.at.min(Time::ZERO + scenario.duration);
         let danger = DangerReader::new(records, scenario.cluster.servers()).danger(at, broken.node);
-        Self { rule: broken.rule(), run: Some(Run::near(&danger, scenario, records)), danger }
+        let start = Start::new(scenario.clone(), danger.clone(), records);
+        Self { rule: broken.rule(), start: Some(Arc::new(start)), danger }
     }
 
     /// A scenario whose run is the same until `kept`, or until this lead. `None` if no valid one is drawn.
     pub(super) fn continuation(&self, system: &SystemDescription, kept: Span, seed: u64) -> Option<Scenario> {
-        let Run { scenario, moments } = self.run.as_deref()?;
-        let mut draw = Draw::seeded(seed);
-        (0..ATTEMPTS).find_map(|_| match (draw.one_in(8), draw.below(u64::MAX)) {
-            (true, seed) => {
-                let mutant = mutate(scenario, moments, system, seed)?;
-                (kept < mutant.differs_from).then_some(mutant.scenario)
-            }
-            (false, seed) => continue_after(scenario, &self.danger, system, seed),
+        let (start, mut draw) = (self.start.as_deref()?, Draw::seeded(seed));
+        (0..ATTEMPTS).find_map(|_| {
+            let mutant = mutate(start, draw.of(&CHANGES), system, draw.below(u64::MAX))?;
+            (kept < mutant.differs_from || mutant.differs_from == self.danger.aim.at)
+                .then_some(mutant.scenario)
         })
     }
 
     fn is_like(&self, other: &Self) -> bool {
         self.danger.kind == other.danger.kind && self.rule == other.rule
-    }
-}
-
-impl Run {
-    fn near(danger: &Danger, scenario: &Scenario, records: &[(Time, Record)]) -> Arc<Self> {
-        let near = &records[danger.records.saturating_sub(NEAR)..records.len().min(danger.records + NEAR)];
-        let mut moments = Vec::new();
-        facets::read(near, scenario.cluster.servers() as usize, &mut |_| 0, Some(&mut moments));
-        moments.retain(|moment| moment.aim.at <= scenario.duration);
-        moments.iter_mut().for_each(|moment| moment.aim.leader = danger.aim.leader);
-        Arc::new(Self { scenario: scenario.clone(), moments })
     }
 }
 
@@ -107,14 +93,14 @@ impl Leads {
         for (at, node, rule) in
             moments.into_iter().take_while(|(at, ..)| at.since_start() <= scenario.duration)
         {
-            let mut lead = Lead { rule, danger: reader.danger(at, node), run: None };
+            let mut lead = Lead { rule, danger: reader.danger(at, node), start: None };
             if self.first.danger.records + FURTHER_RECORDS_MAX < lead.danger.records {
                 break;
             }
             if !found.iter().any(|other| other.is_like(&lead)) {
                 let mut known = self.by_rule.iter().flatten().filter(|(known, _)| known.is_like(&lead));
                 if known.next().is_none_or(|(known, _)| lead.danger.records < known.danger.records) {
-                    lead.run = Some(Run::near(&lead.danger, &scenario, records));
+                    lead.start = Some(Arc::new(Start::new(scenario.clone(), lead.danger.clone(), records)));
                 }
                 found.push(lead);
             }

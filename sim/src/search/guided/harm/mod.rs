@@ -9,7 +9,6 @@
 mod leads;
 
 use super::STEPS_MAX;
-use super::mutation::is_mutable;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
@@ -180,15 +179,14 @@ impl<'a> HarmSearch<'a> {
     }
 
     fn first_lead(&self) -> Lead {
-        let (_, recording) = self.simulator.run_with_records(&self.scenario, self.seed, u64::MAX);
+        let (_, recording) = self.simulator.run_with_records(&self.scenario, self.seed, u64::MAX, None);
         Lead::first(&self.scenario, &self.broken, &recording.records)
     }
 
     fn continuation(&self, lead: &Lead, seed: u64, has_harm: bool) -> Option<Scenario> {
         let mut scenario = lead.continuation(self.simulator.system(), self.broken.at.since_start(), seed)?;
-        // The phase takes long. And once a disk is lost, one more fault may rightly end all progress.
-        scenario.liveness.check =
-            self.scenario.liveness.check && !has_harm && seed.is_multiple_of(8) && is_mutable(&scenario);
+        // The phase takes long.
+        scenario.liveness.check &= !has_harm && seed.is_multiple_of(8);
         Some(scenario)
     }
 
@@ -197,7 +195,7 @@ impl<'a> HarmSearch<'a> {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
         let further = if scenario.liveness.check { STEPS_MAX } else { FURTHER_STEPS_MAX };
         let (report, mut recording) =
-            simulator.run_with_records(&scenario, self.seed, self.broken.step + further);
+            simulator.run_with_records(&scenario, self.seed, self.broken.step + further, None);
         let mut notes = std::mem::take(&mut *broken_rules.notes());
         let avoided = notes.iter().position(|note| self.avoided.contains(&note.rule.name));
         if let Some(end) = avoided.and_then(|position| notes.drain(position..).next()?.at) {

@@ -1,38 +1,62 @@
-//! Gives a run another ending, from the moment at which a rule is broken.
+//! Gives a run another ending.
 
+use super::super::continuation::{AT_ONCE, crashes, lasting_fault};
 use super::super::danger::Danger;
-use super::super::splits::{AT_ONCE, moves_after};
-use super::{Mutation, times};
+use super::super::splits::splits;
+use super::{Aim, Moves, Mutation, times};
 use crate::base::time::Span;
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::language::draw::Draw;
 
-/// `scenario` with new moves instead of all that follows the `danger`. `None` if they are not valid for the system.
-pub(crate) fn continue_after(
-    scenario: &Scenario,
-    danger: &Danger,
-    system: &SystemDescription,
-    seed: u64,
-) -> Option<Scenario> {
-    let mut mutation = Mutation { draw: Draw::seeded(seed), system, scenario: scenario.clone() };
-    let (at, after) = (danger.aim.at, Span(danger.aim.at.0 + AT_ONCE.0));
-    times::cut(&mut mutation.scenario, at);
-    if !mutation.draw.one_in(8) {
-        for rule in &mut mutation.scenario.rules {
+impl Mutation<'_> {
+    /// Splits of the cluster take the place of all that follows a step.
+    pub(super) fn split_after(&mut self, aim: Aim) -> Span {
+        let danger = Danger { aim, ..self.start.danger.clone() };
+        let ends_rules = !self.draw.one_in(8);
+        let after = self.end_with(aim.at, ends_rules, |mutation, seed| {
+            splits(seed, mutation.system, &mutation.scenario, &danger)
+        });
+        if let Some(workload) = &mut self.scenario.workload {
+            if aim.at < workload.start {
+                workload.stop = None;
+            } else if self.draw.one_in(2) {
+                // Its clients make a run longer, and the logs of the nodes less alike.
+                workload.stop = Some(workload.stop.map_or(after, |stop| stop.min(after)));
+            }
+        }
+        aim.at
+    }
+
+    /// A minority fails for good after a step. Only a run without other faults shows whether the rest makes progress.
+    pub(super) fn fail_minority(&mut self) -> Option<Span> {
+        let aim = self.aim().filter(|_| self.scenario.liveness.check && self.scenario.nemesis.is_empty())?;
+        self.end_with(aim.at, true, |mutation, seed| {
+            lasting_fault(seed, mutation.system, &mutation.scenario, aim)
+        });
+        if let Some(workload) = &mut self.scenario.workload {
+            workload.stop = None;
+        }
+        Some(aim.at)
+    }
+
+    /// Nodes crash soon after a step. Mostly the faults end then.
+    pub(super) fn crash(&mut self) -> Option<Span> {
+        let (aim, seed) = (self.aim()?, self.draw.below(u64::MAX));
+        let moves = crashes(seed, self.system, &self.scenario, aim);
+        if !self.draw.one_in(3) {
+            times::cut(&mut self.scenario, aim.at);
+        }
+        self.add_fitting(moves, aim.at, seed);
+        Some(aim.at)
+    }
+
+    /// Puts `moves` in the place of all that follows the steps `at` a time. Returns the time just after it.
+    fn end_with(&mut self, at: Span, ends_rules: bool, moves: impl FnOnce(&Self, u64) -> Moves) -> Span {
+        let after = Span(at.0 + AT_ONCE.0);
+        times::cut(&mut self.scenario, at);
+        for rule in self.scenario.rules.iter_mut().filter(|_| ends_rules) {
             rule.before = Some(rule.before.map_or(after, |before| before.min(after)));
         }
+        let seed = self.draw.below(u64::MAX);
+        self.add_fitting(moves(self, seed), after, seed);
+        after
     }
-    let seed = mutation.draw.below(u64::MAX);
-    let moves = moves_after(seed, system, &mutation.scenario, danger);
-    mutation.add_fitting(moves, after, seed);
-    let Mutation { mut draw, mut scenario, .. } = mutation;
-    if let Some(workload) = &mut scenario.workload {
-        if at < workload.start {
-            workload.stop = None;
-        } else if draw.one_in(2) {
-            // Its clients make a run longer, and the logs of the nodes less alike.
-            workload.stop = Some(workload.stop.map_or(after, |stop| stop.min(after)));
-        }
-    }
-    system.validate_scenario(&scenario).is_ok().then_some(scenario)
 }

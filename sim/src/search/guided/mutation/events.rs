@@ -14,7 +14,10 @@ pub(super) fn changes_membership(event: &TimelineEvent) -> bool {
 
 impl Mutation<'_> {
     pub(super) fn change_events(&mut self) -> Option<Span> {
-        let position = self.draw.below(self.scenario.timeline.len().max(1) as u64) as usize;
+        // One of the last events before the start, or of the next few.
+        let next = self.scenario.timeline.partition_point(|event| event.at <= self.start.danger.aim.at);
+        let position =
+            (next + 3).min(self.scenario.timeline.len()).checked_sub(self.draw.any_magnitude(5) as usize)?;
         let event = self.scenario.timeline.get(position).filter(|event| !changes_membership(event))?.clone();
         let (at, length) = (event.at, Span::micros(100 * self.draw.any_magnitude(12)));
         match self.draw.below(10) {

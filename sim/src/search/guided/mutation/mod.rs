@@ -1,20 +1,18 @@
-//! Changes a scenario at one moment of its run. Until that moment, the run stays the same: each link, disk and client has
+//! Changes a scenario around one moment of its run. Until the change, the run stays the same: each link, disk and client has
 //! its own stream of random numbers, and nothing that is added applies earlier.
 
+mod start;
 mod times;
+mod messages;
 mod events;
-#[cfg(feature = "system-cli")]
 mod ending;
 
-pub(crate) use super::continuation::{Aim, calm};
-#[cfg(feature = "system-cli")]
-pub(crate) use ending::continue_after;
+pub(crate) use start::Start;
 
-use super::continuation::{Moves, moves};
+use super::continuation::{Aim, Moves, moves};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, FaultPointRule, Rule, Verdict};
+use crate::scenarios::model::{Action, FaultPointRule};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::draw::Draw;
 use crate::search::generators::language::schedule::FIRST_CLIENT;
@@ -25,14 +23,21 @@ const EVENTS_MAX: usize = 400;
 /// The fewest sessions with which no client of the moves closes that of another.
 const SESSIONS_MIN: u32 = 200;
 
-/// A step of a run, or a message that it has sent.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Moment {
-    pub(crate) aim: Aim,
-    /// The receiver and the kind of the message.
-    pub(crate) sent: Option<(u64, MessageKind)>,
-    /// The number of runs that have reached its rarest facet.
-    pub(crate) frequency: u32,
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Change {
+    /// Splits of the cluster, with elections and clients, instead of all that follows.
+    Splits,
+    Crashes,
+    LastingFault,
+    /// Moves of the generators.
+    Moves,
+    /// Messages that are sent around the moment are dropped, delayed or duplicated.
+    Messages,
+    /// Earlier messages arrive around the moment.
+    OldMessages,
+    /// An event of the timeline is removed, moved or repeated.
+    Events,
+    FaultPoint,
 }
 
 /// A scenario that differs from another.
@@ -43,31 +48,31 @@ pub(crate) struct Mutant {
     pub(crate) differs_from: Span,
 }
 
-/// Whether any faults can be added to a scenario without asking too much of a correct system. Once a disk has lost what was
-/// durable, one more fault may cost the quorum permanently.
-pub(crate) fn is_mutable(scenario: &Scenario) -> bool {
+/// Whether a disk may lose what was durable. Then one more fault may cost the quorum permanently.
+fn loses_disk(scenario: &Scenario) -> bool {
     let faults = scenario.enabled_faults();
-    ![FaultKind::Wipe, FaultKind::RestoreBackup, FaultKind::CorruptDisk]
+    [FaultKind::Wipe, FaultKind::RestoreBackup, FaultKind::CorruptDisk]
         .iter()
         .any(|kind| faults.contains(kind))
 }
 
-/// `scenario` with one change, mostly at one of the `moments` of its run. `None` if the change that `seed` draws does not apply,
-/// or is not valid for the system.
-pub(crate) fn mutate(
-    scenario: &Scenario,
-    moments: &[Moment],
-    system: &SystemDescription,
-    seed: u64,
-) -> Option<Mutant> {
-    let scenario = Scenario { expect: Vec::new(), ..scenario.clone() };
-    let mut mutation = Mutation { draw: Draw::seeded(seed), system, scenario };
-    let differs_from = match mutation.draw.below(20) {
-        0..4 => mutation.change_messages(moments)?,
-        4 | 5 if !system.fault_points.is_empty() => mutation.fire_fault_point(moments)?,
-        4..14 => mutation.add_moves(moments)?,
-        _ => mutation.change_events()?,
-    };
+/// The scenario of `start` with a change. `None` if the change does not apply, or is not valid for the system.
+pub(crate) fn mutate(start: &Start, change: Change, system: &SystemDescription, seed: u64) -> Option<Mutant> {
+    let loses_disk = loses_disk(&start.scenario);
+    let mut mutation = Mutation { draw: Draw::seeded(seed), system, start, scenario: start.scenario.clone() };
+    mutation.scenario.liveness.check &= !loses_disk;
+    let differs_from = match change {
+        Change::Splits => mutation.aim().map(|aim| mutation.split_after(aim)),
+        Change::Crashes => mutation.crash(),
+        Change::LastingFault => mutation.fail_minority(),
+        Change::Moves => mutation.add_moves(),
+        Change::Messages => mutation.several(Mutation::change_message),
+        Change::OldMessages => mutation.several(Mutation::bring_old_message),
+        // They could damage another disk.
+        Change::Events if loses_disk => None,
+        Change::Events => mutation.change_events(),
+        Change::FaultPoint => mutation.fire_fault_point(),
+    }?;
     let scenario = mutation.scenario;
     (scenario.timeline.len() <= EVENTS_MAX && system.validate_scenario(&scenario).is_ok())
         .then_some(Mutant { scenario, differs_from })
@@ -77,61 +82,40 @@ pub(crate) fn mutate(
 struct Mutation<'a> {
     draw: Draw,
     system: &'a SystemDescription,
+    start: &'a Start,
     scenario: Scenario,
 }
 
 impl Mutation<'_> {
-    /// Any of the moments that are `wanted`, or the rarest of a few.
-    fn moment(&mut self, moments: &[Moment], wanted: fn(&Moment) -> bool) -> Option<Moment> {
-        let candidates = Vec::from_iter(moments.iter().filter(|moment| wanted(moment)));
-        let draws = if candidates.is_empty() { 0 } else { self.draw.any_of(&[1, 8, 64]) };
-        (0..draws).map(|_| *self.draw.any_of(&candidates)).min_by_key(|moment| moment.frequency)
+    fn any_of<T: Copy>(&mut self, values: &[T]) -> Option<T> {
+        (!values.is_empty()).then(|| self.draw.any_of(values))
     }
 
-    /// Drops, delays or duplicates one message, or it and the next few of its kind and link.
-    fn change_messages(&mut self, moments: &[Moment]) -> Option<Span> {
-        let Moment { aim, sent, .. } = self.moment(moments, |moment| moment.sent.is_some())?;
-        let (to, kind) = sent?;
-        // It arrives just before or after any later step.
-        let later = self.draw.any_of(moments).aim.at.0.abs_diff(aim.at.0) + self.draw.any_of(&[0, 1_000]);
-        let soon = self.draw.any_magnitude(16) * 1_000;
-        let delay = Span(self.draw.any_of(&[later, soon]));
-        let verdict =
-            [Verdict::Drop, Verdict::Delay(delay), Verdict::Delay(delay), Verdict::Duplicate(delay)]
-                [self.draw.below(4) as usize]
-                .clone();
-        let (from, to, after) = (Some(aim.node), Some(to), Some(aim.at));
-        let rule = Rule {
-            from,
-            to,
-            kind: None,
-            term: None,
-            with_entries: None,
-            nth: None,
-            after,
-            before: None,
-            verdict,
-        };
-        let rules = if self.system.declaration.capabilities.assumes_ordered_links
-            && rule.verdict != Verdict::Drop
-        {
-            // The later messages of the link wait, too.
-            vec![Rule { before: Some(Span(aim.at.0 + 1)), ..rule }]
-        } else {
-            let count = if self.draw.one_in(4) { self.draw.any_magnitude(3) } else { 1 };
-            // For the checks of progress, the fault lasts as long as the rule can apply.
-            let before = Some(Span(aim.at.0 + count * self.scenario.cluster.heartbeat_interval.0));
-            (1..=count).map(|nth| Rule { kind: Some(kind), nth: Some(nth), before, ..rule.clone() }).collect()
-        };
-        self.scenario.rules.splice(..0, rules);
-        self.scenario.liveness.within.0 += delay.0;
-        Some(aim.at)
+    /// The step at the start, or one that is near.
+    fn aim(&mut self) -> Option<Aim> {
+        let aim = self.start.danger.aim;
+        if self.draw.one_in(2) {
+            return Some(aim);
+        }
+        self.any_of(&self.start.steps).map(|(at, node)| Aim { at, node, ..aim })
+    }
+
+    /// Makes a few changes of messages, and often splits the cluster soon after the start.
+    fn several(&mut self, change: fn(&mut Self) -> Option<Span>) -> Option<Span> {
+        let count = self.draw.of(&[(1, 3), (2, 2), (4, 2), (8, 1)]);
+        let first = (0..count).filter_map(|_| change(self)).min()?;
+        if self.draw.one_in(2) {
+            return Some(first);
+        }
+        let aim = self.start.danger.aim;
+        let at = Span(aim.at.0 + self.draw.any_magnitude(16) * 1_000).min(self.scenario.duration);
+        Some(first.min(self.split_after(Aim { at, ..aim })))
     }
 
     /// A fault point fires when a node asks next, or whenever it asks for a while.
-    fn fire_fault_point(&mut self, moments: &[Moment]) -> Option<Span> {
-        let Aim { at, node, .. } = self.moment(moments, |_| true)?.aim;
-        let mut rule = FaultPointRule::named(self.draw.any_of(self.system.fault_points));
+    fn fire_fault_point(&mut self) -> Option<Span> {
+        let Aim { at, node, .. } = self.aim()?;
+        let mut rule = FaultPointRule::named(self.any_of(self.system.fault_points)?);
         (rule.node, rule.after) = (Some(node), Some(at));
         match self.draw.one_in(3) {
             true => rule.before = Some(Span(at.0 + self.draw.any_magnitude(9) * 1_000_000)),
@@ -142,8 +126,8 @@ impl Mutation<'_> {
     }
 
     /// Adds moves of the generators: beside what follows, before it, or instead of it.
-    fn add_moves(&mut self, moments: &[Moment]) -> Option<Span> {
-        let mut aim = self.moment(moments, |moment| moment.sent.is_none())?.aim;
+    fn add_moves(&mut self) -> Option<Span> {
+        let mut aim = self.aim()?;
         // An action comes before a step at the same time.
         aim.at.0 += self.draw.of(&[(0, 1), (1_000, 3)]);
         aim.at = aim.at.min(self.scenario.duration);

@@ -1,0 +1,211 @@
+//! The branches of the system's code that a run takes.
+//!
+//! `cargo fuzz` counts the branches of every crate, and most of them are the simulator's. So a run that takes unknown branches is
+//! repeated under a [`Watch`]. A branch is the system's if it is only taken while a node starts or takes a step.
+
+use super::continuation::any_command;
+use crate::base::time::Time;
+use crate::engine::call_watcher::CallWatcher;
+use crate::search::generators::language::draw::Draw;
+use seaworthy_core::application::Application;
+use seaworthy_core::kv::{Command, Store};
+use seaworthy_core::types::NodeId;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+/// The counters of a function are adjacent, so a new branch of the system is mostly within so many words of a known one.
+const NEAR_WORDS: usize = 8;
+
+/// So many unknown branches are worth a watch, wherever they are.
+const MANY_UNKNOWN: usize = 64;
+
+/// The most steps that a watch notes for a branch.
+const STEPS_MAX: usize = 16;
+
+/// The fuzzer's counters, with one byte for each branch. A branch is known by the position of its byte.
+pub(super) struct Branches {
+    counters: &'static [AtomicU64],
+    /// In the place of each counter: all bits if its branch is the system's.
+    own: Vec<u64>,
+    /// The same for the branches that are not.
+    foreign: Vec<u64>,
+    knows_store: bool,
+}
+
+/// Finds the steps in which the system takes some branches.
+pub(super) struct Watch {
+    counters: &'static [AtomicU64],
+    /// Those that no other code has taken so far.
+    branches: Mutex<Vec<(usize, Steps)>>,
+}
+
+/// The time and the node of each.
+type Steps = Vec<(Time, NodeId)>;
+
+fn mask(branch: usize) -> u64 {
+    0xff << (branch % 8 * 8)
+}
+
+impl Branches {
+    pub(super) fn new(counters: &'static [AtomicU64]) -> Self {
+        Self { counters, own: vec![0; counters.len()], foreign: vec![0; counters.len()], knows_store: false }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        8 * self.counters.len()
+    }
+
+    pub(super) fn is_own(&self, branch: usize) -> bool {
+        self.own[branch / 8] & mask(branch) != 0
+    }
+
+    /// Sets all counters to zero. Returns the branches that were taken, except those that are known to be foreign.
+    pub(super) fn take(&self) -> Vec<usize> {
+        let mut taken = Vec::new();
+        // Most counters are zero, and each pass through a loop is counted, too.
+        for (number, block) in self.counters.chunks(8).enumerate() {
+            if block.try_into().is_ok_and(|block: &[AtomicU64; 8]| {
+                block.iter().fold(0, |all, word| all | word.load(Relaxed)) == 0
+            }) {
+                continue;
+            }
+            for (word, counters) in (8 * number..).zip(block) {
+                let mut counts = counters.load(Relaxed) & !self.foreign[word];
+                counters.store(0, Relaxed);
+                while counts != 0 {
+                    let branch = 8 * word + counts.trailing_zeros() as usize / 8;
+                    counts &= !mask(branch);
+                    taken.push(branch);
+                }
+            }
+        }
+        taken
+    }
+
+    /// Leaves the counters as if only these branches had been taken, each once.
+    pub(super) fn show(&self, branches: &[usize]) {
+        self.take();
+        for branch in branches {
+            let counters = &self.counters[branch / 8];
+            counters.store(counters.load(Relaxed) | 1 << (branch % 8 * 8), Relaxed);
+        }
+    }
+
+    /// Those of the `taken` branches that are unknown, if some of them may be the system's.
+    pub(super) fn worth_watching(&mut self, taken: &[usize]) -> Option<Vec<usize>> {
+        if !taken.is_empty() && !std::mem::replace(&mut self.knows_store, true) {
+            use_store();
+            self.take().into_iter().for_each(|branch| self.set_own(branch, false));
+        }
+        let is_unknown =
+            |branch: &usize| (self.own[branch / 8] | self.foreign[branch / 8]) & mask(*branch) == 0;
+        let unknown = Vec::from_iter(taken.iter().copied().filter(is_unknown));
+        let is_near = |branch: &usize| {
+            let near = self.own.iter().skip((branch / 8).saturating_sub(NEAR_WORDS));
+            near.take(2 * NEAR_WORDS + 1).any(|own| *own != 0)
+        };
+        (MANY_UNKNOWN <= unknown.len() || unknown.iter().any(is_near)).then_some(unknown)
+    }
+
+    /// Calls `run`, which must take all these `branches`, and notes whose they are. Returns its result, and the steps in which
+    /// the system has taken its own.
+    pub(super) fn watch<T>(&mut self, branches: &[usize], run: impl FnOnce(&Watch) -> T) -> (T, Steps) {
+        let watched = branches.iter().map(|branch| (*branch, Vec::new())).collect();
+        let watch = Watch { counters: self.counters, branches: Mutex::new(watched) };
+        self.take();
+        let result = run(&watch);
+        watch.before_call();
+        let mut own = watch.branches.into_inner().expect("a watch does not panic");
+        own.retain(|(_, steps)| !steps.is_empty());
+        branches.iter().for_each(|branch| self.set_own(*branch, false));
+        own.iter().for_each(|(branch, _)| self.set_own(*branch, true));
+        (result, own.into_iter().flat_map(|(_, steps)| steps).collect())
+    }
+
+    fn set_own(&mut self, branch: usize, is_own: bool) {
+        let (set, other) =
+            if is_own { (&mut self.own, &mut self.foreign) } else { (&mut self.foreign, &mut self.own) };
+        set[branch / 8] |= mask(branch);
+        other[branch / 8] &= !mask(branch);
+    }
+}
+
+/// Takes the branches of our key-value store. Nodes call it, and it has more rare branches than a small protocol.
+fn use_store() {
+    let (mut store, mut draw) = (Store::default(), Draw::seeded(0));
+    for _ in 0..4_000 {
+        let keys = draw.any_of(&[2, 400]);
+        let command = Command::parse(&any_command(&mut draw, keys)).expect("the command is valid");
+        // A copy makes the store copy what it changes.
+        let copy = draw.one_in(4).then(|| store.clone());
+        std::hint::black_box((
+            store.read(&command),
+            store.apply(&command.clone()),
+            command.validate().is_ok(),
+            copy,
+        ));
+    }
+}
+
+impl Watch {
+    /// Whether a branch was taken since the last look. Sets its counter to zero.
+    fn take(&self, branch: usize) -> bool {
+        let counters = &self.counters[branch / 8];
+        let counts = counters.load(Relaxed);
+        counters.store(counts & !mask(branch), Relaxed);
+        counts & mask(branch) != 0
+    }
+}
+
+impl CallWatcher for Watch {
+    fn before_call(&self) {
+        self.branches.lock().expect("a watch does not panic").retain(|(branch, _)| !self.take(*branch));
+    }
+
+    fn after_call(&self, at: Time, node: NodeId) {
+        for (branch, steps) in &mut *self.branches.lock().expect("a watch does not panic") {
+            if self.take(*branch) && steps.len() < STEPS_MAX {
+                steps.push((at, node));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_branch_is_the_systems_if_only_its_calls_take_it() {
+        let counters: &[AtomicU64] = Vec::from_iter((0..100).map(|_| AtomicU64::new(0))).leak();
+        let pass = |taken: &[usize]| {
+            taken
+                .iter()
+                .for_each(|branch| _ = counters[branch / 8].fetch_add(3 << (branch % 8 * 8), Relaxed));
+        };
+        let (node, [own, shared, of_simulator, after_end]) = (NodeId::new(2), [9, 10, 11, 799]);
+        let run = |watch: &Watch| {
+            pass(&[of_simulator]);
+            for (at, taken) in [(1, vec![shared]), (2, vec![own]), (3, vec![own, after_end])] {
+                watch.before_call();
+                pass(&taken);
+                watch.after_call(Time(at), node);
+                pass(&[shared]);
+            }
+            pass(&[after_end]);
+        };
+        let mut branches = Branches::new(counters);
+        let all = [own, shared, of_simulator, after_end];
+        assert_eq!(branches.watch(&all, run).1, [(Time(2), node), (Time(3), node)]);
+        pass(&[own, shared, of_simulator, 70, 500, after_end]);
+        assert_eq!(branches.take(), [own, 70, 500]);
+        assert_eq!(branches.worth_watching(&[own, 500]), None);
+        assert_eq!(branches.worth_watching(&[own, 70, 500]), Some(vec![70, 500]));
+        pass(&all);
+        branches.show(&[own]);
+        assert_eq!(
+            Vec::from_iter(counters.iter().map(|word| word.load(Relaxed)).filter(|word| *word != 0)),
+            [1 << 8]
+        );
+    }
+}
