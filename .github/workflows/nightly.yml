@@ -168,7 +168,7 @@ jobs:
           persist-credentials: false
       - run: rustup default 1.95
       - run: bash .ci/install-cargo-fuzz.sh
-      - run: fuzz/benchmark.py
+      - run: fuzz/benchmark.py catalogue calm state-transfer rare-branches
       - run: cargo fuzz run -O --sanitizer none --no-trace-compares message_orders -- -max_total_time=1800
       - uses: actions/upload-artifact@v6
         if: failure()

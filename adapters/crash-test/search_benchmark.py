@@ -5,8 +5,10 @@ Needs the programs of `adapters/crash-test/run --install --check` and `cargo bui
 """
 
 import argparse
+import json
 import re
 import statistics
+import subprocess
 import sys
 from collections import Counter
 from typing import Any
@@ -42,6 +44,15 @@ def program(options: argparse.Namespace, name: str) -> str:
     if not (ROOT / path).exists():
         sys.exit(f"{path} is not built\n{__doc__}")
     return path
+
+
+def bugs_command(options: argparse.Namespace, name: str) -> list[str]:
+    """`bugs` for all bugs of a program, except those of an example that are there to measure the fuzzer."""
+    path = program(options, name)
+    hard = [line.split()[1:] for line in (ROOT / "fuzz/hard-bugs.txt").read_text().splitlines()]
+    listed = subprocess.run([ROOT / path, "list", "bugs", "--format=json"], capture_output=True, text=True, check=True)
+    names = [json.loads(line)["name"] for line in listed.stdout.splitlines()]
+    return [path, "bugs", *(bug for bug in names if [name, bug] not in hard)]
 
 
 def crash_test(options: argparse.Namespace) -> None:
@@ -99,7 +110,7 @@ def generators(options: argparse.Namespace) -> None:
         for generator in GENERATORS:
             # The other protocols take no changes of the membership.
             for name in [] if (names, generator) == (PROTOCOLS, "reconfigurations") else names:
-                seconds = times([program(options, name), "bugs", f"--in={generator}"], budget, 1)
+                seconds = times([*bugs_command(options, name), f"--in={generator}"], budget, 1)
                 found.setdefault(generator, set()).update(bug for bug, time in seconds.items() if time is not None)
         print(f"generators on {', '.join(names)}, {budget} s each:")
         for generator, bugs in found.items():
@@ -124,11 +135,11 @@ def main() -> None:
     if "defects" in rows:
         crash_test(options)
     for name in PROTOCOLS if "protocols" in rows else []:
-        injected(name, [program(options, name), "bugs"], PROTOCOL_BUDGET, options)
+        injected(name, bugs_command(options, name), PROTOCOL_BUDGET, options)
     if "mistakes" in rows:
         command = [program(options, "seaworthy"), "bugs", *MISTAKES, "--without=bounded_resources"]
         injected("reported mistakes", command, MISTAKE_BUDGET, options)
-        injected("without Raft's state", [program(options, "opaque_raft"), "bugs"], MISTAKE_BUDGET, options)
+        injected("without Raft's state", bugs_command(options, "opaque_raft"), MISTAKE_BUDGET, options)
     if "catalogue" in rows:
         injected("catalogue", [program(options, "seaworthy"), "bugs"], CATALOGUE_BUDGET, options)
     if "generators" in rows:
