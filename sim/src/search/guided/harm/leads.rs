@@ -2,7 +2,7 @@
 
 use super::super::ATTEMPTS;
 use super::super::danger::{Danger, DangerReader};
-use super::super::mutation::{Change, Start, mutate};
+use super::super::mutation::{Change, Mutant, Start, mutate};
 use crate::base::property::broken_rules::BrokenRule;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::{Span, Time};
@@ -17,7 +17,7 @@ use std::sync::Arc;
 const FURTHER_RECORDS_MAX: usize = 4_000;
 
 const CHANGES: [(Change, u32); 5] = [
-    (Change::Splits, 28),
+    (Change::Splits, 56),
     (Change::Moves, 2),
     (Change::Messages, 1),
     (Change::OldMessages, 1),
@@ -55,9 +55,15 @@ impl Lead {
     pub(super) fn continuation(&self, system: &SystemDescription, kept: Span, seed: u64) -> Option<Scenario> {
         let (start, mut draw) = (self.start.as_deref()?, Draw::seeded(seed));
         (0..ATTEMPTS).find_map(|_| {
-            let mutant = mutate(start, draw.of(&CHANGES), system, draw.below(u64::MAX))?;
-            (kept < mutant.differs_from || mutant.differs_from == self.danger.aim.at)
-                .then_some(mutant.scenario)
+            let change = draw.of(&CHANGES);
+            let Mutant { scenario, differs_from } = mutate(start, change, system, draw.below(u64::MAX))?;
+            // The first split comes before anything can repair what the node has done.
+            let fits = if change == Change::Splits {
+                differs_from == self.danger.aim.at
+            } else {
+                kept < differs_from
+            };
+            fits.then_some(scenario)
         })
     }
 

@@ -191,7 +191,7 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// If the search `has_harm` already, a weak one does not count.
-    fn examine(&self, scenario: Scenario, leads: &Leads, has_harm: bool) -> Outcome {
+    fn examine(&self, mut scenario: Scenario, leads: &Leads, has_harm: bool) -> Outcome {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
         let further = if scenario.liveness.check { STEPS_MAX } else { FURTHER_STEPS_MAX };
         let (report, mut recording) =
@@ -208,7 +208,11 @@ impl<'a> HarmSearch<'a> {
         let wanted = report.violation.filter(|harm| avoided.is_none() && !(has_harm && self.is_weak(harm)));
         match wanted.and_then(|_| self.harm_in(&scenario)) {
             Some(harm) => Outcome::Harm(Box::new(scenario), harm),
-            None => Outcome::Leads(leads.in_run(scenario, &notes, &recording.records)),
+            None => {
+                // Its continuations may have the liveness phase that this one lacks.
+                scenario.liveness.check = self.scenario.liveness.check;
+                Outcome::Leads(leads.in_run(scenario, &notes, &recording.records))
+            }
         }
     }
 
