@@ -62,6 +62,23 @@ impl Branches {
     /// Sets all counters to zero. Returns the branches that were taken, except those that are known to be foreign.
     pub(super) fn take(&self) -> Vec<usize> {
         let mut taken = Vec::new();
+        self.drain(|word, counts| {
+            let mut counts = counts & !self.foreign[word];
+            while counts != 0 {
+                let branch = 8 * word + counts.trailing_zeros() as usize / 8;
+                counts &= !mask(branch);
+                taken.push(branch);
+            }
+        });
+        taken
+    }
+
+    fn clear(&self) {
+        self.drain(|_, _| {});
+    }
+
+    /// Sets all counters to zero. Calls `visit` with the position and the value of each word that may have been another.
+    fn drain(&self, mut visit: impl FnMut(usize, u64)) {
         // Most counters are zero, and each pass through a loop is counted, too.
         for (number, block) in self.counters.chunks(8).enumerate() {
             if block.try_into().is_ok_and(|block: &[AtomicU64; 8]| {
@@ -70,21 +87,16 @@ impl Branches {
                 continue;
             }
             for (word, counters) in (8 * number..).zip(block) {
-                let mut counts = counters.load(Relaxed) & !self.foreign[word];
+                let counts = counters.load(Relaxed);
                 counters.store(0, Relaxed);
-                while counts != 0 {
-                    let branch = 8 * word + counts.trailing_zeros() as usize / 8;
-                    counts &= !mask(branch);
-                    taken.push(branch);
-                }
+                visit(word, counts);
             }
         }
-        taken
     }
 
     /// Leaves the counters as if only these branches had been taken, each once.
     pub(super) fn show(&self, branches: &[usize]) {
-        self.take();
+        self.clear();
         for branch in branches {
             let counters = &self.counters[branch / 8];
             counters.store(counters.load(Relaxed) | 1 << (branch % 8 * 8), Relaxed);
@@ -112,7 +124,7 @@ impl Branches {
     pub(super) fn watch<T>(&mut self, branches: &[usize], run: impl FnOnce(&Watch) -> T) -> (T, Steps) {
         let watched = branches.iter().map(|branch| (*branch, Vec::new())).collect();
         let watch = Watch { counters: self.counters, branches: Mutex::new(watched) };
-        self.take();
+        self.clear();
         let result = run(&watch);
         watch.before_call();
         let mut own = watch.branches.into_inner().expect("a watch does not panic");

@@ -58,8 +58,7 @@ pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, 
 /// A node, or all of them, crash once or twice soon after a step, and restart. Then a client writes.
 pub(super) fn crashes(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
     let mut script = script_at(seed, system, scenario, aim);
-    let any = script.any_node();
-    let node = script.draw.of(&[(aim.node, 4), (aim.leader, 1), (any, 1)]);
+    let node = script.mostly(aim.node);
     for _ in 0..script.draw.of(&[(1, 3), (2, 1)]) {
         script.crash_soon(node);
     }
@@ -140,13 +139,24 @@ impl Script<'_> {
         Moves { timeline, rules, end }
     }
 
-    /// The `node` may restart, or its disk `stalls` until the next release.
-    /// The earlier faults mostly end, so that the next moves have their effect.
-    pub(super) fn begin_after(&mut self, node: u64, stalls: bool) {
+    /// Mostly `node`; else the leader, or any node.
+    fn mostly(&mut self, node: u64) -> u64 {
+        let any = self.any_node();
+        self.draw.of(&[(node, 4), (self.leader, 1), (any, 1)])
+    }
+
+    /// Lets `node` take its step. If its disk `stalls`, no write becomes durable until the next release.
+    fn pass_step_of(&mut self, node: u64, stalls: bool) {
         if stalls {
             self.schedule.impair(&[Impairment::LoseWrites(node)]);
         }
         self.schedule.wait(AT_ONCE);
+    }
+
+    /// The `node` may restart, unless its disk `stalls`.
+    /// The earlier faults mostly end, so that the next moves have their effect.
+    pub(super) fn begin_after(&mut self, node: u64, stalls: bool) {
+        self.pass_step_of(node, stalls);
         match self.draw.below(8) {
             0 | 1 if !stalls => self.restart(Target::Node(node)),
             2 if !stalls => self.restart(Target::All),
@@ -173,10 +183,7 @@ impl Script<'_> {
     /// The `node` crashes before or after its writes are durable, or all nodes do.
     fn crash_soon(&mut self, node: u64) {
         let stalls = self.draw.one_in(3);
-        if stalls {
-            self.schedule.impair(&[Impairment::LoseWrites(node)]);
-        }
-        self.schedule.wait(AT_ONCE);
+        self.pass_step_of(node, stalls);
         match self.draw.below(4) {
             0 if !stalls => {}
             0..3 => self.wait_up_to(3),
@@ -230,8 +237,7 @@ impl Script<'_> {
 
     /// One move, mostly at `node`, and a wait.
     fn single_move(&mut self, node: u64, has_files: bool) {
-        let any = self.any_node();
-        let node = self.draw.of(&[(node, 4), (self.leader, 1), (any, 1)]);
+        let node = self.mostly(node);
         match self.draw.below(16) {
             0 | 1 => self.impair(),
             2 => {

@@ -14,7 +14,7 @@ use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::moves::Act;
-use crate::search::generators::language::schedule::{Impairment, Messages};
+use crate::search::generators::language::schedule::{Impairment, Messages, targets};
 use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
 
 /// What goes wrong on the side of the leader. A continuation mostly has one kind, but may have it in several splits.
@@ -87,10 +87,6 @@ pub(super) fn splits(seed: u64, system: &SystemDescription, scenario: &Scenario,
     }
     script.reunite();
     script.into_moves()
-}
-
-fn targets(nodes: &[u64]) -> Vec<Target> {
-    nodes.iter().copied().map(Target::Node).collect()
 }
 
 impl Script<'_> {

@@ -195,7 +195,7 @@ impl<'a> Schedule<'a> {
 
     /// The same by a client that may have a session already, so that its first entry is the write itself.
     pub(crate) fn write_as(&mut self, client: u32, node: Target) {
-        self.invoke(client, format!("SET a0 v{}", self.operations + 1), node, None);
+        self.ask_as(client, format!("SET a0 v{}", self.operations + 1), node);
     }
 
     /// A new client appends to the value, so that every later read shows whether the write is lost.
@@ -232,7 +232,7 @@ impl<'a> Schedule<'a> {
 
     /// A read by a client that may have made others.
     pub(crate) fn read_as(&mut self, client: u32, node: Target) {
-        self.invoke(client, "GET a0".into(), node, None);
+        self.ask_as(client, "GET a0".into(), node);
     }
 
     pub(crate) fn read_key(&mut self, key: &str, node: Target, mode: ReadModeName) {
@@ -417,6 +417,10 @@ pub(crate) fn repair_of(fault: &Action) -> Option<Action> {
         Action::Loss(_) => Action::Loss(Ppm::ZERO),
         _ => return None,
     })
+}
+
+pub(crate) fn targets(nodes: &[u64]) -> Vec<Target> {
+    nodes.iter().copied().map(Target::Node).collect()
 }
 
 /// The whole milliseconds of `span`.

@@ -7,6 +7,7 @@ use crate::base::version::Version;
 use crate::scenarios::model::{Action, CRASH_POINTS, Distribution};
 use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::Odds::AllButOneIn;
+use crate::search::generators::language::schedule::targets;
 use crate::search::generators::language::script::Script;
 use crate::search::generators::language::settings::Setting::SurvivingQuorum;
 
@@ -195,7 +196,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
     /// Restarts nodes as a version, and mostly gives the cluster time to answer again, as an operator does.
     fn change(&mut self, nodes: Vec<u64>, version: Version) {
         if !self.script.draw.one_in(3) {
-            self.take_down(nodes.iter().copied().map(Target::Node).collect());
+            self.take_down(targets(&nodes));
             let longest = self.script.draw.any_of(&[1, 10]);
             self.wait(1, longest);
         }
@@ -204,7 +205,7 @@ impl<'s, 'a> Rollout<'s, 'a> {
     }
 
     fn start_as(&mut self, nodes: Vec<u64>, version: Version) {
-        let targets = Vec::from_iter(nodes.iter().copied().map(Target::Node));
+        let targets = targets(&nodes);
         let (from, to, action): (_, _, fn(_) -> _) = match version {
             Version::Old => (&mut self.new, &mut self.old, Action::Downgrade),
             Version::New => (&mut self.old, &mut self.new, Action::Upgrade),
